@@ -58,6 +58,7 @@ const capabilities = [
   Capability.streams,
   Capability.usage,
   Capability.images,
+  Capability.compose,
 ];
 
 export interface WorkerParts extends VolumePorts {

@@ -1,3 +1,4 @@
+import { bracketed } from '../../common/pure/port-addresses.ts';
 import { formatListing, isPlainTable, listingOf } from './format.ts';
 import { renderTable } from './table.ts';
 import { compareNatural, familiarImage, shortId } from './text.ts';
@@ -61,15 +62,30 @@ interface PortRange {
  * *:53->53/udp".
  */
 export function portsText(ports: readonly PortView[]): string {
+  const ingress = ports.filter((each) => each.publishMode === 'ingress');
+  const hosts = new Set(ingress.flatMap(hostsOf));
+  return [...hosts]
+    .toSorted()
+    .flatMap((host) =>
+      rangesOf(ingress.filter((port) => hostsOf(port).includes(host))).map((range) =>
+        rangeText(host, range),
+      ),
+    )
+    .join(', ');
+}
+
+function hostsOf({ addresses = [] }: PortView): readonly string[] {
+  return addresses.length === 0 ? ['*'] : addresses.map(bracketed);
+}
+
+function rangesOf(ports: readonly PortView[]): readonly PortRange[] {
   const ranges: PortRange[] = [];
-  for (const port of ports
-    .filter((each) => each.publishMode === 'ingress')
-    .toSorted(comparePorts)) {
+  for (const port of ports.toSorted(comparePorts)) {
     const last = ranges.at(-1);
     if (last !== undefined && continues(last, port)) ranges[ranges.length - 1] = extend(last, port);
     else ranges.push(startRange(port));
   }
-  return ranges.map(rangeText).join(', ');
+  return ranges;
 }
 
 function comparePorts(left: PortView, right: PortView): number {
@@ -109,8 +125,8 @@ function extend(range: PortRange, port: PortView): PortRange {
   };
 }
 
-function rangeText(range: PortRange): string {
-  return `*:${spanText(range.published)}->${spanText(range.target)}/${range.protocol}`;
+function rangeText(host: string, range: PortRange): string {
+  return `${host}:${spanText(range.published)}->${spanText(range.target)}/${range.protocol}`;
 }
 
 function spanText([first, last]: readonly [number, number]): string {

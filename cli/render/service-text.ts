@@ -172,6 +172,7 @@ function portLines(ports: readonly Json[]): readonly string[] {
     `  Protocol = ${textAt(port, 'Protocol')}`,
     `  TargetPort = ${String(numberAt(port, 'TargetPort') ?? 0)}`,
     `  PublishMode = ${textAt(port, 'PublishMode')}`,
+    ...listAt(port, 'Addresses').map((address) => `  Address = ${textAt(address)}`),
   ]);
   return ['Ports:', ...lines];
 }

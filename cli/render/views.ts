@@ -6,6 +6,8 @@ export interface PortView {
   readonly protocol: string;
   readonly targetPort: number;
   readonly publishedPort: number;
+  /** Absent or empty for a port that is open on all addresses. */
+  readonly addresses?: readonly string[];
   readonly publishMode: string;
 }
 
@@ -152,6 +154,7 @@ function readPort(value: Json): PortView {
     targetPort: numberAt(value, 'TargetPort') ?? 0,
     publishedPort: numberAt(value, 'PublishedPort') ?? 0,
     publishMode: textAt(value, 'PublishMode') || 'ingress',
+    addresses: listAt(value, 'Addresses').map((address) => textAt(address)),
   };
 }
 

@@ -39,6 +39,8 @@ export const Capability = {
   images: 'images',
   /** The node reports, checks, moves and backs up its volumes (`proto/volumes.proto`). */
   volumes: 'volumes',
+  /** The node binds ports to addresses, waits for a first health check, leads a starting task's names to itself, and applies tmpfs options. */
+  compose: 'compose',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

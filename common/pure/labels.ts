@@ -9,18 +9,18 @@ export interface LabelDescription {
   readonly default?: string;
   /** Set if a change of the label replaces the service's tasks. */
   readonly replacesTasks?: 'yes' | 'when added or removed';
+  /** What a node needs to run the tasks, besides the capability `labels`. */
+  readonly capability?: Capability;
 }
 
 /** The labels of one feature. */
-interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks'> {
+interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks' | 'capability'> {
   /** The page in docs/guides that explains the labels. */
   readonly page: string;
   /** The key in `featureLevel` of the cluster level that the labels need. */
   readonly feature: Feature;
   /** What carries the labels; a service by default. */
   readonly on?: 'service or container' | 'node' | 'cluster';
-  /** What a node needs to run the tasks, besides the capability `labels`. */
-  readonly capability?: Capability;
   /** True if the feature's parser checks the values. Otherwise admission checks the allowed words. */
   readonly hasParser?: true;
   readonly labels: Readonly<Record<string, LabelDescription>>;
@@ -33,7 +33,8 @@ const groups = {
     labels: {
       dependsOn: {
         name: 'shoal.depends-on',
-        values: 'SERVICE, SERVICE:healthy or SERVICE:completed, separated by commas',
+        values:
+          'SERVICE, SERVICE:started, SERVICE:healthy or SERVICE:completed, separated by commas',
       },
     },
   },
@@ -144,6 +145,38 @@ const groups = {
       pid: { name: 'shoal.container.pid', values: ['host'] },
     },
   },
+  compose: {
+    page: 'services.md#behave-like-a-compose-container',
+    feature: 'composeBehaviours',
+    hasParser: true,
+    labels: {
+      portAddresses: {
+        name: 'shoal.ports.address',
+        values: 'ADDRESS:[PUBLISHED]:TARGET[/PROTOCOL], separated by commas',
+        replacesTasks: 'yes',
+        capability: 'compose',
+      },
+      healthStartup: {
+        name: 'shoal.health.startup',
+        values: ['fail', 'wait'],
+        default: 'fail',
+        capability: 'compose',
+      },
+      ownName: {
+        name: 'shoal.dns.self',
+        values: ['false', 'true'],
+        default: 'false',
+        capability: 'compose',
+      },
+      vip: { name: 'shoal.vip', values: 'NETWORK=IPV4-ADDRESS, separated by commas' },
+      replaceLost: { name: 'shoal.restart.lost', values: ['false', 'true'], default: 'false' },
+      sticky: { name: 'shoal.placement.sticky', values: ['false', 'true'], default: 'false' },
+      containerName: {
+        name: 'shoal.container-name',
+        values: 'a name of letters, digits, _, . and -',
+      },
+    },
+  },
   node: {
     page: 'volumes.md#move-it',
     feature: 'volumes',
@@ -175,6 +208,7 @@ export const MoveLabel: Names<'moves'> = namesOf('moves');
 export const VolumeLabel: Names<'volumes'> = namesOf('volumes');
 export const BackupLabel: Names<'backups'> = namesOf('backups');
 export const HostOptionLabel: Names<'hostOptions'> = namesOf('hostOptions');
+export const ComposeLabel: Names<'compose'> = namesOf('compose');
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
 export const renewExpiredLabel: string = groups.cluster.labels.renewExpired.name;
 

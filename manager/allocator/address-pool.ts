@@ -1,7 +1,9 @@
-import { parseCidr } from '../../common/pure/ipv4.ts';
-import type { NetworkRow, TaskRow } from '../store/rows.ts';
+import { parseCidr, parseIpv4 } from '../../common/pure/ipv4.ts';
+import type { NetworkRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { AddressSource, bareAddress } from './address-source.ts';
+import { promisedAddresses } from './promised-addresses.ts';
+import { addressSpace } from './spaces.ts';
 
 /** An IP address allocated in one network. */
 export interface NetworkAddress {
@@ -55,12 +57,41 @@ export class AddressPool {
     return { kind: 'granted', addresses };
   }
 
+  /** Like `grant`, for the VIPs of a service, some of which its spec may fix. */
+  grantVips(networks: readonly NetworkRow[], { id, current, endpoint }: ServiceRow): AddressGrant {
+    const addresses: NetworkAddress[] = [];
+    for (const network of networks) {
+      const fixed = current.spec.fixedVips.get(network.id);
+      const grant =
+        fixed === undefined
+          ? this.grant([network], id, endpoint?.virtualIps ?? [])
+          : this.#grantFixed(network, id, fixed);
+      if (grant.kind === 'refused') return grant;
+      addresses.push(...grant.addresses);
+    }
+    return { kind: 'granted', addresses };
+  }
+
+  /** The control API claims a fixed VIP with the spec, but an automatic rollback does not. */
+  #grantFixed(network: NetworkRow, owner: string, fixed: string): AddressGrant {
+    const source = this.#sourceOf(network);
+    if (source === undefined) return { kind: 'refused', error: noSubnet(network) };
+    if ((this.#view.claimOwner(addressSpace(network.id), fixed) ?? owner) !== owner)
+      return {
+        kind: 'refused',
+        error: `the VIP ${fixed} is taken in network ${network.spec.name}`,
+      };
+    const address = source.give(parseIpv4(fixed) ?? 0);
+    return { kind: 'granted', addresses: [{ networkId: network.id, address }] };
+  }
+
   #sourceOf(network: NetworkRow): AddressSource | undefined {
     const known = this.#sources.get(network.id);
     if (known !== undefined) return known;
     const subnet = parseCidr(network.allocation?.subnet ?? '');
     if (subnet === undefined) return undefined;
     const source = new AddressSource(this.#view, network, subnet, this.#lastGiven(network.id));
+    for (const address of promisedAddresses(this.#view, network.id)) source.give(address);
     this.#sources.set(network.id, source);
     return source;
   }

@@ -53,7 +53,7 @@ export class AddressSource {
     if (this.#isExhausted || this.#view.claimCount(this.#space) >= size - 2) return undefined;
     for (let step = 0; step < subnetSize(this.#range); step += 1) {
       this.#cursor = this.#following(this.#cursor);
-      if (this.#isFree(this.#cursor)) return this.#give(this.#cursor);
+      if (this.#isFree(this.#cursor)) return this.give(this.#cursor);
     }
     this.#isExhausted = true;
     return undefined;
@@ -70,6 +70,12 @@ export class AddressSource {
     );
   }
 
+  /** Withholds `address` from `next`, and returns it in CIDR notation. */
+  give(address: number): string {
+    this.#taken.add(address);
+    return formatCidr({ address, prefix: this.#subnet.prefix });
+  }
+
   #following(address: number): number {
     return address >= lastAddress(this.#range) ? firstAddress(this.#range) : address + 1;
   }
@@ -78,11 +84,6 @@ export class AddressSource {
     if (address === this.#gateway || this.#taken.has(address)) return false;
     if (address <= firstAddress(this.#subnet) || address >= lastAddress(this.#subnet)) return false;
     return this.#view.claimOwner(this.#space, formatIpv4(address)) === undefined;
-  }
-
-  #give(address: number): string {
-    this.#taken.add(address);
-    return formatCidr({ address, prefix: this.#subnet.prefix });
   }
 }
 

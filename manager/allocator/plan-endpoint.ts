@@ -38,7 +38,7 @@ export function planEndpoint({ view, service, pool, hostPorts }: EndpointInput):
   const attachments = attachmentsOf(view, spec);
   if (attachments.kind === 'missing') return failed(service, mode, attachments.error);
   const networks = mode === EndpointMode.vip ? attachments.networks : [];
-  const grant = pool.grant(networks, service.id, service.endpoint?.virtualIps ?? []);
+  const grant = pool.grantVips(networks, service);
   if (grant.kind === 'refused') return failed(service, mode, grant.error);
   const virtualIps = grant.addresses;
   const endpoint = make(service, { mode, ports: ports.ports, virtualIps });

@@ -1,11 +1,13 @@
 import { newAssignedVolume, newAssignment, newNodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { AssignedVolume, Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { type LogDriver, PublishMode, type TaskSpec } from '../../proto/gen/specs.ts';
+import { ComposeLabel } from '../../common/pure/labels.ts';
 import { isOverlay, isPredefinedNetwork } from '../../common/pure/network-kinds.ts';
 import { nodeLocalNetworks } from '../allocator/attachments.ts';
 import { networkWithId } from '../allocator/predefined-networks.ts';
 import { boundUses } from '../homes/mounts.ts';
 import { volumeRow } from '../homes/users.ts';
+import { hasBehaviour } from '../specs/behaviours.ts';
 import { shownSlot } from '../specs/job.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
@@ -17,6 +19,9 @@ import { withLogin } from './task-login.ts';
  */
 export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
   const { spec, serviceId } = task.revision;
+  const ports = (spec.endpoint?.ports ?? []).filter(
+    (port) => port.publishMode === PublishMode.host,
+  );
   return newAssignment({
     taskId: task.id,
     serviceId,
@@ -30,7 +35,9 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     addresses: task.addresses,
     genericResources: task.genericResources,
     networks: networksOf(view, task),
-    hostPorts: (spec.endpoint?.ports ?? []).filter((port) => port.publishMode === PublishMode.host),
+    hostPorts: ports.filter(({ addresses }) => addresses.length === 0),
+    addressedHostPorts: ports.filter(({ addresses }) => addresses.length > 0),
+    waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],
     operatorVolumes: spec.operatorVolumes,

@@ -1,10 +1,13 @@
 import { isShoalError } from '../../common/pure/errors.ts';
 import { asId, type ServiceId } from '../../common/pure/ids.ts';
+import { ComposeLabel } from '../../common/pure/labels.ts';
 import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
 import { newEndpointSet, newNetworkMember, newServiceNetwork } from '../../proto/gen/dispatcher.ts';
 import type { EndpointSet, NetworkMember, ServiceNetwork } from '../../proto/gen/dispatcher.ts';
+import { TaskState } from '../../proto/gen/objects.ts';
 import { EndpointMode } from '../../proto/gen/specs.ts';
 import { balancingOf } from '../specs/balancing-labels.ts';
+import { hasBehaviour } from '../specs/behaviours.ts';
 import { shownSlot } from '../specs/job.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import type { AttachmentRow } from '../store/tables/attachments.ts';
@@ -98,6 +101,9 @@ function memberOf(view: StoreView, task: TaskRow): NetworkMember {
     name: `${name}.${String(shownSlot(task) || task.nodeId)}.${task.id}`,
     addresses: task.addresses,
     serving: servesTraffic(task),
+    resolvesToSelf:
+      task.reportedState < TaskState.running &&
+      hasBehaviour(task.revision.spec, ComposeLabel.ownName),
     nameservers: spec?.container?.dns?.nameservers ?? [],
     hostNames: servesTraffic(task) && namesNetworks(task.revision) ? hostNamesOf(view, task) : [],
   });

@@ -108,7 +108,8 @@ export function dependentsAffectedBy(event: StoreEvent, view: StoreView): readon
     view.rowsBy(Table.services, dependentsKey(name));
   if (event.table === Table.tasks) {
     const task = event.after ?? event.before;
-    if (task === undefined || isServing(event.before) === isServing(event.after)) return [];
+    const isSame = [isServing, hasStarted].every((is) => is(event.before) === is(event.after));
+    if (task === undefined || isSame) return [];
     return dependentsOf(task.revision.spec.name);
   }
   if (event.table !== Table.services) return [];
@@ -175,6 +176,12 @@ function holdFor(waits: readonly string[]): Hold | undefined {
 function unmet(view: StoreView, { name, condition }: Dependency): string | undefined {
   const service = serviceCalled(view, name);
   if (service === undefined) return `${name} to be created`;
+  if (condition === 'started') {
+    const isStarted = view
+      .tasksOfService(service.id)
+      .some((task) => hasStarted(task) && isSameVersion(task.revision.spec, service.current.spec));
+    return isStarted || hasJobCompleted(service) ? undefined : `${name} to start`;
+  }
   if (condition === 'healthy') {
     const isHealthy = view
       .tasksOfService(service.id)
@@ -188,7 +195,9 @@ function unmet(view: StoreView, { name, condition }: Dependency): string | undef
 }
 
 /** Describes the dependency's update if it is in progress or paused. */
-function unfinished(view: StoreView, { name }: Dependency): string | undefined {
+function unfinished(view: StoreView, { name, condition }: Dependency): string | undefined {
+  // An update ends only when its tasks are healthy, which they may need the dependent for.
+  if (condition === 'started') return undefined;
   const state = serviceCalled(view, name)?.lifecycle?.updateState;
   if (state === UpdateState.updating || state === UpdateState.rollbackStarted)
     return `${name} to finish its update`;
@@ -208,6 +217,12 @@ function isServing(task: TaskRow | undefined): boolean {
     task.desiredState === TaskState.running &&
     task.error === ''
   );
+}
+
+/** A task stays STARTING until its health check passes. One that has exited with 0 has started too. */
+function hasStarted(task: TaskRow | undefined): boolean {
+  const state = task?.reportedState ?? TaskState.new;
+  return state >= TaskState.starting && state <= TaskState.complete;
 }
 
 function isOnLostNode(view: StoreView, { nodeId }: TaskRow): boolean {

@@ -8,12 +8,12 @@ export const stackLabel = 'com.docker.stack.namespace';
 export interface Dependency {
   /** The full name of the service, including the stack's prefix. */
   readonly name: string;
-  readonly condition: 'healthy' | 'completed';
+  readonly condition: 'started' | 'healthy' | 'completed';
 }
 
 /** Bounds the work of checking one service's dependencies. */
 const dependenciesMax = 64;
-const entryPattern = /^([a-z0-9][\w-]{0,62})\s*(?::\s*(healthy|completed))?$/i;
+const entryPattern = /^([a-z0-9][\w-]{0,62})\s*(?::\s*(started|healthy|completed))?$/i;
 
 /**
  * Parses `shoal.depends-on=db:healthy,migrate:completed`. An entry without a condition means
@@ -33,7 +33,7 @@ export function parseDependencies({ labels }: ServiceSpec): readonly Dependency[
       return `invalid entry ${JSON.stringify(entry.slice(0, 100))} in label ${dependsOnLabel}: ${labelRule(dependsOnLabel)}`;
     dependencies.push({
       name: stack === '' ? name : `${stack}_${name}`,
-      condition: condition?.toLowerCase() === 'completed' ? 'completed' : 'healthy',
+      condition: (condition?.toLowerCase() ?? 'healthy') as Dependency['condition'],
     });
   }
   return dependencies;

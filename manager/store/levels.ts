@@ -44,6 +44,8 @@ export const featureLevel = {
   balancing: 2,
   /** Nodes renew their certificates and follow a rotation of the root CA. */
   certificateRotation: 2,
+  /** The labels of `ComposeLabel`, the start condition `started`, and tmpfs options. */
+  composeBehaviours: 3,
   containerOptions: 2,
   doctor: 2,
   fullTemplates: 2,

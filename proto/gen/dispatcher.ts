@@ -953,6 +953,10 @@ export interface Assignment {
   readonly operatorVolumes: readonly string[];
   /** Set only in a node's journal: the task needs registry credentials, secrets or configs, which the journal does not hold. */
   readonly incomplete: boolean;
+  /** Host ports with `addresses`. An older node ignores this field, and would open a port of `host_ports` on all addresses. */
+  readonly addressedHostPorts: readonly PortConfig[];
+  /** A task that has never been healthy is not stopped for failing its health check. */
+  readonly waitsForHealth: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -975,6 +979,8 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     volumes: fields.volumes ?? noItems,
     operatorVolumes: fields.operatorVolumes ?? noItems,
     incomplete: fields.incomplete ?? false,
+    addressedHostPorts: fields.addressedHostPorts ?? noItems,
+    waitsForHealth: fields.waitsForHealth ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1031,10 +1037,16 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   }
   for (const item of value.operatorVolumes) writer.string(114, item);
   if (value.incomplete) writer.bool(160, value.incomplete);
+  for (const item of value.addressedHostPorts) {
+    const mark = writer.begin(170);
+    writePortConfig(writer, item);
+    writer.finish(mark);
+  }
+  if (value.waitsForHealth) writer.bool(176, value.waitsForHealth);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1053,6 +1065,8 @@ export function readAssignment(reader: Reader): Assignment {
     volumes: noItems,
     operatorVolumes: noItems,
     incomplete: false,
+    addressedHostPorts: noItems,
+    waitsForHealth: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1120,6 +1134,15 @@ export function readAssignment(reader: Reader): Assignment {
         break;
       case 160:
         value.incomplete = reader.bool('incomplete');
+        break;
+      case 170: {
+        const outerEnd = reader.enter('addressedHostPorts');
+        value.addressedHostPorts = reader.added('addressedHostPorts', value.addressedHostPorts, readPortConfig(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 176:
+        value.waitsForHealth = reader.bool('waitsForHealth');
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
@@ -1830,6 +1853,8 @@ export interface EndpointSet {
   readonly balancing: Balancing | undefined;
   /** The service's HTTP route, with the hosts that it has claimed. Its backends are `endpoints`. */
   readonly route: HttpRoute | undefined;
+  /** Ports with `addresses`, which only the proxy serves. An older node ignores this field, and would open a port of `ports` on all addresses. */
+  readonly addressedPorts: readonly PortConfig[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1846,6 +1871,7 @@ export function newEndpointSet(fields: Partial<EndpointSet> = {}): EndpointSet {
     members: fields.members ?? noItems,
     balancing: fields.balancing,
     route: fields.route,
+    addressedPorts: fields.addressedPorts ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1896,10 +1922,15 @@ export function writeEndpointSet(writer: Writer, value: EndpointSet): void {
     writeHttpRoute(writer, value.route);
     writer.finish(mark);
   }
+  for (const item of value.addressedPorts) {
+    const mark = writer.begin(82);
+    writePortConfig(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
 export function readEndpointSet(reader: Reader): EndpointSet {
   const value: Draft<EndpointSet> = {
@@ -1912,6 +1943,7 @@ export function readEndpointSet(reader: Reader): EndpointSet {
     members: noItems,
     balancing: undefined,
     route: undefined,
+    addressedPorts: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1959,6 +1991,12 @@ export function readEndpointSet(reader: Reader): EndpointSet {
       case 74: {
         const outerEnd = reader.enter('route');
         value.route = readHttpRoute(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 82: {
+        const outerEnd = reader.enter('addressedPorts');
+        value.addressedPorts = reader.added('addressedPorts', value.addressedPorts, readPortConfig(reader));
         reader.leave(outerEnd);
         break;
       }
@@ -2125,6 +2163,8 @@ export interface NetworkMember {
   readonly nameservers: readonly string[];
   /** Further names of a serving task: its host name, and its container's short id. */
   readonly hostNames: readonly string[];
+  /** The member's own queries for its service's names get its own address. */
+  readonly resolvesToSelf: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2139,6 +2179,7 @@ export function newNetworkMember(fields: Partial<NetworkMember> = {}): NetworkMe
     serving: fields.serving ?? false,
     nameservers: fields.nameservers ?? noItems,
     hostNames: fields.hostNames ?? noItems,
+    resolvesToSelf: fields.resolvesToSelf ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2167,10 +2208,11 @@ export function writeNetworkMember(writer: Writer, value: NetworkMember): void {
   if (value.serving) writer.bool(40, value.serving);
   for (const item of value.nameservers) writer.string(50, item);
   for (const item of value.hostNames) writer.string(58, item);
+  if (value.resolvesToSelf) writer.bool(64, value.resolvesToSelf);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
 
 export function readNetworkMember(reader: Reader): NetworkMember {
   const value: Draft<NetworkMember> = {
@@ -2181,6 +2223,7 @@ export function readNetworkMember(reader: Reader): NetworkMember {
     serving: false,
     nameservers: noItems,
     hostNames: noItems,
+    resolvesToSelf: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2209,6 +2252,9 @@ export function readNetworkMember(reader: Reader): NetworkMember {
         break;
       case 58:
         value.hostNames = reader.added('hostNames', value.hostNames, reader.string('hostNames'));
+        break;
+      case 64:
+        value.resolvesToSelf = reader.bool('resolvesToSelf');
         break;
       default:
         unknown = reader.skip(tag, networkMemberFields, unknown);

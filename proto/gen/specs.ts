@@ -1129,6 +1129,10 @@ export interface ServiceSpec {
   readonly operatorVolumes: readonly string[];
   /** The client sent the task's networks as `ServiceSpec.Networks`, and clients before API 1.44 see them there. */
   readonly hasLegacyNetworks: boolean;
+  /** The labels of `ComposeLabel` that are in effect. One that an older release stored is not, until it changes. Only the control API sets it. */
+  readonly behaviours: ReadonlyMap<string, string>;
+  /** The addresses of `shoal.vip`, by network id. Only the control API sets it. */
+  readonly fixedVips: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1147,6 +1151,8 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     volumes: fields.volumes,
     operatorVolumes: fields.operatorVolumes ?? noItems,
     hasLegacyNetworks: fields.hasLegacyNetworks ?? false,
+    behaviours: fields.behaviours ?? noEntries,
+    fixedVips: fields.fixedVips ?? noEntries,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1203,10 +1209,12 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
   }
   for (const item of value.operatorVolumes) writer.string(82, item);
   if (value.hasLegacyNetworks) writer.bool(88, value.hasLegacyNetworks);
+  writer.stringMap(98, value.behaviours);
+  writer.stringMap(106, value.fixedVips);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1221,6 +1229,8 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     volumes: undefined,
     operatorVolumes: noItems,
     hasLegacyNetworks: false,
+    behaviours: noEntries,
+    fixedVips: noEntries,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1279,6 +1289,12 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
         break;
       case 88:
         value.hasLegacyNetworks = reader.bool('hasLegacyNetworks');
+        break;
+      case 98:
+        value.behaviours = reader.stringEntry('behaviours', value.behaviours);
+        break;
+      case 106:
+        value.fixedVips = reader.stringEntry('fixedVips', value.fixedVips);
         break;
       default:
         unknown = reader.skip(tag, serviceSpecFields, unknown);
@@ -1864,6 +1880,8 @@ export interface PortConfig {
   /** The published port; 0 = assign one from the dynamic range. */
   readonly publishedPort: number;
   readonly publishMode: PublishMode;
+  /** The host addresses on which the port is open; empty = all. The control API sets them from `shoal.ports.address`. */
+  readonly addresses: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1876,6 +1894,7 @@ export function newPortConfig(fields: Partial<PortConfig> = {}): PortConfig {
     targetPort: fields.targetPort ?? 0,
     publishedPort: fields.publishedPort ?? 0,
     publishMode: fields.publishMode ?? PublishMode.ingress,
+    addresses: fields.addresses ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1898,10 +1917,11 @@ export function writePortConfig(writer: Writer, value: PortConfig): void {
   if (value.targetPort !== 0) writer.uint32(24, value.targetPort, 'PortConfig.targetPort');
   if (value.publishedPort !== 0) writer.uint32(32, value.publishedPort, 'PortConfig.publishedPort');
   if (value.publishMode !== PublishMode.ingress) writer.int32(40, value.publishMode, 'PortConfig.publishMode');
+  for (const item of value.addresses) writer.string(50, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const portConfigFields: readonly number[] = [1, 2, 3, 4, 5];
+const portConfigFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readPortConfig(reader: Reader): PortConfig {
   const value: Draft<PortConfig> = {
@@ -1910,6 +1930,7 @@ export function readPortConfig(reader: Reader): PortConfig {
     targetPort: 0,
     publishedPort: 0,
     publishMode: PublishMode.ingress,
+    addresses: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1929,6 +1950,9 @@ export function readPortConfig(reader: Reader): PortConfig {
         break;
       case 40:
         value.publishMode = reader.int32('publishMode') as PublishMode;
+        break;
+      case 50:
+        value.addresses = reader.added('addresses', value.addresses, reader.string('addresses'));
         break;
       default:
         unknown = reader.skip(tag, portConfigFields, unknown);

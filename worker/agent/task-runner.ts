@@ -182,6 +182,7 @@ export class TaskRunner {
       container,
       failure: this.#failure,
       lostAddresses: lostAddresses(this.#assignment, container),
+      waitsForHealth: this.#assignment.waitsForHealth,
     });
     if (step.action !== 'start') this.#endLaunch();
     if (step.report !== undefined) this.#report(step.report, container);

@@ -25,6 +25,8 @@ export interface DnsClient {
    * used.
    */
   readonly nameservers: readonly string[];
+  /** The id of the container's task, while its service's names lead to itself. */
+  readonly selfId?: string;
 }
 
 interface ZoneNetwork {
@@ -51,6 +53,8 @@ interface NameRecord {
   readonly isVip: boolean;
   readonly isServing: boolean;
   readonly isHostName?: boolean;
+  /** The addresses of this node's starting tasks that get themselves as the answer, by task id. */
+  readonly selves?: ReadonlyMap<string, string>;
 }
 
 const reversePattern = /^(\d+)\.(\d+)\.(\d+)\.(\d+)\.in-addr\.arpa$/;
@@ -115,7 +119,8 @@ export class DnsZone {
       mayForward ||= !network.isInternal;
     }
     networks.sort((left, right) => Number(right.isEncrypted) - Number(left.isEncrypted));
-    return { networks, mayForward, nameservers: member.nameservers };
+    const self = member.resolvesToSelf ? { selfId: member.id } : {};
+    return { networks, mayForward, nameservers: member.nameservers, ...self };
   }
 
   /** @param name in any case, without the final dot. */
@@ -126,7 +131,7 @@ export class DnsZone {
   }
 
   /** As in swarm mode, the answer comes from one network: the first on which the name leads to a serving task. */
-  #lookupName({ networks }: DnsClient, name: string): DnsAnswer | undefined {
+  #lookupName({ networks, selfId = '' }: DnsClient, name: string): DnsAnswer | undefined {
     let idle: DnsAnswer | undefined;
     for (const { id, suffix } of networks) {
       let found = this.#names.get(recordKey(id, name));
@@ -135,6 +140,8 @@ export class DnsZone {
       }
       if (found.length === 0) continue;
       const records = found.map(({ value }) => value);
+      const own = records.flatMap(({ selves }) => selves?.get(selfId) ?? []);
+      if (own.length > 0) return { kind: 'addresses', addresses: own, areVips: false };
       const serving = records.filter((record) => record.isServing);
       if (serving.length > 0) return merge(withoutHostNamesOfVip(serving));
       idle ??= merge(records);
@@ -214,10 +221,15 @@ export class DnsZone {
   }
 
   #addServiceNames({ serviceId, serviceName, networks, members }: EndpointSet): void {
+    const starting = members.filter((one) => one.resolvesToSelf && one.nodeId === this.#nodeId);
     for (const { networkId, vip, names } of networks) {
       const addresses = servingAddresses(members, networkId);
       const tasks = { addresses, isVip: false, isServing: addresses.length > 0 };
-      const service = vip === '' ? tasks : { ...tasks, addresses: [vip], isVip: true };
+      const shared = vip === '' ? tasks : { ...tasks, addresses: [vip], isVip: true };
+      const selves = new Map(
+        starting.flatMap((member) => addressesOn(member, networkId).map((one) => [member.id, one])),
+      );
+      const service = selves.size === 0 ? shared : { ...shared, selves };
       if (vip !== '') this.#pointers.add(serviceId, recordKey(networkId, vip), serviceName);
       for (const name of new Set(names.map((each) => each.toLowerCase()))) {
         this.#names.add(serviceId, recordKey(networkId, name), service);
@@ -240,7 +252,12 @@ function withoutPrefix(cidr: string): string {
 function servingAddresses(members: readonly NetworkMember[], networkId: string): string[] {
   return members
     .filter((member) => member.serving)
-    .flatMap((member) => member.addresses.filter((each) => each.networkId === networkId))
+    .flatMap((member) => addressesOn(member, networkId));
+}
+
+function addressesOn({ addresses }: NetworkMember, networkId: string): string[] {
+  return addresses
+    .filter((each) => each.networkId === networkId)
     .map(({ address }) => withoutPrefix(address));
 }
 

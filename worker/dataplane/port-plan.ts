@@ -20,6 +20,8 @@ export interface Target {
 export interface PublishedPort {
   readonly port: number;
   readonly protocol: 'tcp' | 'udp';
+  /** The host addresses on which the port is open; empty for all. */
+  readonly addresses: readonly string[];
   readonly serviceId: string;
   readonly serviceName: string;
   readonly options: Balancing;
@@ -50,7 +52,7 @@ export function planProxyPorts(sets: readonly EndpointSet[]): ProxyPortPlan {
   const ports = new Map<string, PublishedPort>();
   const failures: PortFailure[] = [];
   for (const set of sets.toSorted((left, right) => compareText(left.serviceId, right.serviceId))) {
-    for (const config of set.ports) {
+    for (const config of [...set.ports, ...set.addressedPorts]) {
       if (config.publishMode !== PublishMode.ingress || config.publishedPort === 0) continue;
       const published = publish(set, config);
       const problem = problemOf(config) ?? conflictOf(ports.get(proxyPortKey(published)));
@@ -103,6 +105,7 @@ function publish(set: EndpointSet, config: PortConfig): PublishedPort {
   return {
     port: config.publishedPort,
     protocol: config.protocol === PortProtocol.udp ? 'udp' : 'tcp',
+    addresses: config.addresses,
     serviceId: set.serviceId,
     serviceName: set.serviceName,
     options: set.balancing ?? newBalancing(),

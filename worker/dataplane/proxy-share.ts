@@ -63,8 +63,7 @@ export function proxyShare(
   };
   const sets = all.map((set) => {
     const [ports, endpoints] = [set.ports.filter(isFree), set.endpoints.filter(isKept)];
-    const isWhole = ports.length === set.ports.length && endpoints.length === set.endpoints.length;
-    return isWhole ? set : { ...set, ports, endpoints };
+    return { ...set, ports, addressedPorts: set.addressedPorts.filter(isFree), endpoints };
   });
   let http = proxyRoutes(sets, routeSettings);
   for (const { port, protocol } of httpListenPorts(http)) {
@@ -73,7 +72,10 @@ export function proxyShare(
     refused.push(newPortFailure({ port, protocol, error: reservedError(own) }));
     http = protocol === 'http' ? { ...http, httpPort: 0 } : { ...http, httpsPort: 0 };
   }
-  const published = sets.filter(({ ports, route }) => route === undefined || ports.length > 0);
+  const published = sets.filter(
+    ({ ports, addressedPorts, route }) =>
+      route === undefined || ports.length + addressedPorts.length > 0,
+  );
   return { sets: published, http, unreachable, refused };
 }
 

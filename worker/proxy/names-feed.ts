@@ -112,7 +112,7 @@ export class NamesFeed {
 
 /** Strips the fields that DNS does not need from an endpoint set, and measures its encoded size. */
 function sized(whole: EndpointSet): SizedSet {
-  const set = { ...whole, ports: [], endpoints: [], route: undefined };
+  const set = { ...whole, ports: [], addressedPorts: [], endpoints: [], route: undefined };
   const bytes = encodeEndpointSet(set).length;
   checkFrameLength(bytes + proxyNamesPartBytes);
   return { set, bytes };

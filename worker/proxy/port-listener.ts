@@ -20,10 +20,13 @@ export type Listen = (port: PortListener, host: string) => Promise<BoundSocket>;
  *
  * It binds the wildcard address. That fails when a host program holds the port even on a spare loopback address, as systemd-resolved holds
  * 127.0.0.53:53. It then binds each interface address instead, and serves the port only if it gets all of them.
+ *
+ * A port with `addresses` binds only those, each as soon as the machine has it.
  */
 export class PortListener {
   readonly port: number;
   readonly protocol: PublishedPort['protocol'];
+  readonly addresses: readonly string[];
   readonly balancer: Balancer;
   options: Balancing = newBalancing();
   serviceName = '';
@@ -37,9 +40,10 @@ export class PortListener {
   #error: string | undefined;
   #isClosed = false;
 
-  constructor({ port, protocol }: PublishedPort, random: Random, listen: Listen) {
+  constructor({ port, protocol, addresses }: PublishedPort, random: Random, listen: Listen) {
     this.port = port;
     this.protocol = protocol;
+    this.addresses = addresses;
     this.balancer = new Balancer(random);
     this.#listen = listen;
   }
@@ -51,13 +55,15 @@ export class PortListener {
 
   /** False while `bind` should be called again: the port is not bound, or it is bound to single addresses, which may change. */
   get isSettled(): boolean {
-    return this.#isClosed || this.#sockets.has('');
+    const wanted = this.addresses.length > 0 ? this.addresses : [''];
+    return this.#isClosed || wanted.every((host) => this.#sockets.has(host));
   }
 
   /** Tries to bind the port. The outcome is in `error`. @param addresses lists the machine's interface addresses */
   async bind(addresses: () => readonly string[]): Promise<void> {
     try {
-      if (this.#sockets.size === 0) await this.#bindFirst(addresses);
+      if (this.addresses.length > 0) await this.#bindEach(this.addresses);
+      else if (this.#sockets.size === 0) await this.#bindFirst(addresses);
       else await this.#bindEach(addresses());
       this.#error = undefined;
     } catch (error) {
@@ -94,7 +100,8 @@ export class PortListener {
       } catch (error) {
         // The next call tries again: the address may not be usable yet, and a served port must outlast a shortage of file descriptors.
         const reason = reasonOf(error);
-        const canWait = reason === 'EADDRNOTAVAIL' || (isServed && isShoalError(error));
+        const isAbsent = reason === 'EADDRNOTAVAIL' || reason === 'EAFNOSUPPORT';
+        const canWait = isAbsent || (isServed && isShoalError(error));
         if (reason === 'EADDRINUSE' || !canWait) throw error;
       }
     }

@@ -11,7 +11,12 @@ import {
   type PortFailure,
 } from '../../proto/gen/node.ts';
 import type { BalancedEndpoint } from '../dataplane/balancer.ts';
-import { comparePorts, proxyPortKey, type ProxyPortPlan } from '../dataplane/port-plan.ts';
+import {
+  comparePorts,
+  proxyPortKey,
+  type ProxyPortPlan,
+  type PublishedPort,
+} from '../dataplane/port-plan.ts';
 import { PortListener, type BoundSocket, type Listen } from './port-listener.ts';
 
 /** Backoff before a failed port bind is retried. */
@@ -71,7 +76,7 @@ export class PortTable {
     const gone = new Map(this.#ports);
     const fresh: PortListener[] = [];
     for (const published of plan.ports) {
-      const key = proxyPortKey(published);
+      const key = listenerKey(published);
       let port = this.#ports.get(key);
       if (port === undefined) {
         port = new PortListener(published, this.#parts.random.fork(`port ${key}`), this.#listen);
@@ -122,7 +127,7 @@ export class PortTable {
       if (!closed.balancer.isBusy) this.#closedPorts.delete(closed);
     }
     for (const port of ports) {
-      this.#ports.delete(proxyPortKey(port));
+      this.#ports.delete(listenerKey(port));
       this.#closedPorts.add(port);
       port.balancer.follow([]);
     }
@@ -158,4 +163,9 @@ export class PortTable {
       }
     });
   }
+}
+
+/** A port whose addresses change gets a new listener, after the old one has closed. */
+function listenerKey(port: PortListener | PublishedPort): string {
+  return [proxyPortKey(port), ...port.addresses].join(' ');
 }

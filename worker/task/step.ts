@@ -40,6 +40,8 @@ export interface TaskStepInput {
    * network.
    */
   readonly lostAddresses: readonly string[];
+  /** A task that has never been healthy keeps starting, however many checks fail. */
+  readonly waitsForHealth: boolean;
 }
 
 /**
@@ -171,7 +173,8 @@ function stepRunning(facts: TaskStepInput, container: ContainerInfo): TaskStep {
       `the container was disconnected from the network of its address ${lost}`,
     );
   }
-  switch (container.health) {
+  const isPatient = facts.waitsForHealth && facts.state < TaskState.running;
+  switch (isPatient && container.health === 'unhealthy' ? 'starting' : container.health) {
     case 'starting':
     case 'unknown':
       return report(facts, TaskState.starting, 'waiting for the container to become healthy', '');

@@ -1,9 +1,8 @@
 import { encodeBase64 } from '../../../common/pure/base64.ts';
-import { HostOptionLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel, HostOptionLabel } from '../../../common/pure/labels.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import type { ComposeDeviceRequest, ComposeResources } from '../model.ts';
 import type { Place } from './findings.ts';
-import { ComposeLabel } from './labels.ts';
 import type { ServiceScope } from './scope.ts';
 
 /** Translates the options of `docker run` that are `shoal.container.*` labels on a cluster. */

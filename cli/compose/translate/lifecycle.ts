@@ -1,9 +1,8 @@
-import { CronLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel, CronLabel } from '../../../common/pure/labels.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
 import type { ComposeRollout } from '../model.ts';
 import type { Place } from './findings.ts';
-import { ComposeLabel } from './labels.ts';
 import type { ServiceScope } from './scope.ts';
 
 /** The engine restarts a container almost at once. The delay doubles in a crash loop. */

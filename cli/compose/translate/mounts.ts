@@ -1,10 +1,9 @@
-import { VolumeLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel, VolumeLabel } from '../../../common/pure/labels.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ComposeMount } from '../model.ts';
 import type { Place } from './findings.ts';
 import { anonymousVolumeName, literal } from './names.ts';
-import { ComposeLabel } from './labels.ts';
 import type { ServiceScope } from './scope.ts';
 
 /** Paths that every node has, and that hold no data of the service. */

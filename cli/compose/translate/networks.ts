@@ -1,8 +1,8 @@
+import { ComposeLabel } from '../../../common/pure/labels.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { stackNamespaceLabel, type ReleaseNetwork } from '../../../proto/http/release-request.ts';
 import type { ComposeModel, ComposeNetwork, ComposePort } from '../model.ts';
 import type { Place } from './findings.ts';
-import { ComposeLabel } from './labels.ts';
 import { objectName } from './names.ts';
 import type { ServiceScope } from './scope.ts';
 
@@ -102,19 +102,21 @@ export function translatePorts({ service, place, labels }: ServiceScope): JsonRe
     if (service.ports?.length) place.at('ports').ignored('the service uses the host network');
     return [];
   }
-  const ports = new Map<string, { readonly port: ComposePort; readonly address: string }>();
+  const ports = new Map<string, { readonly port: ComposePort; readonly addresses: Set<string> }>();
   for (const [index, given] of (service.ports ?? []).entries()) {
     const here = place.at('ports', index);
     const [published = '', last] = (given.published ?? '').split('-');
     if (last !== undefined) here.changed(`the port is ${published}, the first of the range`);
     const port = { ...given, published: published === '0' ? '' : published };
     const key = `${port.published}:${port.target}/${port.protocol ?? 'tcp'}`;
-    const address = addressOf(given.host_ip);
-    if ((ports.get(key)?.address ?? address) !== address)
-      here.refused('a port can be bound to only one address');
-    ports.set(key, { port, address });
+    const addresses = new Set(ports.get(key)?.addresses).add(addressOf(given.host_ip));
+    if (addresses.has('') && addresses.size > 1)
+      here.refused('a port cannot be bound both to one address and to all');
+    ports.set(key, { port, addresses });
   }
-  const bound = [...ports].flatMap(([key, { address }]) => (address ? `${address}:${key}` : []));
+  const bound = [...ports].flatMap(([key, { addresses }]) =>
+    [...addresses].filter(Boolean).map((address) => `${address}:${key}`),
+  );
   if (bound.length > 0) labels.set(ComposeLabel.portAddresses, bound.join(','));
   return [...ports.values()].map(({ port }) => ({
     Name: port.name,
@@ -129,6 +131,5 @@ export function translatePorts({ service, place, labels }: ServiceScope): JsonRe
 function addressOf(hostIp = ''): string {
   const address = hostIp.replace(/^\[|\]$/g, '');
   if (address === '0.0.0.0' || address === '::') return '';
-  if (address === '::1') return '127.0.0.1';
   return address.includes(':') ? `[${address}]` : address;
 }

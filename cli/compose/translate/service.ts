@@ -1,11 +1,15 @@
-import { RouteLabel, serviceLabels, VolumeLabel } from '../../../common/pure/labels.ts';
+import {
+  ComposeLabel,
+  RouteLabel,
+  serviceLabels,
+  VolumeLabel,
+} from '../../../common/pure/labels.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { stackNamespaceLabel, type ReleaseService } from '../../../proto/http/release-request.ts';
 import { translateContainer } from './container.ts';
 import { readExtension } from './extension.ts';
 import { isSet } from './findings.ts';
 import { translateHostOptions, translateResources } from './host-options.ts';
-import { ComposeLabel } from './labels.ts';
 import {
   translateDependencies,
   translateMode,

@@ -12,6 +12,8 @@ import { newJobWarnings } from './job.ts';
 import { checkRouteSecret } from '../routes/route-secret.ts';
 import { secretReads } from '../secrets/secret.ts';
 import { withBackups } from './backups.ts';
+import { withBehaviours } from './behaviours.ts';
+import { resolveFixedVips } from './fixed-vips.ts';
 import { isPushed, withPushedImage } from './image.ts';
 import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
 import { resolveNetworks } from './networks.ts';
@@ -63,7 +65,8 @@ export function admitService(
   const before = row?.current.spec;
   if (row !== undefined) checkRunsAtHome(view, row, given);
   checkDependencies(view, given, before);
-  const { spec, ...networks } = resolveNetworks(view, given, before);
+  const networks = resolveNetworks(view, given, before);
+  const { spec, claims: vipClaims } = resolveFixedVips(view, id, networks.spec);
   const isBack = request.kind === 'rollback' || request.kind === 'restore';
   const write = row ? updateWrite(row, spec, isBack) : createWrite(view, id, spec);
   checkPortsFree(view, spec, id);
@@ -72,7 +75,7 @@ export function admitService(
   const change = {
     reason: `service ${request.kind}`,
     reads: [...write.reads, ...networks.reads, ...secretReads(view, spec), ...route.reads],
-    claims: [...write.claims, ...portClaims(view, specChange), ...route.claims],
+    claims: [...write.claims, ...portClaims(view, specChange), ...route.claims, ...vipClaims],
     ops: [...write.ops, ...networks.ops, ...route.ops],
     result: [
       ...serviceLabelWarnings(spec),
@@ -83,6 +86,7 @@ export function admitService(
     needsFreshView:
       isPushed(spec) ||
       publishesPorts(spec) ||
+      spec.fixedVips.size > 0 ||
       spec.route !== undefined ||
       hasDependencies(spec) ||
       (row
@@ -132,6 +136,6 @@ function completeSpec(
   // Below its level, the networks are shown in the task template as before.
   const hasLegacyNetworks = spec.hasLegacyNetworks && hasFeature(view, 'legacyNetworks');
   const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks }, role, current);
-  const pinned = withPushedImage(view, given);
+  const pinned = withPushedImage(view, withBehaviours(view, given, current));
   return withVolumeSettings(view, withRoute(view, withHostOptions(pinned, current), current), row);
 }

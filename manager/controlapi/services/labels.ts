@@ -6,6 +6,7 @@ import {
 import { labelWarnings } from '../../../common/pure/label-warnings.ts';
 import { RouteLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { dormantBehaviours } from './behaviours.ts';
 
 /**
  * Copies the `shoal.container.*` labels into the task spec, so that a changed label replaces the tasks and a rollback restores it.
@@ -32,10 +33,11 @@ export function serviceLabelWarnings(spec: ServiceSpec): string[] {
   return [...labelWarnings(spec.labels.keys(), containerLabels), ...hostlessRouteWarnings(spec)];
 }
 
-/** Warnings about the labels that `withHostOptions` or `withRoute` left without effect. */
+/** Warnings about the labels that `withHostOptions`, `withBehaviours` or `withRoute` left without effect. */
 export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   const isRouteDormant = spec.route === undefined && spec.labels.has(RouteLabel.host);
-  return [...dormantOptions(spec).keys(), ...(isRouteDormant ? [RouteLabel.host] : [])].map(
+  const names = [...dormantOptions(spec).keys(), ...dormantBehaviours(spec).keys()];
+  return [...names, ...(isRouteDormant ? [RouteLabel.host] : [])].map(
     (name) =>
       `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`,
   );

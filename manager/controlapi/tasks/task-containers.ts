@@ -2,6 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { TaskContainer, TaskContainerApi } from '../../../common/ports/task-container-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { NodeState, TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import { nodeNameOf, taskName as shortName } from '../../timeline/names.ts';
 import { accessReason } from '../../timeline/reasons.ts';
@@ -23,7 +24,8 @@ export class TaskContainers implements TaskContainerApi {
 
   find(ref: string): TaskContainer | undefined {
     const { view } = this.#parts.proposer;
-    return ref.includes('.') ? findByName(view, ref) : findById(view, ref);
+    const found = ref.includes('.') ? findByName(view, ref) : findById(view, ref);
+    return found ?? findByContainerName(view, ref);
   }
 
   ofTask(taskId: string): TaskContainer | undefined {
@@ -55,14 +57,32 @@ function findByName(view: StoreView, ref: string): TaskContainer | undefined {
   const service = serviceNamed(view, name);
   if (service === undefined) return undefined;
   const tasks = view.tasksOfService(service.id).filter((task) => isInSlot(view, task, slot));
-  const [best] = tasks.toSorted(
-    (a, b) => rank(view, b) - rank(view, a) || b.rowVersion - a.rowVersion,
-  );
+  const best = bestOf(view, tasks);
   if (best === undefined)
     throw new ShoalError('notFound', `No such container: ${ref}: service ${name} has no such task`);
   if (best.slot === 0 && tasks.some((task) => task.nodeId !== best.nodeId && isLive(view, task)))
     throw new ShoalError('invalidArgument', `several nodes are named ${slot}: use the node's id`);
   return containerOf(view, best);
+}
+
+/** Finds the best task of the service whose `shoal.container-name` is `ref`. */
+function findByContainerName(view: StoreView, ref: string): TaskContainer | undefined {
+  const specs = view
+    .services()
+    .map(({ current }) => current)
+    .filter(({ spec }) => spec.behaviours.get(ComposeLabel.containerName) === ref);
+  if (specs.length > 1) {
+    const names = specs.map(({ spec }) => `${spec.name}.1`).toSorted();
+    const message = `several services have the container name ${ref}: use ${names.join(' or ')}`;
+    throw new ShoalError('invalidArgument', message);
+  }
+  const tasks = specs.flatMap(({ serviceId }) => view.tasksOfService(serviceId));
+  const best = bestOf(view, tasks);
+  return best && containerOf(view, best);
+}
+
+function bestOf(view: StoreView, tasks: readonly TaskRow[]): TaskRow | undefined {
+  return tasks.toSorted((a, b) => rank(view, b) - rank(view, a) || b.rowVersion - a.rowVersion)[0];
 }
 
 function isInSlot(view: StoreView, task: TaskRow, slot: string): boolean {

@@ -3,7 +3,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dependenciesOf, parseDependencies } from '../../store/dependency-label.ts';
 import type { StoreView } from '../../store/view.ts';
-import { checkLabelLevel } from './labels.ts';
+import { checkFeatureLevel, checkLabelLevel } from './labels.ts';
 
 /**
  * Validates `shoal.depends-on`. An unchanged label passes, so that a service can still be updated
@@ -19,6 +19,12 @@ export function checkDependencies(view: StoreView, spec: ServiceSpec, current?: 
   const cycle = findCycle(view, spec);
   if (cycle !== undefined) throw labelError(`label ${dependsOnLabel} forms a cycle: ${cycle}`);
   if (parsed.length > 0) checkLabelLevel(view, dependsOnLabel);
+  if (parsed.some(({ condition }) => condition === 'started'))
+    checkFeatureLevel(
+      view,
+      'composeBehaviours',
+      `the condition started in ${dependsOnLabel} needs`,
+    );
 }
 
 /** True when the spec has dependencies. The search for a cycle then needs an up-to-date view. */

@@ -10,7 +10,7 @@ import {
 } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { balancingOf, isSameBalancing } from '../../specs/balancing-labels.ts';
-import { hasFeature } from '../../store/levels.ts';
+import { hasFeature, type Feature } from '../../store/levels.ts';
 import { asksToRebalance } from '../../specs/move-labels.ts';
 
 /**
@@ -51,7 +51,16 @@ export function checkLabelLevel(
   subject: string = `label ${name} needs`,
 ): void {
   // A mistyped `shoal.backup.*` label is stored with the volume settings too.
-  if (hasFeature(cluster, serviceLabels.get(name)?.feature ?? 'volumes')) return;
+  checkFeatureLevel(cluster, serviceLabels.get(name)?.feature ?? 'volumes', subject);
+}
+
+/** @param subject begins the message and ends with its verb. @throws ShoalError `levelTooLow` */
+export function checkFeatureLevel(
+  cluster: { readonly level: number },
+  feature: Feature,
+  subject: string,
+): void {
+  if (hasFeature(cluster, feature)) return;
   throw new ShoalError(
     'levelTooLow',
     `${subject} a newer version of Shoal on every manager: upgrade all managers, then try again`,

@@ -13,7 +13,7 @@ import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { backoffDelayMs } from './backoff.ts';
 import { nodeLoss, type NodeLoss } from './node-health.ts';
-import { shouldRestart } from './policy.ts';
+import { replacesLost, shouldRestart } from './policy.ts';
 
 /**
  * Minimum timeout for the old task to stop before its replacement starts anyway, counted from the
@@ -159,7 +159,10 @@ function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartSt
   }
   const endedAtMs = loss === undefined ? task.appliedAtMs : now.clusterMs;
   // A task that stops for the sake of its volume has not failed, so the restart policy does not apply.
-  const isOwed = loss === 'volume' || shouldRestart(slot, task, endedAtMs);
+  const isOwed =
+    loss === 'volume' ||
+    (loss !== undefined && replacesLost(input.service)) ||
+    shouldRestart(slot, task, endedAtMs);
   const isReplaced = !isTakenOver(input, task) && canHold(view, slot) && isOwed;
   const replacement = isReplaced ? replacementOf(input, task, now) : undefined;
   return [{ kind: 'restart', task, loss, replacement }];

@@ -1,7 +1,9 @@
+import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { RestartCondition } from '../../../proto/gen/specs.ts';
+import { hasBehaviour } from '../../specs/behaviours.ts';
 import { isJobSpec } from '../../store/job.ts';
-import type { TaskRow } from '../../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { Slot } from '../slot/slot.ts';
 
 /** Restart delay used when the restart policy sets none. */
@@ -36,6 +38,11 @@ export function shouldRestart(slot: Slot, task: TaskRow, endedAtMs: number): boo
   const windowMs = (policy?.windowNs ?? 0) / nanosecondsPerMillisecond;
   const fromMs = windowMs > 0 ? endedAtMs - windowMs : 0;
   return countAttempts(slot, task, fromMs) < attemptsMax;
+}
+
+/** True when a task that has to leave its node is replaced, whatever the restart policy says. */
+export function replacesLost({ current }: ServiceRow): boolean {
+  return hasBehaviour(current.spec, ComposeLabel.replaceLost);
 }
 
 function countAttempts(slot: Slot, task: TaskRow, fromMs: number): number {

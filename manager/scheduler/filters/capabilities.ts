@@ -1,5 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
+import { serviceLabels } from '../../../common/pure/labels.ts';
 import { isEncrypted, isOverlay } from '../../../common/pure/network-kinds.ts';
 import { fileReferences } from '../../../common/pure/file-references.ts';
 import { needsFullTemplates } from '../../../common/pure/template/spec-templates.ts';
@@ -24,6 +25,7 @@ const features: Readonly<Record<Capability, string>> = {
   usage: 'usage reports',
   images: 'pushed images',
   volumes: 'volume moves',
+  compose: 'port addresses and other Compose behaviours',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */
@@ -44,6 +46,8 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   const labels = [...spec.labels.keys(), ...(container?.labels.keys() ?? [])];
   if (hasFeature(view, 'shoalLabels') && labels.some((name) => name.startsWith('shoal.')))
     needed.push(Capability.labels);
+  if (spec.behaviours.keys().some((name) => serviceLabels.get(name)?.capability !== undefined))
+    needed.push(Capability.compose);
   const isTemplated = fileReferences(container).some(
     ({ kind, id }) =>
       view.row(kind === 'secret' ? Table.secrets : Table.configs, id)?.spec.templating,

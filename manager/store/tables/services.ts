@@ -161,6 +161,7 @@ function specLevel(spec: ServiceSpec): number {
       publishMode === PublishMode.ingress && protocol !== PortProtocol.tcp,
   );
   return levelNeeded({
+    composeBehaviours: spec.behaviours.size > 0,
     containerOptions: hasContainerOptions(spec.task),
     jobs: isJobSpec(spec),
     legacyNetworks: spec.hasLegacyNetworks,

@@ -144,6 +144,8 @@ const serviceRules: Rules<ServiceSpec> = {
   volumes: true,
   operatorVolumes: true,
   hasLegacyNetworks: true,
+  behaviours: true,
+  fixedVips: true,
 };
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */

@@ -13,6 +13,7 @@ import {
   roleNames,
   updateStateNames,
 } from './enum-names.ts';
+import { bracketed } from '../../../common/pure/port-addresses.ts';
 
 export interface SummarySources {
   readonly warnings: readonly string[];
@@ -143,10 +144,10 @@ function writeService(
     Image,
     RunningImages: running.some((image) => image !== Image) ? running : undefined,
     HasRoute: spec.route !== undefined,
-    Ports: (endpoint?.ports ?? []).map(
-      (port) =>
-        `${port.publishedPort || '*'}:${port.targetPort}/${enumName(protocolNames, port.protocol)}`,
-    ),
+    Ports: (endpoint?.ports ?? []).flatMap(({ addresses, publishedPort, targetPort, protocol }) => {
+      const text = `${publishedPort || '*'}:${targetPort}/${enumName(protocolNames, protocol)}`;
+      return addresses.length === 0 ? text : addresses.map((one) => `${bracketed(one)}:${text}`);
+    }),
     Running: status?.runningTasks ?? 0,
     Desired: status?.desiredTasks ?? 0,
     Update:

@@ -12,6 +12,7 @@ import { omit } from '../../../proto/http/omit.ts';
 import { writeWithDefaults } from './service-defaults.ts';
 import { writeEndpointSpec, writePort, writeServiceSpec } from './service-spec-writer.ts';
 import { updateStateNames, enumName } from './enum-names.ts';
+import type { PortConfig } from '../../../proto/gen/specs.ts';
 
 /** A service as the cluster knows it. */
 export interface ShownService {
@@ -86,7 +87,7 @@ function writeEndpoint({ spec, endpoint }: ShownService): JsonRecord {
   const allocated = (endpoint?.ports.length ?? 0) + (endpoint?.virtualIps.length ?? 0);
   return {
     Spec: spec.endpoint === undefined || allocated === 0 ? {} : writeEndpointSpec(spec.endpoint),
-    Ports: endpoint === undefined ? undefined : omit.empty(endpoint.ports.map(writePort)),
+    Ports: endpoint === undefined ? undefined : omit.empty(endpoint.ports.map(writeOpenPort)),
     VirtualIPs:
       endpoint === undefined
         ? undefined
@@ -110,4 +111,9 @@ function writeUpdateStatus(lifecycle: ServiceLifecycle | undefined): JsonRecord 
     CompletedAt: isOver ? formatRfc3339(completedAtMs) : undefined,
     Message: omit.text(lifecycle.message),
   };
+}
+
+/** `Addresses` is not in Docker's API. It appears only with the label `shoal.ports.address`. */
+function writeOpenPort(port: PortConfig): JsonRecord {
+  return { ...writePort(port), Addresses: omit.empty(port.addresses) };
 }

@@ -208,6 +208,8 @@ const hostChains: readonly NftChain[] = [
     name: 'filter_prerouting',
     hook: 'type filter hook prerouting priority -150;',
     rules: [
+      // Engines before 28 would translate a neighbour's packet for a port that is published on loopback.
+      'iifname != "lo" ip daddr 127.0.0.0/8 drop',
       `iifname ${bridge} ct state invalid,new fib saddr . iif oif missing drop`,
       `${fromPeer} ip daddr @tunnels udp dport ${peerPort} ip daddr set ${peerReportAddress}`,
     ],

@@ -46,6 +46,7 @@ export function containerBody(
   const templates = new SpecTemplates(assignment, node);
   const command = processOf(container, templates);
   const first = attachments[0];
+  const ports = [...assignment.hostPorts, ...assignment.addressedHostPorts];
   return {
     Image: container.pushedImage ? digestOf(container.image) : container.image,
     ...command,
@@ -55,10 +56,10 @@ export function containerBody(
     ...(container.healthcheck === undefined
       ? {}
       : { Healthcheck: healthBody(container.healthcheck) }),
-    ExposedPorts: Object.fromEntries(assignment.hostPorts.map((port) => [portKey(port), {}])),
+    ExposedPorts: Object.fromEntries(ports.map((port) => [portKey(port), {}])),
     HostConfig: hostConfig(task, container, {
       templates,
-      ports: assignment.hostPorts,
+      ports,
       networkName: first?.networkName,
       nameserver: attachments.find(({ nameserver }) => nameserver !== undefined)?.nameserver,
     }),
@@ -204,7 +205,9 @@ function portBindings(ports: readonly PortConfig[]): Record<string, PortBinding[
   const bindings: Record<string, PortBinding[]> = {};
   for (const port of ports) {
     const hostPort = port.publishedPort === 0 ? '' : String(port.publishedPort);
-    (bindings[portKey(port)] ??= []).push({ HostPort: hostPort });
+    const addressed = port.addresses.map((HostIp) => ({ HostIp, HostPort: hostPort }));
+    const own = addressed.length > 0 ? addressed : [{ HostPort: hostPort }];
+    (bindings[portKey(port)] ??= []).push(...own);
   }
   return bindings;
 }

@@ -38,7 +38,13 @@ export class HttpListeners {
 
   /** Listens on exactly these ports. */
   async replace(wanted: readonly HttpListenPort[]): Promise<void> {
-    const unbalanced = { serviceId: '', serviceName: '', options: newBalancing(), targets: [] };
+    const unbalanced = {
+      serviceId: '',
+      serviceName: '',
+      options: newBalancing(),
+      addresses: [],
+      targets: [],
+    };
     const changes = this.#tables.map(({ protocol, table }) => {
       const ports = wanted
         .filter((one) => one.protocol === protocol)

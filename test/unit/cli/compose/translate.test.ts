@@ -93,12 +93,14 @@ describe('ports', () => {
         { target: 53, protocol: 'udp', host_ip: '10.0.0.5' },
       ],
     });
-    expect(label('ports.address')).toBe('127.0.0.1:15432:5432/tcp,10.0.0.5::53/udp');
+    expect(label('ports.address')).toBe(
+      '127.0.0.1:15432:5432/tcp,[::1]:15432:5432/tcp,10.0.0.5::53/udp',
+    );
     expect(spec.endpoint.ports.map((port) => port.publishedPort)).toEqual([80, 15432, 0]);
   });
 
-  test('two addresses of one port are refused', () => {
-    const ports = ['127.0.0.1', '10.0.0.5'].map((ip) => ({
+  test('a port on one address and on all is refused', () => {
+    const ports = ['127.0.0.1', '0.0.0.0'].map((ip) => ({
       target: 1,
       published: '1',
       host_ip: ip,

@@ -55,6 +55,15 @@ function attachmentOf(id: string, address: string): EndpointSet {
 }
 
 describe('DnsZone', () => {
+  it("leads a starting task, and nobody else, to itself by its service's names", () => {
+    const own = '127.50.0.7';
+    const fields = { nodeId: localNode, serving: false, resolvesToSelf: true };
+    const zone = zoneOf({ ...web, members: [...web.members, memberOf('Web.4.d', [own], fields)] });
+    expect([ask(zone, own, 'web'), ask(zone, own, 'www')]).toEqual([[own], [own]]);
+    expect(ask(zone, own, 'tasks.web')).toEqual(['127.50.0.1', '127.50.0.2']);
+    expect(ask(zone, onFront, 'web')).toEqual(['127.50.0.200']);
+  });
+
   it('serves a stopping container whose network was removed, and forgets the network after it', () => {
     const zone = zoneOf(web);
     const topology = { ...completeUpdate([]).topology, networks: [] };

@@ -23,6 +23,7 @@ describe('planProxyPorts', () => {
         {
           port: 8080,
           protocol: 'tcp',
+          addresses: [],
           serviceId: 'web',
           serviceName: '',
           options: { proxy: false, proxyProtocol: 0, clientAffinity: false },

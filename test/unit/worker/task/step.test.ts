@@ -280,3 +280,16 @@ describe('every step', () => {
     );
   });
 });
+
+describe('a task that waits for its first health check', () => {
+  test.each([
+    [TaskState.starting, 'unhealthy', undefined, 'none'],
+    [TaskState.starting, 'healthy', TaskState.running, 'none'],
+    [TaskState.running, 'unhealthy', TaskState.running, 'stop'],
+  ])('in state %i with a container that is %s', (state, health, reported, action) => {
+    const step = stepTask(
+      facts({ state, container: { ...running, health }, waitsForHealth: true }),
+    );
+    expect([step.report?.state, step.action]).toEqual([reported, action]);
+  });
+});

@@ -22,7 +22,7 @@ test('spaces, case and a missing condition are accepted', () => {
 });
 
 test.each([
-  'db:started',
+  'db:running',
   'db,',
   'db cache',
   ':healthy',

@@ -1,0 +1,50 @@
+import {
+  ComposeLabel,
+  isAllowedWord,
+  labelValueError,
+  serviceLabels,
+} from '../../../common/pure/labels.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { StoreView } from '../../store/view.ts';
+import { checkLabelLevel } from '../validate/labels.ts';
+import { withPortAddresses } from './port-addresses.ts';
+
+const containerName = /^[a-z\d][\w.-]{0,254}$/i;
+
+/**
+ * Stores the labels of `ComposeLabel` that are in effect beside the spec. A label that an older
+ * release stored stays without effect until its value changes.
+ *
+ * @param current the spec that this one replaces, if any
+ * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ */
+export function withBehaviours(
+  view: StoreView,
+  spec: ServiceSpec,
+  current?: ServiceSpec,
+): ServiceSpec {
+  const dormant = current === undefined ? undefined : dormantBehaviours(current);
+  const behaviours = new Map(asked(spec).filter(([name, value]) => dormant?.get(name) !== value));
+  for (const [name, value] of behaviours) {
+    const isValid =
+      name === ComposeLabel.containerName
+        ? containerName.test(value)
+        : isAllowedWord(name, value.toLowerCase());
+    if (!isValid) throw labelValueError(name, value.slice(0, 100));
+    checkLabelLevel(view, name);
+  }
+  return withPortAddresses(view, { ...spec, behaviours }, current);
+}
+
+/** The labels that the spec has and that are not in effect. */
+export function dormantBehaviours(spec: ServiceSpec): ReadonlyMap<string, string> {
+  return new Map(asked(spec).filter(([name]) => !spec.behaviours.has(name)));
+}
+
+function asked({ labels }: ServiceSpec): readonly (readonly [string, string])[] {
+  return Object.values(ComposeLabel)
+    .map((name) => [name, labels.get(name)?.trim() ?? ''] as const)
+    .filter(
+      ([name, value]) => !['', serviceLabels.get(name)?.default].includes(value.toLowerCase()),
+    );
+}
