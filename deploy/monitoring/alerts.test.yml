@@ -34,6 +34,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="global-service-empty", service="web"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="release-failed", stack="shop"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-paused", service="web"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-held", service="web"}
@@ -85,6 +87,12 @@ tests:
           - exp_labels: { severity: warning, kind: global-service-empty, service: web }
             exp_annotations:
               summary: Global service web has no task on any node. Run shoal status.
+      - alertname: ShoalReleaseFailed
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: release-failed, stack: shop }
+            exp_annotations:
+              summary: The latest release of stack shop has failed or is stuck. Run shoal status.
       - alertname: ShoalRolloutPaused
         eval_time: 1m
         exp_alerts:
