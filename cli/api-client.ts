@@ -13,20 +13,21 @@ type Body = string | Uint8Array | undefined;
 
 /** A client of the daemon's API. It keeps connections open between calls: dispose it, or the process does not exit. */
 export class ApiClient implements DaemonApi, Disposable {
-  readonly #target: Target;
+  readonly #target: Target | Transport;
   #opened: Transport | undefined;
 
   /** The target is resolved at the first call, so that `shoal context` works while the current context is broken. */
-  constructor(target: Target) {
+  constructor(target: Target | Transport) {
     this.#target = target;
   }
 
-  get #transport(): Transport {
-    return (this.#opened ??= openTransport(resolveEndpoint(this.#target)));
+  get transport(): Transport {
+    const target = this.#target;
+    return (this.#opened ??= 'agent' in target ? target : openTransport(resolveEndpoint(target)));
   }
 
   get #host(): string {
-    return this.#transport.host;
+    return this.transport.host;
   }
 
   async call(request: ApiRequest, signal: AbortSignal): Promise<unknown> {
@@ -81,31 +82,41 @@ export class ApiClient implements DaemonApi, Disposable {
     signal: AbortSignal,
     headers: Readonly<Record<string, string>> = {},
   ): Promise<IncomingMessage> {
-    const query = new URLSearchParams(request.query ?? {}).toString();
-    const transport = this.#transport;
+    const query = new URLSearchParams(
+      Object.entries(request.query ?? {}).flatMap(([name, values]) =>
+        [values].flat().map((value): [string, string] => [name, value]),
+      ),
+    ).toString();
+    const { transport } = this;
     const options = {
       method: request.method,
       path: query === '' ? request.path : `${request.path}?${query}`,
-      headers: { 'User-Agent': 'shoal', ...contentHeaders(body), ...headers },
+      headers: { 'User-Agent': 'shoal', ...contentHeaders(body), ...request.headers, ...headers },
       signal,
     };
+    const source: { failure?: unknown } = {};
     try {
-      return await this.#exchange(transport.request(options), body);
+      const outgoing = transport.request(options);
+      const response = this.#responseTo(outgoing, request);
+      if (request.upload === undefined) outgoing.end(body);
+      else sendArchive(outgoing, request.upload, (error) => (source.failure = error));
+      return await response;
     } catch (error) {
       if (signal.aborted) throw signal.reason;
+      if ('failure' in source) throw source.failure;
       throw this.#explain(error);
     }
   }
 
-  #exchange(request: ClientRequest, body: Body): Promise<IncomingMessage> {
+  #responseTo(request: ClientRequest, { isSlow }: ApiRequest): Promise<IncomingMessage> {
     return new Promise((resolve, reject) => {
       request.once('response', resolve);
       request.once('upgrade', (response, socket, head) => {
         if (head.length > 0) socket.unshift(head);
         resolve(response);
       });
-      request.once('error', reject);
-      request.setTimeout(limits.clientAnswerMs, () => {
+      request.on('error', reject);
+      request.setTimeout(isSlow === true ? 0 : limits.clientAnswerMs, () => {
         const seconds = String(limits.clientAnswerMs / 1000);
         request.destroy(
           new CliError(
@@ -113,7 +124,6 @@ export class ApiClient implements DaemonApi, Disposable {
           ),
         );
       });
-      request.end(body);
     });
   }
 
@@ -162,6 +172,8 @@ export class ApiClient implements DaemonApi, Disposable {
     if (error instanceof CliError) return error;
     const code = String(at(error, 'code'));
     const why = error instanceof Error ? error.message : String(error);
+    if (this.transport.isEngine === true)
+      return new CliError(`lost the Docker Engine at ${this.#host}: ${why}`, undefined, error);
     if (!this.#host.startsWith('unix:')) {
       const message = `cannot reach the Shoal daemon at ${this.#host}: ${why}${remoteHint(code)}`;
       return new CliError(message, undefined, error);
@@ -182,6 +194,23 @@ export class ApiClient implements DaemonApi, Disposable {
     }
     return new CliError(`lost the Shoal daemon at ${this.#host}: ${why}`, undefined, error);
   }
+}
+
+/** An archive that fails breaks the connection off, so that the daemon does not take it for complete. */
+function sendArchive(
+  request: ClientRequest,
+  archive: AsyncIterable<Uint8Array>,
+  failed: (error: unknown) => void,
+): void {
+  const source = process
+    .getBuiltinModule('node:stream')
+    .Readable.from(archive, { objectMode: false });
+  source.on('error', (error) => {
+    failed(error);
+    request.destroy(error);
+  });
+  request.setHeader('Content-Type', 'application/x-tar').on('close', () => source.destroy());
+  source.pipe(request);
 }
 
 function remoteHint(code: string): string {

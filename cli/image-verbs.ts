@@ -9,14 +9,19 @@ import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from './ve
 export function addImageVerbs(program: Command, { run, lazy }: VerbPorts): void {
   program
     .command('push')
-    .description("make an image of this manager's engine usable on every node, without a registry")
-    .argument('<image>', 'NAME or NAME:TAG')
+    .description(
+      "make images of this machine's or the manager's engine usable on every node, without a registry",
+    )
+    .argument('<image...>', 'NAME or NAME:TAG')
     .option('--from <node>', "take the image from this node's engine instead")
     .option('--copies <count>', 'nodes that hold it at once; the others fetch it when they need it')
     .option('-q, --quiet', 'print only the pinned image')
-    .action(async (image: string, flags: PushFlags) => {
+    .action(async (images: string[], flags: PushFlags) => {
       const { runPush } = await import('./commands/images.ts');
-      await run((context, signal) => runPush(context, { image, flags }, signal));
+      const { dockerHost } = await import('./docker-host.ts');
+      await run((context, signal) =>
+        runPush(context, { images, flags, docker: dockerHost() }, signal),
+      );
     });
   const image = program.command('image').description('manage pushed images');
   lazy.add(program, image, () => {

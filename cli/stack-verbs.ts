@@ -29,8 +29,13 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
         const { runDeploy } = await import('./commands/stack/deploy.ts');
         const { composeHost } = await import('./compose-host.ts');
         const { projectDisk: disk } = await import('./project-disk.ts');
+        const { dockerHost } = await import('./docker-host.ts');
         await run((context, signal) =>
-          runDeploy(context, { stack, flags, host: composeHost(), disk }, signal),
+          runDeploy(
+            context,
+            { stack, flags, host: composeHost(), disk, docker: dockerHost() },
+            signal,
+          ),
         );
       });
   });

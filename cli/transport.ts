@@ -6,12 +6,14 @@ import { printable } from './render/text.ts';
 
 /** The longest path of a unix socket, in bytes (108 with the closing zero). */
 const socketPathBytesMax = 107;
-const agentOptions = { keepAlive: true, maxSockets: 4 };
+const agentOptions = { keepAlive: true, maxSockets: 32 };
 
 /** Opens HTTP requests to one daemon, over its unix socket or over TLS. */
 export interface Transport {
   readonly host: string;
   readonly agent: Agent;
+  /** True if the daemon is the client's own Docker Engine. */
+  readonly isEngine?: boolean;
   request(
     options: Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders },
   ): ClientRequest;

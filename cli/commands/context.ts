@@ -6,9 +6,14 @@ export interface ApiRequest {
   readonly method: 'GET' | 'POST' | 'DELETE';
   /** The request path, with any names already escaped; see `apiPath`. */
   readonly path: string;
-  readonly query?: Readonly<Record<string, string>>;
+  readonly query?: Readonly<Record<string, string | readonly string[]>>;
+  readonly headers?: Readonly<Record<string, string>>;
   /** A `Uint8Array` is sent as it is, anything else as JSON. */
   readonly body?: unknown;
+  /** A tar archive that is streamed in place of `body`. If it throws, so does the request. */
+  readonly upload?: AsyncIterable<Uint8Array> | undefined;
+  /** Lifts the time limit for the response to begin. */
+  readonly isSlow?: boolean;
 }
 
 /** The daemon's API, as the commands call it. */

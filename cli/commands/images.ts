@@ -1,10 +1,20 @@
 import { humanBytes } from '../../common/pure/byte-size.ts';
-import type { ListedImage, PushLine, PushProgress } from '../../proto/http/images.ts';
+import type { ImagePush, ListedImage } from '../../proto/http/images.ts';
 import { isPlainTable, renderList } from '../render/format.ts';
-import { printable, shortId } from '../render/text.ts';
-import { CliError, usageError, type CommandContext, type OutputFlags } from './context.ts';
+import { shortId } from '../render/text.ts';
+import { findImage, getJson } from './build/engine.ts';
+import type { DockerHost } from './build/host.ts';
+import { pushImage, uploadImage } from './build/push-image.ts';
+import {
+  CliError,
+  DaemonError,
+  usageError,
+  type CommandContext,
+  type DaemonApi,
+  type OutputFlags,
+} from './context.ts';
 import { printJson } from './resources.ts';
-import { callRoute, routeRequest } from './shoal-api.ts';
+import { callRoute } from './shoal-api.ts';
 
 /** Holders that `image ls` names; it counts the others. */
 const namedHolders = 5;
@@ -15,46 +25,68 @@ export interface PushFlags {
   readonly quiet?: boolean;
 }
 
+interface PushArgs {
+  readonly images: readonly string[];
+  readonly flags: PushFlags;
+  readonly docker: DockerHost;
+}
+
 /** `push`: prints each node's progress, then the pinned image. It fails if a node that is up did not get its copy. */
 export async function runPush(
   context: CommandContext,
-  { image, flags }: { readonly image: string; readonly flags: PushFlags },
+  { images, flags, docker }: PushArgs,
   signal: AbortSignal,
 ): Promise<void> {
   if (flags.copies !== undefined && !/^[1-9]\d{0,5}$/.test(flags.copies))
     throw usageError('--copies must be a whole number of at least 1');
-  const body = { Image: image, From: flags.from, Copies: Number(flags.copies ?? 0) };
-  const chunks = await context.api.stream(
-    routeRequest('POST /shoal/images/push', { body }),
-    signal,
-  );
-  const failures: string[] = [];
-  let pinned = '';
-  for await (const line of jsonLines(chunks)) {
-    if (!('State' in line)) pinned = `${line.Tag}@${line.ID}`;
-    else if (line.State === 'failed') failures.push(progressText(line));
-    else if (flags.quiet !== true) context.err(`${progressText(line)}\n`);
+  const report = (line: string): void => {
+    if (flags.quiet !== true) context.err(`${line}\n`);
+  };
+  using engine = flags.from === undefined ? await docker.openEngine(signal) : undefined;
+  const errors: string[] = [];
+  for (const tag of new Set(images)) {
+    try {
+      const source = engine && (await sendOwnImage(context, { engine, tag }, report, signal));
+      const body = { Image: tag, ...source, From: flags.from, Copies: Number(flags.copies ?? 0) };
+      const { pinned, failures } = await pushImage(context, body, report, signal);
+      context.out(`${pinned}\n`);
+      if (failures.length > 0)
+        errors.push('the image is pushed, but these nodes have no copy:', ...failures);
+    } catch (error) {
+      if (!(error instanceof DaemonError)) throw error;
+      errors.push(error.message);
+    }
   }
-  if (pinned === '') throw new CliError('the manager stopped before the push ended: push again');
-  context.out(`${printable(pinned)}\n`);
-  if (failures.length > 0)
+  if (errors.length > 0) throw new CliError(errors.join('\n'));
+}
+
+/** Sends the manager the client's image of a tag. Undefined if the tag of the manager's engine is to be pushed. */
+async function sendOwnImage(
+  context: CommandContext,
+  { engine, tag }: { readonly engine: DaemonApi; readonly tag: string },
+  report: (line: string) => void,
+  signal: AbortSignal,
+): Promise<ImagePush | undefined> {
+  // The manager explains what is wrong with any other reference.
+  if (!/^(?!sha256:)[a-z\d][\w./:-]*$/i.test(tag) || tag.includes('..')) return undefined;
+  const image = await findImage(engine, tag, signal).catch((error: unknown) => {
+    if (!(error instanceof DaemonError)) throw error;
+  });
+  if (image === undefined) return undefined;
+  const theirs = await findImage(context.api, tag, signal).catch((error: unknown) => {
+    if (!(error instanceof DaemonError && error.status === 403)) throw error;
+    throw new CliError('pushing an image needs the admin role');
+  });
+  if (theirs?.id === image.id) return undefined;
+  if ((await getJson(context.api, '/shoal/stacks', signal)) === undefined) {
+    if (theirs !== undefined) return undefined;
     throw new CliError(
-      ['the image is pushed, but these nodes have no copy:', ...failures].join('\n'),
+      "this manager takes images only from a node's engine: upgrade it to 0.3.0 or later",
     );
-}
-
-function progressText({ Node, State, Message }: PushProgress): string {
-  return printable(`${Node}: ${State === 'skipped' ? 'skipped: ' : ''}${Message}`);
-}
-
-async function* jsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator<PushLine> {
-  const decoder = new TextDecoder();
-  let rest = '';
-  for await (const chunk of chunks) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
-    rest = lines.pop() ?? '';
-    for (const line of lines) yield JSON.parse(line) as PushLine;
   }
+  if (theirs !== undefined)
+    report(`the manager's engine has another ${tag}: to push that one, use --from`);
+  return { Image: await uploadImage(context, { engine, image }, report, signal), As: tag };
 }
 
 /** `image ls` */

@@ -95,6 +95,22 @@ export interface ComposeBuild {
   readonly dockerfile_inline?: string;
   readonly target?: string;
   readonly args?: Named<string | null>;
+  readonly labels?: Labels;
+  readonly tags?: readonly string[];
+  readonly platforms?: readonly string[];
+  readonly network?: string;
+  readonly no_cache?: boolean;
+  readonly no_cache_filter?: readonly string[];
+  readonly pull?: boolean;
+  readonly cache_from?: readonly string[];
+  readonly cache_to?: readonly string[];
+  readonly shm_size?: Bytes;
+  readonly extra_hosts?: readonly string[];
+  readonly ulimits?: ComposeService['ulimits'];
+  readonly secrets?: readonly ComposeFileUse[];
+  readonly ssh?: readonly string[];
+  readonly additional_contexts?: Named<string>;
+  readonly entitlements?: readonly string[];
 }
 
 export interface ComposeHealthcheck {

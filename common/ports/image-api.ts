@@ -20,6 +20,8 @@ export interface LoginApi {
 
 export interface PushRequest {
   readonly image: string;
+  /** The image's id in the source's engine, if the tag does not name it there. */
+  readonly sourceId?: string | undefined;
   /** The node whose engine has the image. */
   readonly from: string;
   /** How many nodes get a copy now, the source included; 0 for all. */

@@ -25,7 +25,10 @@ export interface ListedImage {
 }
 
 export interface ImagePush {
+  /** A tag, or with `As` an image id. */
   readonly Image: string;
+  /** The tag under which the cluster knows the image. No engine needs to have it. */
+  readonly As?: string | undefined;
   /** The node whose engine has the image. The default is the node that is asked. */
   readonly From?: string | undefined;
   /** The number of nodes that should hold the image. Without it, or with 0, every node gets it. */

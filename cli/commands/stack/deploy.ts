@@ -4,11 +4,13 @@ import type { ComposeHost } from '../../compose/load/sources.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { renderPlan } from '../../render/stacks.ts';
 import { printable } from '../../render/text.ts';
+import type { DockerHost } from '../build/host.ts';
 import { loadProject } from '../compose-project.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
 import { isNotFound, printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { followRelease } from './follow.ts';
+import { ProjectImages } from './images.ts';
 import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
 import { uploadTrees } from './upload-trees.ts';
@@ -23,12 +25,13 @@ export interface DeployArgs {
   readonly flags: DeployFlags;
   readonly host: ComposeHost;
   readonly disk: ProjectDisk;
+  readonly docker: DockerHost;
 }
 
 /** `shoal deploy`. Nothing changes in the cluster until the whole plan is accepted. */
 export async function runDeploy(
   context: CommandContext,
-  { stack, flags, host, disk }: DeployArgs,
+  { stack, flags, host, disk, docker }: DeployArgs,
   signal: AbortSignal,
 ): Promise<void> {
   const { projectName = stack } = flags;
@@ -38,7 +41,7 @@ export async function runDeploy(
   const project = loadProject(context, { ...flags, projectName }, host);
   const { name } = project.model;
   const prepared = prepareProject(project, disk, await rememberedClasses(context, name, signal));
-  const { request, paths, builds } = prepared;
+  const { request, paths, recipes } = prepared;
   const body: DeployRequest = {
     ...request,
     Services: request.Services.map((one) => (flags.pull === true ? { ...one, Pull: true } : one)),
@@ -46,24 +49,28 @@ export async function runDeploy(
     PathClasses: prepared.classes,
     TimeoutSeconds,
   };
+  const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
+  using images = new ProjectImages({ context, docker, disk, locate });
+  const unbuilt = recipes.flatMap(({ tags }) => tags.map((Tag) => ({ Tag })));
   const pending = {
-    PendingImages: builds.map(({ tag }) => ({ Tag: tag })),
+    PendingImages: flags.plan === true ? unbuilt : await images.build(recipes, signal),
     PendingTrees: paths.flatMap(({ tree }) => tree?.hash ?? []),
   };
-  const plan = await callRoute(
+  const planned = await callRoute(
     context,
     'POST /shoal/stacks/:name/plan',
     { name, body: { ...body, ...pending } },
     signal,
   );
+  const plan = await images.withHints(planned, signal);
   printPlan(context, plan, prepared, flags);
-  const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
   const Answers = await acceptPlan(
     context,
     { plan, flags, locate, more: paths.flatMap(pathQuestions) },
     signal,
   );
   if (Answers === undefined) return;
+  await images.push(signal);
   await uploadTrees(
     context,
     paths,

@@ -1,5 +1,6 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
+import { readRecipes, type Recipe } from '../../compose/build/recipes.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { readProjectPaths, type ProjectPath } from '../../compose/paths/project-paths.ts';
@@ -12,7 +13,8 @@ import { CliError } from '../context.ts';
 const maxFileBytes = 1024 * 1024;
 
 /** A project as the cluster will get it. */
-export interface PreparedProject extends Omit<Translation, 'findings'> {
+export interface PreparedProject extends Pick<Translation, 'request'> {
+  readonly recipes: readonly Recipe[];
   readonly paths: readonly ProjectPath[];
   readonly classes: Readonly<Record<string, string>>;
   /** The keys that are changed or ignored, as `FILE:LINE: KEY: MESSAGE`. */
@@ -29,20 +31,21 @@ export function prepareProject(
   remembered: Readonly<Record<string, string>>,
 ): PreparedProject {
   const { paths, classes, projectMount, ...read } = readProjectPaths(project, disk, remembered);
-  const { findings, ...translation } = translateProject(project.model, {
+  const { findings, request, builds } = translateProject(project.model, {
     projectMount,
     variable: project.variable,
     readFile: (path) =>
       readFile(disk, path.startsWith('/') ? path : `${project.directory}/${path}`),
   });
-  const all = [...read.findings, ...findings];
+  const { recipes, ...built } = readRecipes(project, builds, disk);
+  const all = [...read.findings, ...findings, ...built.findings];
   const text = ({ kind, path, message }: Finding): string =>
     printable(
       `${project.locate(path)}: ${keyText(path)}: ${kind === 'ignored' ? 'ignored: ' : ''}${message}`,
     );
   const refused = all.filter(({ kind }) => kind === 'refused');
   if (refused.length > 0) throw new CliError(refused.map(text).join('\n'));
-  return { ...translation, paths, classes, notes: all.map(text) };
+  return { request, recipes, paths, classes, notes: all.map(text) };
 }
 
 function keyText(path: Finding['path']): string {

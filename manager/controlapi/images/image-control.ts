@@ -53,14 +53,17 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     this.#nodes = nodes;
   }
 
-  async push(context: RequestContext, { image, from, copies }: PushRequest): Promise<Push> {
+  async push(context: RequestContext, request: PushRequest): Promise<Push> {
+    const { image, sourceId, from, copies } = request;
     const { signal } = context;
     if (!isImageReference(image) || digestOf(image) !== '' || image.startsWith('sha256:'))
       throw new ShoalError('invalidArgument', 'give the image as NAME or NAME:TAG, such as api:42');
+    if (sourceId !== undefined && !/^sha256:[0-9a-f]{64}$/.test(sourceId))
+      throw new ShoalError('invalidArgument', 'with As, Image must be an image id');
     const tag = canonicalTag(image);
     const view = await this.#freshView(signal);
     const source = findNode(view, from);
-    const { imageId, platform, sizeBytes } = await this.#describe(source, tag, signal);
+    const { imageId, platform, sizeBytes } = await this.#describe(source, sourceId ?? tag, signal);
     if (!view.nodes().some((node) => platformOf(node) === platformText(platform))) {
       throw new ShoalError(
         'invalidArgument',

@@ -11,7 +11,8 @@ export function imageRoutes({ control }: ApiParts): readonly Route[] {
   const push = async (call: ShoalCall<'POST /shoal/images/push'>): Promise<Response> => {
     const fields = await call.body();
     const begun = await control.cluster().images.push(call.context, {
-      image: fields.text('Image'),
+      image: fields.text('As') || fields.text('Image'),
+      sourceId: fields.text('As') === '' ? undefined : fields.text('Image'),
       from: fields.text('From') || control.facts().nodeId,
       copies: fields.count32('Copies'),
     });

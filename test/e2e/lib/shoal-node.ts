@@ -118,7 +118,10 @@ export class ShoalNode implements AsyncDisposable {
   }
 
   async shoal(...args: readonly string[]): Promise<CommandResult> {
-    return await runCommand([shoalProgram, ...args], { SHOAL_HOST: `unix://${this.socketPath}` });
+    return await runCommand([shoalProgram, ...args], {
+      SHOAL_HOST: `unix://${this.socketPath}`,
+      DOCKER_HOST: `unix://${this.engine.socketPath}`,
+    });
   }
 
   /** Containers of the swarm on the engine, ended ones too, by id: `{ id: "web.1.<task> running" }`. */

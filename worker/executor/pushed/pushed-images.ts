@@ -12,8 +12,8 @@ import { SingleFlight } from '../../../common/run/single-flight.ts';
 import { newFindImageRequest, newReportImageRequest } from '../../../proto/gen/images.ts';
 import type { FindImageResponse, ImageHolder } from '../../../proto/gen/images.ts';
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
-import { TarReader } from './tar.ts';
-import { untaggedArchive } from './untagged-archive.ts';
+import { TarReader } from '../../../common/run/image-archive/tar.ts';
+import { untaggedArchive } from '../../../common/run/image-archive/untagged-archive.ts';
 
 /** Holders that a node tries for one image. */
 const maxImageSources = 8;

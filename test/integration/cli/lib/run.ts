@@ -17,7 +17,15 @@ export function runShoal(
   input: Uint8Array | string = '',
   variables: Readonly<Record<string, string>> = {},
 ): Promise<Outcome> {
-  const env = { PATH: '/usr/bin:/bin', SHOAL_HOST: host, GREETING: 'hello', ...variables };
+  // The command must never find this machine's engine.
+  const DOCKER_HOST = `unix://${import.meta.dirname}/no-engine.sock`;
+  const env = {
+    PATH: '/usr/bin:/bin',
+    SHOAL_HOST: host,
+    DOCKER_HOST,
+    GREETING: 'hello',
+    ...variables,
+  };
   return new Promise((resolve) => {
     const child = execFile(launcher, [...args], { env }, (_, out, err) => {
       resolve({ code: child.exitCode ?? -1, out, err });

@@ -11,8 +11,8 @@ import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { imageServer } from '../../../../../worker/executor/pushed/image-server.ts';
 import { keeperTag } from '../../../../../worker/executor/pushed/pushed-images.ts';
-import { TarReader } from '../../../../../worker/executor/pushed/tar.ts';
-import { untaggedArchive } from '../../../../../worker/executor/pushed/untagged-archive.ts';
+import { TarReader } from '../../../../../common/run/image-archive/tar.ts';
+import { untaggedArchive } from '../../../../../common/run/image-archive/untagged-archive.ts';
 import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 
 const { signal } = new AbortController();

@@ -1,6 +1,6 @@
-import { concatBytes } from '../../../common/pure/bytes.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { concatBytes } from '../../pure/bytes.ts';
+import { ShoalError } from '../../pure/errors.ts';
+import { encodeUtf8 } from '../../pure/utf8.ts';
 
 export const blockBytes = 512;
 
@@ -11,6 +11,8 @@ export interface TarEntry {
   readonly type: string;
   readonly size: number;
   readonly link: string;
+  /** The permission bits of an entry that is written. */
+  readonly mode?: number;
 }
 
 export function damaged(reason: string): ShoalError {
@@ -49,6 +51,10 @@ export class TarReader {
     }
   }
 
+  async skip(count: number): Promise<void> {
+    for await (const _ of this.chunks(count));
+  }
+
   async whole(count: number): Promise<Uint8Array> {
     const parts: Uint8Array[] = [];
     for await (const chunk of this.chunks(count)) parts.push(chunk);
@@ -56,18 +62,29 @@ export class TarReader {
   }
 }
 
+/** A reader of `chunks`. Disposing it ends their iteration. */
+export function readerOf(
+  chunks: AsyncIterable<Uint8Array>,
+): AsyncDisposable & { readonly reader: TarReader } {
+  const iterator = chunks[Symbol.asyncIterator]();
+  return {
+    reader: new TarReader(async () => (await iterator.next()).value as Uint8Array | undefined),
+    [Symbol.asyncDispose]: async () => void (await iterator.return?.()),
+  };
+}
+
 /** The length of an entry's content, padded to whole blocks. */
 export function padded(size: number): number {
   return Math.ceil(size / blockBytes) * blockBytes;
 }
 
-export function tarHeader({ name, type, size, link }: TarEntry): Uint8Array {
+export function tarHeader({ name, type, size, link, mode }: TarEntry): Uint8Array {
   const block = new Uint8Array(blockBytes);
   const put = (start: number, text: string): void => {
     block.set(encodeUtf8(text), start);
   };
   put(0, name);
-  put(100, type === '5' ? '0000755' : '0000644');
+  put(100, (mode ?? (type === '5' ? 0o755 : 0o644)).toString(8).padStart(7, '0'));
   if (size < 8 ** 11) put(124, size.toString(8).padStart(11, '0'));
   else {
     // GNU's binary form, for 8 GiB and more.

@@ -1,5 +1,5 @@
-import { isShoalError } from '../../../common/pure/errors.ts';
-import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { isShoalError } from '../../pure/errors.ts';
+import { decodeUtf8, encodeUtf8 } from '../../pure/utf8.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { parseUntrustedJson } from '../../../proto/http/json.ts';
 import { blockBytes, damaged, padded, tarFile, tarHeader } from './tar.ts';
@@ -21,13 +21,18 @@ const listings: ReadonlySet<string> = new Set(['manifest.json', 'index.json', 'r
  * Only known entries pass, under new headers, so the engine cannot read the archive differently from this code. The manifest comes last, so
  * an archive that breaks off loads nothing.
  *
+ * @param omitted the entries to leave out
  * @throws ShoalError `corrupt`
  */
-export async function* untaggedArchive(reader: TarReader): AsyncGenerator<Uint8Array> {
+export async function* untaggedArchive(
+  reader: TarReader,
+  omitted: ReadonlySet<string> = new Set(),
+): AsyncGenerator<Uint8Array> {
   const texts = new Map<string, string>();
   for (let entry = await nextEntry(reader); entry; entry = await nextEntry(reader)) {
     if (entry.type === '0' && listings.has(entry.name))
       texts.set(entry.name, await readText(reader, entry));
+    else if (omitted.has(entry.name)) await reader.skip(padded(entry.size));
     else if (isContent(entry)) {
       yield tarHeader(entry);
       yield* reader.chunks(padded(entry.size));
@@ -42,12 +47,29 @@ export async function* untaggedArchive(reader: TarReader): AsyncGenerator<Uint8A
     const manifests = [{ mediaType, digest, size: image.count('size') }];
     yield jsonFile('index.json', { schemaVersion: 2, manifests });
   }
-  const manifest = texts.get('manifest.json') ?? '[]';
-  const image = onlyImage(`{"images":${manifest}}`, (root) => root.children('images'));
+  const image = manifestImage(texts.get('manifest.json'));
   yield jsonFile('manifest.json', [
     { Config: image.text('Config'), Layers: image.texts('Layers') },
   ]);
   yield new Uint8Array(2 * blockBytes);
+}
+
+/** The entries that only the lowest `count` layers need. */
+export async function lowerLayerFiles(reader: TarReader, count: number): Promise<Set<string>> {
+  const links = new Map<string, string>();
+  let manifest: string | undefined;
+  for (let entry = await nextEntry(reader); entry; entry = await nextEntry(reader)) {
+    if (entry.type === '2') links.set(entry.name, entry.link.replace('../', ''));
+    if (entry.name === 'manifest.json') manifest = await readText(reader, entry);
+    else await reader.skip(padded(entry.size));
+  }
+  const layers = manifestImage(manifest).texts('Layers');
+  const needed = new Set(layers.slice(count).flatMap((name) => [name, links.get(name)]));
+  return new Set(layers.filter((name) => !needed.has(name)));
+}
+
+function manifestImage(manifest = '[]'): JsonFields {
+  return onlyImage(`{"images":${manifest}}`, (root) => root.children('images'));
 }
 
 /** Of a PAX header only the size counts, which a layer of 8 GiB or more needs. */

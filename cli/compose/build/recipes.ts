@@ -1,0 +1,169 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { decodeText } from '../../../common/pure/text.ts';
+import type { ComposeProject } from '../load/load.ts';
+import { resolvePath } from '../load/posix-path.ts';
+import type { ComposeBuild } from '../model.ts';
+import type { ProjectDisk } from '../paths/disk.ts';
+import { Place, type Finding } from '../translate/findings.ts';
+import type { ImageBuild } from '../translate/translate.ts';
+import { scanDockerfile } from './dockerfile.ts';
+
+const handledKeys = `context dockerfile dockerfile_inline target args labels tags platforms network
+  no_cache no_cache_filter pull cache_from cache_to shm_size extra_hosts ulimits secrets ssh
+  additional_contexts entitlements`;
+
+/** The keys that only the `docker` program with BuildKit can pass on. */
+export const buildKitKeys = [
+  'secrets',
+  'ssh',
+  'additional_contexts',
+  'entitlements',
+  'cache_to',
+  'no_cache_filter',
+] as const;
+
+/** One build, which several services may share. */
+export interface Recipe {
+  /** The first service that has this build. */
+  readonly service: string;
+  /** The tags that services run. */
+  readonly tags: readonly string[];
+  readonly build: ComposeBuild;
+  readonly platform: string | undefined;
+  readonly args: ReadonlyMap<string, string>;
+  /** The Dockerfile's content. Undefined if it is in a remote context. */
+  readonly dockerfile: string | undefined;
+  readonly needsBuildKit: boolean;
+  readonly secrets: readonly BuildSecret[];
+  /** `additional_contexts`, with the images of services in place of their names. */
+  readonly contexts: readonly (readonly [name: string, source: string])[];
+  /** The images that it is built from. */
+  readonly sources: readonly string[];
+}
+
+export interface BuildSecret {
+  readonly id: string;
+  readonly file: string | undefined;
+  readonly value: string;
+}
+
+/** Returns the project's builds, each after those that it is built from. They must not run if a finding is `refused`. */
+export function readRecipes(
+  project: ComposeProject,
+  builds: readonly ImageBuild[],
+  disk: ProjectDisk,
+): { readonly recipes: readonly Recipe[]; readonly findings: readonly Finding[] } {
+  const findings: Finding[] = [];
+  const placeOf = (service: string): Place => new Place(findings, ['services', service, 'build']);
+  const byContent = new Map<string, Recipe>();
+  for (const one of builds) {
+    const place = placeOf(one.service);
+    const recipe = readRecipe({ project, builds, disk }, one, place);
+    const key = JSON.stringify([one.build, recipe.platform]);
+    const first = byContent.get(key) ?? recipe;
+    const rival = [...byContent.values()].find((other) => other !== first && makes(other, one.tag));
+    if (rival) place.refused(`${rival.service} builds the same image differently: give it another`);
+    byContent.set(key, { ...first, tags: [...new Set([...first.tags, one.tag])] });
+  }
+  const waiting = new Set(byContent.values());
+  const recipes: Recipe[] = [];
+  for (const first of waiting) {
+    while (waiting.has(first)) {
+      const next = [...waiting].find((recipe) => basesOf(recipe, [...waiting]).length === 0);
+      if (next === undefined) placeOf(first.service).refused('the builds depend on each other');
+      recipes.push(next ?? first);
+      waiting.delete(next ?? first);
+    }
+  }
+  return { recipes, findings };
+}
+
+/** The other builds whose images `recipe` uses. */
+export function basesOf(recipe: Recipe, all: readonly Recipe[]): readonly Recipe[] {
+  return all.filter(
+    (other) => other !== recipe && recipe.sources.some((image) => makes(other, image)),
+  );
+}
+
+export function isRemoteContext({ context }: ComposeBuild): boolean {
+  return !context.startsWith('/');
+}
+
+export function dockerfilePath({ context, dockerfile = 'Dockerfile' }: ComposeBuild): string {
+  return resolvePath(context, dockerfile);
+}
+
+function makes({ tags, build }: Recipe, image: string): boolean {
+  return [...tags, ...(build.tags ?? [])].some((tag) => canonicalTag(tag) === canonicalTag(image));
+}
+
+interface Inputs {
+  readonly project: ComposeProject;
+  readonly builds: readonly ImageBuild[];
+  readonly disk: ProjectDisk;
+}
+
+function readRecipe({ project, builds, disk }: Inputs, one: ImageBuild, place: Place): Recipe {
+  const { service, tag, build } = one;
+  place.ignoreOthers(build, handledKeys);
+  const { platforms = [] } = build;
+  if (platforms.length > 1)
+    place.at('platforms').changed('a pushed image has one platform, so only one is built');
+  const args = new Map(
+    Object.entries(build.args ?? {}).flatMap(([name, value]) =>
+      value === null ? [] : [[name, value] as const],
+    ),
+  );
+  const contexts = Object.entries(build.additional_contexts ?? {}).map(([name, source]) => {
+    if (!source.startsWith('service:')) return [name, source] as const;
+    const base = builds.find((other) => `service:${other.service}` === source);
+    if (!base) place.at('additional_contexts', name).refused('it names no service with a build');
+    return [name, `docker-image://${base?.tag}`] as const;
+  });
+  const secrets = (build.secrets ?? []).map(({ source, target }, index) => {
+    const { file, environment, content } = project.model.secrets?.[source] ?? {};
+    const value = environment === undefined ? content : project.variable(environment);
+    if (file === undefined && value === undefined)
+      place.at('secrets', index).refused('the secret needs a file, or a variable that is set');
+    return { id: target ?? source, file, value: value ?? '' };
+  });
+  const dockerfile = readDockerfile(build, disk, place);
+  const facts = scanDockerfile(dockerfile ?? '', args);
+  const images = contexts.flatMap(([, source]) => /^docker-image:\/\/(.+)/.exec(source)?.[1] ?? []);
+  const platform = one.platform ?? (platforms.length === 1 ? platforms[0] : undefined);
+  const sources = [...facts.sources, ...images];
+  return {
+    ...facts,
+    service,
+    tags: [tag],
+    build,
+    platform,
+    args,
+    dockerfile,
+    secrets,
+    contexts,
+    sources,
+  };
+}
+
+function readDockerfile(build: ComposeBuild, disk: ProjectDisk, place: Place): string | undefined {
+  if (isRemoteContext(build)) return build.dockerfile_inline;
+  try {
+    const kindOf = (path: string): string | undefined =>
+      disk.status(disk.realPath(path) ?? path)?.kind;
+    const path = dockerfilePath(build);
+    if (kindOf(build.context) !== 'directory')
+      place.at('context').refused(`${build.context} is not a directory`);
+    else if (build.dockerfile_inline !== undefined) return build.dockerfile_inline;
+    else if (kindOf(path) === 'file') return decodeText(disk.read(path));
+    // Docker also accepts the default name in lower case.
+    else if (path.endsWith('/Dockerfile') && kindOf(`${path.slice(0, -10)}dockerfile`) === 'file')
+      return decodeText(disk.read(`${path.slice(0, -10)}dockerfile`));
+    else place.at('dockerfile').refused(`${path} is not a file`);
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    place.refused(error.message);
+  }
+  return undefined;
+}
