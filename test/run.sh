@@ -77,14 +77,17 @@ prepare_engine() {
   [ -z "$packages" ] || lacking="apt-get could not install: $packages"
 }
 
-# Puts Docker Compose on the PATH for the long tier, from conda-forge if it is missing.
+# Puts Docker Compose on the PATH for the long tier, from conda-forge if it is missing or older than the loader's reference.
 prepare_compose() {
   compose_root="$PWD/node_modules/.cache/compose"
-  PATH="$PATH:$compose_root/bin"
-  command -v docker-compose >/dev/null 2>&1 && return
+  case $(docker-compose version --short 2>/dev/null) in [5-9].*) return ;; esac
+  # Only Compose goes first on the PATH: the package also brings a Docker client.
+  mkdir -p "$compose_root-path" && ln -sf "$compose_root/bin/docker-compose" "$compose_root-path/"
+  PATH="$compose_root-path:$PATH"
+  [ -x "$compose_root/bin/docker-compose" ] && return
   say "Installing what the tests need: docker-compose"
   micromamba create -y -q -p "$compose_root" -c conda-forge docker-compose >&2 ||
-    loud 'docker-compose (version 2 or newer) is missing and micromamba could not install it: the Compose tests will fail'
+    loud 'docker-compose (version 5 or newer) is missing and micromamba could not install it: the Compose tests will fail'
 }
 
 # Puts Traefik on the PATH for the HTTP benchmark and the test of service discovery, from conda-forge if it is missing.

@@ -21,7 +21,7 @@ test('the tarball holds the built programs, which load without any other package
     .split('\n')
     .map((path) => path.replace('package/', ''));
   expect(files).toContain('docs/start/install.md');
-  expect(files.filter((path) => !/^docs\/.*\.(md|png)$/.test(path)).toSorted()).toEqual([
+  expect(files.filter((path) => !/^docs\/.*\.(md|png|json)$/.test(path)).toSorted()).toEqual([
     'CHANGELOG.md',
     'LICENSE',
     'README.md',
