@@ -42,6 +42,9 @@ import { PendingView } from './store/pending-view.ts';
 import { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
 import { ClusterVolumes } from './volumes/cluster-volumes.ts';
+import { TreeKeeper } from './controlapi/trees/tree-keeper.ts';
+import { treeStream } from '../common/pure/tree-mounts.ts';
+import { seedsHandlers } from '../proto/rpc/trees.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -69,6 +72,7 @@ export class Components {
   readonly #consistencyCheck: ConsistencyCheck;
   readonly certificates: RouteCertificates | undefined;
   readonly volumes: ClusterVolumes;
+  readonly trees: TreeKeeper | undefined;
   readonly unlockKey: UnlockKeySync | undefined;
 
   constructor(parts: ManagerParts, lifecycle: Lifecycle) {
@@ -93,17 +97,16 @@ export class Components {
     this.logs = this.#newLogBroker();
     this.membership = this.#newMembership();
     const calls = this.#newCallBroker();
-    const streams = new StreamBroker({ ...parts, view: () => this.view, calls });
+    this.trees = this.#newTreeKeeper();
+    const handlers = new Map(this.trees && [[treeStream, this.trees]]);
+    const streams = new StreamBroker({ ...parts, view: () => this.view, calls, handlers });
     this.streams = streams.serve.bind(streams);
     this.certificates = this.#newRouteCertificates(calls);
     this.volumes = this.#newVolumes(calls, streams);
     this.handlers = [
       ...(this.certificates?.handlers ?? []),
       ...nodeCallsHandlers(calls),
-      ...imageDirectoryHandlers({
-        findImage: (request, call) => api.images.findImage(request, call),
-        reportImage: (request, call) => api.images.reportImage(request, call),
-      }),
+      ...this.#fileHandlers(),
       ...dispatcherHandlers(this.dispatcher),
       ...logBrokerHandlers(this.logs),
       ...this.#attachmentHandlers(),
@@ -118,10 +121,11 @@ export class Components {
       }),
     ];
     this.unlockKey = this.#newUnlockKeySync();
-    const api: ControlApi = new ControlApi({
+    this.api = new ControlApi({
       ...parts,
       unlockKey: this.unlockKey,
       certificates: this.certificates,
+      treeKeeper: this.trees,
       proposer: this.proposer,
       logs: this.logs,
       calls,
@@ -138,7 +142,6 @@ export class Components {
       newSetId: this.newSetId,
       newServiceId: () => newId(this.#ids),
     });
-    this.api = api;
   }
 
   /**
@@ -161,6 +164,20 @@ export class Components {
 
   get view(): StoreView {
     return this.store.view;
+  }
+
+  /** Where nodes look up pushed images and seeds. */
+  #fileHandlers(): readonly RpcHandler[] {
+    return [
+      ...imageDirectoryHandlers({
+        findImage: (request, call) => this.api.images.findImage(request, call),
+        reportImage: (request, call) => this.api.images.reportImage(request, call),
+      }),
+      ...seedsHandlers({
+        findSeed: (request, call) => this.api.trees.findSeed(request, call),
+        endSeed: (request, call) => this.api.trees.endSeed(request, call),
+      }),
+    ];
   }
 
   #attachmentHandlers(): readonly RpcHandler[] {
@@ -245,6 +262,20 @@ export class Components {
       sha256: (bytes) => this.#parts.signer.sha256(bytes),
       takeBackup: (signal) => this.#takeBackup(signal),
       imagesInUse: () => imageUsers(this.proposer.view).keys(),
+      newSetId: this.newSetId,
+    });
+  }
+
+  #newTreeKeeper(): TreeKeeper | undefined {
+    const { archives } = this.#parts;
+    if (archives === undefined) return undefined;
+    return new TreeKeeper({
+      ...this.#parts,
+      archives,
+      proposer: this.proposer,
+      subscribe: (handler, replaced) => this.subscribe(handler, replaced),
+      managerChannel: (id) => (this.others.isAnswering(id) ? this.others.channelTo(id) : undefined),
+      isLeader: () => this.#lifecycle.leadership()?.self === true,
       newSetId: this.newSetId,
     });
   }

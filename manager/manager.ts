@@ -154,6 +154,7 @@ export class Manager implements AsyncDisposable {
       isAnswering: (id) => this.#components.others.isAnswering(id),
     });
     this.#spawn('unlock key', async (inner) => await this.#components.unlockKey?.run(inner));
+    this.#spawn('file trees', async (inner) => await this.#components.trees?.run(inner));
     this.#spawn('event publisher', async (inner) => await this.#publisher?.run(inner));
     this.#spawn('dispatcher', (inner) => this.#components.dispatcher.run(inner));
     // Consensus emits no leadership event if it never reaches a peer (all may have been replaced),

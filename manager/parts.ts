@@ -18,6 +18,7 @@ import type { EventBroker } from './events/port.ts';
 import type { HttpsPlatform } from './https/port.ts';
 import type { LoopOptions } from './loop/ports.ts';
 import type { Decider } from './store/decider.ts';
+import type { TreeArchives } from './controlapi/trees/tree-archives.ts';
 
 /** The ports and settings that a manager is given. */
 export interface ManagerParts extends DaemonFacts {
@@ -31,6 +32,8 @@ export interface ManagerParts extends DaemonFacts {
   readonly signer: NodeSigner;
   /** Without it, HTTP routes get no certificates. */
   readonly https?: HttpsPlatform;
+  /** Without it, the manager refuses uploads of file trees. */
+  readonly archives?: TreeArchives;
   readonly calendar: Calendar;
   /**
    * The key file to re-encrypt when the unlock key changes. Absent if the manager's keys are not on

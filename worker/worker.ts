@@ -128,6 +128,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     files: parts.files,
     ...newResolvers(parts, journal, networks),
     pushedImages: pushed?.images,
+    trees: volumes?.trees,
     networks,
     clock,
     log,
@@ -151,12 +152,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     clock,
     random: random.fork('agent'),
     log,
-    logs: new LogServer({
-      engine,
-      inspect: (taskId, signal) => executor.inspect(taskId, signal),
-      clock,
-      log,
-    }),
+    logs: new LogServer({ engine, inspect: executor.inspect.bind(executor), clock, log }),
     attachments: new NodeAttachments({
       engine,
       bridges: networks,
@@ -197,7 +193,10 @@ function newServers(
     engine && imageServer({ engine, cluster, clock, log, random: random.fork('images') });
   const volumes = nodeVolumes({
     ...parts,
-    cluster: { openStream: (target, signal) => streams.openStream(target, signal) },
+    cluster: {
+      openStream: (target, signal) => streams.openStream(target, signal),
+      manager: () => streams.manager(),
+    },
     pushedArchive: pushed?.archive,
     inventoryChanged,
     node: () => executor().node,
@@ -324,6 +323,7 @@ function withFeatures(
       ...overlay,
       ...encryption,
       ...(volumes ? [Capability.volumes] : []),
+      ...(volumes?.trees ? [Capability.fileTrees] : []),
     ],
     volumes: description.engineAvailable ? volumes?.inventory.current : undefined,
     wireguardKey: networks.encryption.publicKey,

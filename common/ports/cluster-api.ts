@@ -38,6 +38,7 @@ import type { Schedule } from '../pure/calendar.ts';
 import type { MoveApi } from './move-api.ts';
 
 export type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
+import type { TreeApi } from './tree-api.ts';
 
 export interface ClusterView {
   readonly meta: ObjectMeta;
@@ -230,6 +231,7 @@ export interface ClusterApi {
   readonly problems: ProblemApi;
   readonly routes: RouteApi;
   readonly stacks: StackApi;
+  readonly trees: TreeApi;
   readonly usage: UsageApi;
   readonly volumes: VolumeApi;
   readonly volumeMoves: VolumeMoveApi;

@@ -41,6 +41,8 @@ export const Capability = {
   volumes: 'volumes',
   /** The node binds ports to addresses, waits for a first health check, leads a starting task's names to itself, and applies tmpfs options. */
   compose: 'compose',
+  /** The node mounts file trees and seeds volumes (`proto/trees.proto`). */
+  fileTrees: 'file-trees',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

@@ -7,6 +7,8 @@ import { encodeUtf8, readUtf8 } from './utf8.ts';
 
 export const maxTreeBytes: number = 256 * 1024 * 1024;
 export const maxTreeEntries = 50_000;
+/** The setuid and setgid bits of a mode. */
+export const setIdBits = 0o6000;
 
 export interface TreeEntry {
   /** Relative to the root, with slashes. The root comes first and has the empty path. */
@@ -63,7 +65,10 @@ export function decodeTree(archive: Uint8Array): TreeEntry[] {
     if (!isPlaced) throw damaged(`the path ${JSON.stringify(path.slice(0, 100))} is not allowed`);
     kinds.set(path, kind);
     offset += size;
-    return { path, kind, mode, uid, gid, data: archive.subarray(offset - size, offset) };
+    const data = archive.subarray(offset - size, offset);
+    if (kind === 'link' && (size === 0 || data.includes(0)))
+      throw damaged('a link has no valid target');
+    return { path, kind, mode, uid, gid, data };
   });
   if (offset !== archive.length) throw damaged('its length is wrong');
   return entries;

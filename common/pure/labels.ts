@@ -177,6 +177,20 @@ const groups = {
       },
     },
   },
+  files: {
+    page: 'file-trees.md',
+    feature: 'fileTrees',
+    on: 'service or container',
+    capability: 'file-trees',
+    replacesTasks: 'yes',
+    hasParser: true,
+    labels: {
+      files: {
+        name: 'shoal.files',
+        values: 'ro:HASH:/TARGET or rw:HASH:/TARGET, separated by commas',
+      },
+    },
+  },
   node: {
     page: 'volumes.md#move-it',
     feature: 'volumes',
@@ -209,6 +223,7 @@ export const VolumeLabel: Names<'volumes'> = namesOf('volumes');
 export const BackupLabel: Names<'backups'> = namesOf('backups');
 export const HostOptionLabel: Names<'hostOptions'> = namesOf('hostOptions');
 export const ComposeLabel: Names<'compose'> = namesOf('compose');
+export const filesLabel: string = groups.files.labels.files.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
 export const renewExpiredLabel: string = groups.cluster.labels.renewExpired.name;
 

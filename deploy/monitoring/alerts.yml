@@ -48,6 +48,13 @@ groups:
         annotations:
           summary: The latest release of stack {{ $labels.stack }} has failed or is stuck. Run shoal status.
 
+      - alert: ShoalShippedFiles
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"files-missing|files-conflict"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Files of a project are missing from the managers, or could not be updated. Run shoal status.
+
       - alert: ShoalRolloutPaused
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-paused"}[45s]))
         for: 1m

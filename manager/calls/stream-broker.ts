@@ -13,6 +13,7 @@ import { limits } from '../../common/pure/limits.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';
 import { acceptedStream, connectWithHello } from '../../common/run/streams/connect.ts';
+import { FramedStream } from '../../common/run/streams/framed-stream.ts';
 import { closeFrame, FrameReader, FrameType } from '../../common/run/streams/frames.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import {
@@ -25,11 +26,17 @@ import { nodeStreamsClient } from '../../proto/rpc/streams.ts';
 import type { StoreView } from '../store/view.ts';
 import type { CallBroker } from './call-broker.ts';
 
+/** Serves the streams of one name on the manager itself. It authorizes the peer. */
+interface ManagerStreamHandler {
+  serve(stream: ByteStream, request: Uint8Array, peer: PeerIdentity): Promise<void>;
+}
+
 export interface StreamBrokerParts {
   /** Id of this manager's node. */
   readonly nodeId: NodeId;
   readonly view: () => Pick<StoreView, 'node'>;
   readonly calls: Pick<CallBroker, 'channelTo' | 'otherManagerOf'>;
+  readonly handlers?: ReadonlyMap<string, ManagerStreamHandler>;
   readonly clock: Clock;
 }
 
@@ -99,6 +106,9 @@ export class StreamBroker implements StreamOpener {
     if (count >= limits.nodeStreams) throw new ShoalError('tooBusy', 'too many streams are open');
     this.#relayed.set(peer.nodeId, count + 1);
     try {
+      const handler = hello.nodeId === '' ? this.#parts.handlers?.get(hello.handler) : undefined;
+      if (handler !== undefined)
+        return await this.#serveHere(from, (stream) => handler.serve(stream, hello.request, peer));
       const caller = hello.caller ?? { nodeId: peer.nodeId, isManager };
       const { signal } = new AbortController();
       const to = await this.#connect({ ...hello, caller, isForwarded }, signal);
@@ -109,6 +119,19 @@ export class StreamBroker implements StreamOpener {
       const left = (this.#relayed.get(peer.nodeId) ?? 1) - 1;
       if (left === 0) this.#relayed.delete(peer.nodeId);
       else this.#relayed.set(peer.nodeId, left);
+    }
+  }
+
+  async #serveHere(
+    from: NodeConnection,
+    serve: (stream: ByteStream) => Promise<void>,
+  ): Promise<void> {
+    using stream = new FramedStream(from, this.#parts.clock, new AbortController().signal);
+    try {
+      await serve(stream);
+      stream.end();
+    } catch (error) {
+      stream.close(error);
     }
   }
 

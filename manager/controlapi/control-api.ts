@@ -89,6 +89,8 @@ import { VolumeMoveControl } from './volumes/volume-move-control.ts';
 import { runJobChange } from './services/job.ts';
 import { ImageControl } from './images/image-control.ts';
 import { LoginControl } from './images/login-control.ts';
+import { TreeControl } from './trees/tree-control.ts';
+import type { TreeKeeper } from './trees/tree-keeper.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, Pick<StackParts, 'pendingView'> {
@@ -113,6 +115,7 @@ export interface ControlApiParts
    */
   readonly changes?: StoreChanges;
   readonly certificates?: RouteCertificates | undefined;
+  readonly treeKeeper?: TreeKeeper | undefined;
   readonly timeline: () => readonly TimelineLine[];
   readonly wallMs: () => number;
   readonly newSetId: () => SetId;
@@ -135,6 +138,7 @@ export class ControlApi implements ClusterApi {
   readonly problems: ProblemControl;
   readonly routes: RouteControl;
   readonly stacks: StackControl;
+  readonly trees: TreeControl;
   readonly usage: UsageControl;
   readonly volumes: VolumeControl;
   readonly volumeMoves: VolumeMoveControl;
@@ -159,6 +163,7 @@ export class ControlApi implements ClusterApi {
     this.volumeMoves = new VolumeMoveControl(parts, parts.newServiceId, parts.wallMs);
     this.volumeBackups = new BackupControl(parts, this);
     this.stacks = new StackControl(parts, this);
+    this.trees = new TreeControl(parts);
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);
     this.images = new ImageControl(parts, this);

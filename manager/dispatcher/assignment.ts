@@ -13,6 +13,7 @@ import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { withLogin } from './task-login.ts';
+import { volumesToSeed } from '../homes/file-trees.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -41,6 +42,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],
     operatorVolumes: spec.operatorVolumes,
+    volumesToSeed: volumesToSeed(view, task),
   });
 }
 

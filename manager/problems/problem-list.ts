@@ -2,6 +2,7 @@ import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { problemId, problemKinds, type Problem } from '../../proto/http/problems.ts';
 import { compareText } from '../store/order.ts';
 import { certificateFindings } from './certificates.ts';
+import { treeFindings } from './file-trees.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { networkFindings } from './networks.ts';
 import { nodeFindings, quorumFindings } from './nodes.ts';
@@ -14,6 +15,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   nodeFindings,
   serviceFindings,
   releaseFindings,
+  treeFindings,
   networkFindings,
   certificateFindings,
   volumeFindings,

@@ -48,6 +48,8 @@ export const featureLevel = {
   composeBehaviours: 3,
   containerOptions: 2,
   doctor: 2,
+  /** File trees and the seeds of volumes. */
+  fileTrees: 3,
   fullTemplates: 2,
   jobs: 2,
   /** Drains that start a replacement first, and rebalancing. */

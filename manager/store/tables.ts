@@ -7,6 +7,7 @@ import { authorities } from './tables/authorities.ts';
 import { backupRepositories } from './tables/backup-repositories.ts';
 import { certificates } from './tables/certificates.ts';
 import { clusters } from './tables/clusters.ts';
+import { fileTrees } from './tables/file-trees.ts';
 import { networks } from './tables/networks.ts';
 import { nodes } from './tables/nodes.ts';
 import { pushedImages } from './tables/pushed-images.ts';
@@ -36,6 +37,7 @@ interface Registry {
   readonly backupRepositories: typeof backupRepositories;
   readonly stacks: typeof stacks;
   readonly releaseParts: typeof releaseParts;
+  readonly fileTrees: typeof fileTrees;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -57,6 +59,7 @@ const registry: Registry = {
   backupRepositories,
   stacks,
   releaseParts,
+  fileTrees,
   services,
   tasks,
 };

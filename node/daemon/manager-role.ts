@@ -21,6 +21,9 @@ import type { LocalManager, ManagerLaunch } from '../roles/port.ts';
 import { bindAddress, consensusHostPort, hostPortText, readHostPort } from './addresses.ts';
 import type { ClusterNet } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
+import type { Disk } from '../../common/ports/disk.ts';
+import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
+import { TreeArchives } from '../../manager/controlapi/trees/tree-archives.ts';
 
 /** How long a leader that shuts down waits for the leadership transfer. */
 export const leaderHandOverMs = 2000;
@@ -29,6 +32,7 @@ export interface ManagerRoleParts extends ManagerLaunch {
   readonly net: ClusterNet;
   /** The directory of the Raft log. */
   readonly directory: string;
+  readonly disk: Disk;
   readonly room: DiskWatch;
   readonly clock: Clock;
   readonly random: Random;
@@ -188,6 +192,13 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     entropy,
     signer,
     https: nodeHttpsPlatform(signer),
+    // The archives have the log's key, so they live in its directory and are removed with it.
+    archives: new TreeArchives({
+      disk: parts.disk,
+      directory: `${parts.directory}/trees`,
+      cipher: new NodeLogCipher(identity.dataKey),
+      entropy,
+    }),
     calendar: systemCalendar,
     keyFile: parts.keyFile,
     removedFromCluster: parts.removed,

@@ -40,6 +40,7 @@ import { ManagerRole } from './manager-role.ts';
 import { OwnAddress } from './own-address.ts';
 import { requireManagerPorts } from './ports-check.ts';
 import { renewCertificate } from './certificates/renew-request.ts';
+import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
 
 export interface RoleHostParts {
   readonly identity: PersistedIdentity;
@@ -117,6 +118,9 @@ export async function startHostWorker(
     engineImages: engine.images,
     backupPorts: engine.connection && hostBackupPorts(engine.connection, `${paths.worker}/backup`),
     volumeHost: engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock }),
+    treeHost:
+      engine.volumes &&
+      new EngineTreeHost({ volumes: engine.volumes, fallback: `${paths.worker}/trees`, clock }),
     volumeCopier: new RsyncCopier(),
     commands: parts.commands,
     peerSockets: new NodePeerSockets(),

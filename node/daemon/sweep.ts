@@ -1,3 +1,5 @@
+import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
+import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
@@ -8,24 +10,29 @@ import { WireGuardDevices } from '../../worker/network/encryption/wireguard-devi
 import { removeKernelState } from '../../worker/network/kernel-removal.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
+import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
+import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
 
 interface SweepParts {
-  readonly engine: EngineApi;
+  readonly engine: EngineApi & { readonly volumes?: EngineVolumeClient };
+  readonly paths: { readonly worker: string };
+  readonly clock: Clock;
   readonly commands: Commands;
   readonly log: Log;
 }
 
 /**
- * Removes what the swarm created on this node: containers (by label), then networks, then kernel
+ * Removes what the swarm created on this node: containers (by label), then cached files and networks, then kernel
  * state. A container that the engine refuses to remove is logged.
  * @throws ShoalError `engineUnavailable` if the engine goes down, `unavailable` if a command fails;
  *   a later sweep removes the rest
  */
 export async function sweepNode(
-  { engine, commands, log }: SweepParts,
+  parts: SweepParts,
   nodeId: NodeId,
   signal: AbortSignal,
 ): Promise<void> {
+  const { engine, commands, log } = parts;
   const containers = await engine.listContainers(
     { label: [`com.docker.swarm.node.id=${nodeId}`] },
     signal,
@@ -33,6 +40,7 @@ export async function sweepNode(
   await Promise.all(
     containers.map((container) => removeContainer(engine, container.Id, log, signal)),
   );
+  await removeCachedTrees(parts, signal);
   await new Bridges(engine, nodeId).removeAll(signal);
   try {
     await new WireGuardDevices(commands, nodeId).remove(signal);
@@ -41,6 +49,27 @@ export async function sweepNode(
     // Ignore the failure on a node that lacks root or the network tools: it never created kernel
     // state.
     if (!isShoalError(error) || (await probeOverlay(commands, signal)) === '') throw error;
+  }
+}
+
+async function removeCachedTrees(
+  { engine, paths, clock, log }: SweepParts,
+  signal: AbortSignal,
+): Promise<void> {
+  const { volumes } = engine;
+  if (volumes === undefined) return;
+  const host = new EngineVolumeHost({ engine, volumes, clock });
+  const mounted = async (): Promise<readonly string[]> =>
+    (await host.users(signal)).flatMap(({ mounts }) => mounts);
+  try {
+    await new EngineTreeHost({ volumes, fallback: `${paths.worker}/trees`, clock }).sweep(
+      mounted,
+      0,
+      signal,
+    );
+  } catch (error) {
+    if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
+    log.at('warn', 'cannot remove unused file trees', { error });
   }
 }
 

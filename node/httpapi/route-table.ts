@@ -32,6 +32,7 @@ import { tokenRoutes } from './routes/tokens.ts';
 import { versionRoutes } from './routes/version.ts';
 import { volumeBackupRoutes } from './routes/volume-backups.ts';
 import { volumeRoutes } from './routes/volumes.ts';
+import { treeRoutes } from './routes/trees.ts';
 
 /** Every route that Shoal serves itself, each with the role that it needs. */
 export function allRoutes(
@@ -62,6 +63,7 @@ export function allRoutes(
     ...distributionRoutes(registries),
     ...reportRoutes(parts),
     ...stackRoutes(parts, registries),
+    ...treeRoutes(parts),
     ...jobRoutes(parts, lists),
     ...httpRouteRoutes(parts),
     ...backupRoutes(parts),

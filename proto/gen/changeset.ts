@@ -12,6 +12,8 @@ import {
   type Cluster,
   type ClusterLifecycle,
   Facet,
+  type FileTree,
+  type FileTreeSpec,
   type Network,
   type NetworkAllocation,
   type Node,
@@ -31,6 +33,8 @@ import {
   readCertificateState,
   readCluster,
   readClusterLifecycle,
+  readFileTree,
+  readFileTreeSpec,
   readNetwork,
   readNetworkAllocation,
   readNode,
@@ -97,6 +101,8 @@ import {
   writeCertificateState,
   writeCluster,
   writeClusterLifecycle,
+  writeFileTree,
+  writeFileTreeSpec,
   writeNetwork,
   writeNetworkAllocation,
   writeNode,
@@ -560,7 +566,8 @@ export type CreateObject =
   | { readonly kind: 'volume'; readonly value: Volume }
   | { readonly kind: 'backupRepository'; readonly value: BackupRepository }
   | { readonly kind: 'stack'; readonly value: Stack }
-  | { readonly kind: 'releasePart'; readonly value: ReleasePart };
+  | { readonly kind: 'releasePart'; readonly value: ReleasePart }
+  | { readonly kind: 'fileTree'; readonly value: FileTree };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -692,13 +699,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'fileTree': {
+      const mark = writer.begin(178);
+      writeFileTree(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -810,6 +823,12 @@ export function readCreate(reader: Reader): Create {
         reader.leave(outerEnd);
         break;
       }
+      case 178: {
+        const outerEnd = reader.enter('fileTree');
+        value.object = { kind: 'fileTree', value: readFileTree(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, createFields, unknown);
     }
@@ -912,7 +931,8 @@ export type PutValue =
   | { readonly kind: 'stackMemory'; readonly value: StackMemory }
   | { readonly kind: 'stackReleases'; readonly value: StackReleases }
   | { readonly kind: 'releaseBefore'; readonly value: ServiceSpec }
-  | { readonly kind: 'releaseStep'; readonly value: ReleaseStep };
+  | { readonly kind: 'releaseStep'; readonly value: ReleaseStep }
+  | { readonly kind: 'fileTreeSpec'; readonly value: FileTreeSpec };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1162,13 +1182,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'fileTreeSpec': {
+      const mark = writer.begin(642);
+      writeFileTreeSpec(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1397,6 +1423,12 @@ export function readPut(reader: Reader): Put {
       case 586: {
         const outerEnd = reader.enter('releaseStep');
         value.value = { kind: 'releaseStep', value: readReleaseStep(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 642: {
+        const outerEnd = reader.enter('fileTreeSpec');
+        value.value = { kind: 'fileTreeSpec', value: readFileTreeSpec(reader) };
         reader.leave(outerEnd);
         break;
       }

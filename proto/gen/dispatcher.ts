@@ -957,6 +957,8 @@ export interface Assignment {
   readonly addressedHostPorts: readonly PortConfig[];
   /** A task that has never been healthy is not stopped for failing its health check. */
   readonly waitsForHealth: boolean;
+  /** The volumes that had a pending seed when this assignment was built. The node asks a manager before it fills one. */
+  readonly volumesToSeed: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -981,6 +983,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     incomplete: fields.incomplete ?? false,
     addressedHostPorts: fields.addressedHostPorts ?? noItems,
     waitsForHealth: fields.waitsForHealth ?? false,
+    volumesToSeed: fields.volumesToSeed ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1043,10 +1046,11 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writer.finish(mark);
   }
   if (value.waitsForHealth) writer.bool(176, value.waitsForHealth);
+  for (const item of value.volumesToSeed) writer.string(242, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 30];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1067,6 +1071,7 @@ export function readAssignment(reader: Reader): Assignment {
     incomplete: false,
     addressedHostPorts: noItems,
     waitsForHealth: false,
+    volumesToSeed: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1143,6 +1148,9 @@ export function readAssignment(reader: Reader): Assignment {
       }
       case 176:
         value.waitsForHealth = reader.bool('waitsForHealth');
+        break;
+      case 242:
+        value.volumesToSeed = reader.added('volumesToSeed', value.volumesToSeed, reader.string('volumesToSeed'));
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);

@@ -54,6 +54,7 @@ export const Table = {
   backupRepositories: 19,
   stacks: 20,
   releaseParts: 21,
+  fileTrees: 22,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -96,6 +97,8 @@ export function tableName(table: number): string {
       return 'stacks';
     case 21:
       return 'releaseParts';
+    case 22:
+      return 'fileTrees';
     default:
       return String(table);
   }
@@ -6364,6 +6367,233 @@ export function readTaskStatus(reader: Reader): TaskStatus {
         break;
       default:
         unknown = reader.skip(tag, taskStatusFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** An uploaded file tree (common/pure/file-tree.ts). Its content is on the managers' disks, not in the store. */
+export interface FileTree {
+  /** The SHA-256 of its archive, in hex. */
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: FileTreeSpec | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FileTree of `fields`, with defaults for the rest. */
+export function newFileTree(fields: Partial<FileTree> = {}): FileTree {
+  const value: FileTree = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFileTree(value: FileTree): Uint8Array {
+  const writer = new Writer();
+  writeFileTree(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFileTree(bytes: Uint8Array): FileTree {
+  return readFileTree(new Reader(bytes, 'FileTree'));
+}
+
+export function writeFileTree(writer: Writer, value: FileTree): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'FileTree.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeFileTreeSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const fileTreeFields: readonly number[] = [1, 2, 3];
+
+export function readFileTree(reader: Reader): FileTree {
+  const value: Draft<FileTree> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readFileTreeSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, fileTreeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface FileTreeSpec {
+  /** The managers that have the archive. */
+  readonly holders: readonly string[];
+  /** Cluster time at which a client last uploaded the tree or asked for it. 0 once it has expired and is about to be deleted. */
+  readonly wantedAtMs: number;
+  /** An entry has the setuid or setgid bit. */
+  readonly hasSetId: boolean;
+  /** The root is a file. */
+  readonly isFile: boolean;
+  readonly seeds: readonly Seed[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FileTreeSpec of `fields`, with defaults for the rest. */
+export function newFileTreeSpec(fields: Partial<FileTreeSpec> = {}): FileTreeSpec {
+  const value: FileTreeSpec = {
+    holders: fields.holders ?? noItems,
+    wantedAtMs: fields.wantedAtMs ?? 0,
+    hasSetId: fields.hasSetId ?? false,
+    isFile: fields.isFile ?? false,
+    seeds: fields.seeds ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFileTreeSpec(value: FileTreeSpec): Uint8Array {
+  const writer = new Writer();
+  writeFileTreeSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFileTreeSpec(bytes: Uint8Array): FileTreeSpec {
+  return readFileTreeSpec(new Reader(bytes, 'FileTreeSpec'));
+}
+
+export function writeFileTreeSpec(writer: Writer, value: FileTreeSpec): void {
+  for (const item of value.holders) writer.string(10, item);
+  if (value.wantedAtMs !== 0) writer.uint64(16, value.wantedAtMs, 'FileTreeSpec.wantedAtMs');
+  if (value.hasSetId) writer.bool(24, value.hasSetId);
+  if (value.isFile) writer.bool(32, value.isFile);
+  for (const item of value.seeds) {
+    const mark = writer.begin(42);
+    writeSeed(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const fileTreeSpecFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readFileTreeSpec(reader: Reader): FileTreeSpec {
+  const value: Draft<FileTreeSpec> = {
+    holders: noItems,
+    wantedAtMs: 0,
+    hasSetId: false,
+    isFile: false,
+    seeds: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.holders = reader.added('holders', value.holders, reader.string('holders'));
+        break;
+      case 16:
+        value.wantedAtMs = reader.uint64('wantedAtMs');
+        break;
+      case 24:
+        value.hasSetId = reader.bool('hasSetId');
+        break;
+      case 32:
+        value.isFile = reader.bool('isFile');
+        break;
+      case 42: {
+        const outerEnd = reader.enter('seeds');
+        value.seeds = reader.added('seeds', value.seeds, readSeed(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, fileTreeSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A volume that is to get a tree as its first content. */
+export interface Seed {
+  readonly volume: string;
+  /** See `TreeMount.keeps_set_id`. */
+  readonly keepsSetId: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Seed of `fields`, with defaults for the rest. */
+export function newSeed(fields: Partial<Seed> = {}): Seed {
+  const value: Seed = {
+    volume: fields.volume ?? '',
+    keepsSetId: fields.keepsSetId ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSeed(value: Seed): Uint8Array {
+  const writer = new Writer();
+  writeSeed(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSeed(bytes: Uint8Array): Seed {
+  return readSeed(new Reader(bytes, 'Seed'));
+}
+
+export function writeSeed(writer: Writer, value: Seed): void {
+  if (value.volume !== '') writer.string(10, value.volume);
+  if (value.keepsSetId) writer.bool(16, value.keepsSetId);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const seedFields: readonly number[] = [1, 2];
+
+export function readSeed(reader: Reader): Seed {
+  const value: Draft<Seed> = {
+    volume: '',
+    keepsSetId: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.volume = reader.string('volume');
+        break;
+      case 16:
+        value.keepsSetId = reader.bool('keepsSetId');
+        break;
+      default:
+        unknown = reader.skip(tag, seedFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -2802,6 +2802,8 @@ export interface ContainerSpec {
   readonly hostOptions: ReadonlyMap<string, string>;
   /** The digest in `image` is the id of a pushed image, which nodes fetch from each other. Only the control API sets it. */
   readonly pushedImage: boolean;
+  /** The entries of the label `shoal.files` that are in effect. Only the control API sets them. */
+  readonly trees: readonly TreeMount[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2840,6 +2842,7 @@ export function newContainerSpec(fields: Partial<ContainerSpec> = {}): Container
     privileges: fields.privileges,
     hostOptions: fields.hostOptions ?? noEntries,
     pushedImage: fields.pushedImage ?? false,
+    trees: fields.trees ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2916,10 +2919,15 @@ export function writeContainerSpec(writer: Writer, value: ContainerSpec): void {
   }
   writer.stringMap(242, value.hostOptions);
   if (value.pushedImage) writer.bool(248, value.pushedImage);
+  for (const item of value.trees) {
+    const mark = writer.begin(290);
+    writeTreeMount(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const containerSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31];
+const containerSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 36];
 
 export function readContainerSpec(reader: Reader): ContainerSpec {
   const value: Draft<ContainerSpec> = {
@@ -2954,6 +2962,7 @@ export function readContainerSpec(reader: Reader): ContainerSpec {
     privileges: undefined,
     hostOptions: noEntries,
     pushedImage: false,
+    trees: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3073,8 +3082,89 @@ export function readContainerSpec(reader: Reader): ContainerSpec {
       case 248:
         value.pushedImage = reader.bool('pushedImage');
         break;
+      case 290: {
+        const outerEnd = reader.enter('trees');
+        value.trees = reader.added('trees', value.trees, readTreeMount(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, containerSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface TreeMount {
+  readonly hash: string;
+  readonly target: string;
+  /** The volume at `target` holds a copy. Otherwise the tree is mounted read-only. */
+  readonly writable: boolean;
+  /** Otherwise the node clears the setuid and setgid bits. */
+  readonly keepsSetId: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TreeMount of `fields`, with defaults for the rest. */
+export function newTreeMount(fields: Partial<TreeMount> = {}): TreeMount {
+  const value: TreeMount = {
+    hash: fields.hash ?? '',
+    target: fields.target ?? '',
+    writable: fields.writable ?? false,
+    keepsSetId: fields.keepsSetId ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTreeMount(value: TreeMount): Uint8Array {
+  const writer = new Writer();
+  writeTreeMount(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTreeMount(bytes: Uint8Array): TreeMount {
+  return readTreeMount(new Reader(bytes, 'TreeMount'));
+}
+
+export function writeTreeMount(writer: Writer, value: TreeMount): void {
+  if (value.hash !== '') writer.string(10, value.hash);
+  if (value.target !== '') writer.string(18, value.target);
+  if (value.writable) writer.bool(24, value.writable);
+  if (value.keepsSetId) writer.bool(32, value.keepsSetId);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const treeMountFields: readonly number[] = [1, 2, 3, 4];
+
+export function readTreeMount(reader: Reader): TreeMount {
+  const value: Draft<TreeMount> = {
+    hash: '',
+    target: '',
+    writable: false,
+    keepsSetId: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.hash = reader.string('hash');
+        break;
+      case 18:
+        value.target = reader.string('target');
+        break;
+      case 24:
+        value.writable = reader.bool('writable');
+        break;
+      case 32:
+        value.keepsSetId = reader.bool('keepsSetId');
+        break;
+      default:
+        unknown = reader.skip(tag, treeMountFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

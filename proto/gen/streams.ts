@@ -185,6 +185,7 @@ export function readConnectStreamResponse(reader: Reader): ConnectStreamResponse
 export interface StreamHello {
   /** Set by a node that responds to `ConnectStream`. Otherwise the other fields ask for a new stream. */
   readonly streamId: string;
+  /** Empty for a handler of the manager itself. */
   readonly nodeId: string;
   readonly handler: string;
   readonly request: Uint8Array;

@@ -17,6 +17,8 @@ export const problemKinds = {
   'global-service-empty': 'warning',
   'release-failed': 'warning',
   'release-stuck': 'warning',
+  'files-missing': 'warning',
+  'files-conflict': 'warning',
   'job-failed': 'warning',
   'job-stuck': 'warning',
   'update-paused': 'warning',

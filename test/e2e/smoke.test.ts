@@ -27,6 +27,7 @@ import { nginxSteps } from './smoke/server-steps.ts';
 import { serviceSteps } from './smoke/service-steps.ts';
 import { stackSteps } from './smoke/stack-steps.ts';
 import { taskSteps } from './smoke/task-steps.ts';
+import { treeSteps } from './smoke/tree-steps.ts';
 import { updateSteps } from './smoke/update-steps.ts';
 import { volumeSteps } from './smoke/volume-steps.ts';
 
@@ -50,6 +51,9 @@ describe('service names', () => {
 });
 describe('a release', () => {
   releaseSteps(cluster);
+});
+describe('file trees', () => {
+  treeSteps(cluster);
 });
 describe('a pushed image', () => {
   imageSteps(cluster);

@@ -3,6 +3,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { runLine, startShellService } from './lib/shell-service.ts';
+import { uploadTree } from './lib/upload-tree.ts';
 
 let bed: Testbed;
 
@@ -44,5 +45,33 @@ test(
     stat -c %u /proc/$(docker inspect -f {{.State.Pid}} $id)`,
     );
     expect(stdout + stderr).toBe('0:0\n7:8\nin secrets\nin configs\n300000');
+  },
+);
+
+test(
+  'shipped files keep their owners, and other users of the host cannot read them',
+  { timeout: 90_000 },
+  async () => {
+    const host = bed.host(1);
+    const tree = await uploadTree(
+      host,
+      { key: 'in tree\n' },
+      { key: { uid: 7, gid: 8, mode: 0o400 } },
+    );
+    const file = await uploadTree(host, 'in file\n');
+    const label = `shoal.files=ro:${tree}:/ro,rw:${tree}:/rw,rw:${file}:/file`;
+    const mounts = ['--mount=src=copy,dst=/rw', '--mount=src=single,dst=/file'];
+    await startShellService(host, host, 'site', '--container-label', label, ...mounts);
+    const { stdout, stderr } = await runLine(
+      host,
+      `id=$(docker ps -q -f name=site)
+    docker exec $id busybox stat -c %u:%g /ro/key /rw/key /file
+    docker exec -u 7 $id cat /ro/key /rw/key
+    docker exec $id sh -c 'echo more >>/file; cat /file'`,
+    );
+    expect(stdout + stderr).toBe('7:8\n7:8\n0:0\nin tree\nin tree\nin file\nmore');
+    const root = await host.mustDocker('info', '-f', '{{.DockerRootDir}}');
+    const cache = await host.engine.exec('stat', ['-c', '%u:%g %a', `${root}/shoal-trees`]);
+    expect(cache.stdout).toBe('0:500000 710\n');
   },
 );

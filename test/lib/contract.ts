@@ -21,6 +21,7 @@ import * as volumes from '../../proto/gen/volumes.ts';
 import * as specs from '../../proto/gen/specs.ts';
 import * as streams from '../../proto/gen/streams.ts';
 import * as images from '../../proto/gen/images.ts';
+import * as trees from '../../proto/gen/trees.ts';
 import { readContractSources } from '../../proto/generate/contract-files.ts';
 import { parseContract } from '../../proto/generate/parse.ts';
 import type {
@@ -55,6 +56,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...containers,
   ...streams,
   ...images,
+  ...trees,
   ...certificates,
   ...changeset,
   ...diagnosis,

@@ -2,6 +2,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { noticeIn, waitingForFiles } from '../../common/pure/tree-mounts.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -73,11 +74,14 @@ export class TaskRunner {
   readonly #stopRetry: StopRetry;
   /** The engine's last error message, so that a repeated error is logged only once. */
   #trouble = '';
+  /** What the executor has noticed while it prepared the task. It follows every message until the task ends. */
+  #notice: string;
 
   constructor(parts: TaskRunnerParts, assignment: Assignment, status: TaskStatus | undefined) {
     this.#parts = parts;
     this.#assignment = assignment;
     this.#status = status ?? newTaskStatus({ state: TaskState.assigned });
+    this.#notice = noticeIn(this.#status.message);
     this.#drain = new ConnectionDrain({ ...parts, kicked: this.#kicked });
     this.#stopRetry = new StopRetry(parts.clock);
   }
@@ -319,13 +323,15 @@ export class TaskRunner {
     } finally {
       this.#isPulling = false;
     }
-    this.#progress('preparing');
+    if (!this.#status.message.startsWith(waitingForFiles)) this.#progress('preparing');
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
     await this.#guarded('prepare', signal, async () => {
       this.#launch = await launches.take(signal);
       signal.throwIfAborted();
       await this.#parts.secrets.provide(this.#assignment, signal);
-      await executor.prepare(this.#assignment, onProgress, signal);
+      await executor.prepare(this.#assignment, onProgress, signal, (notice) => {
+        this.#notice = notice;
+      });
     });
   }
 
@@ -431,11 +437,13 @@ export class TaskRunner {
   }
 
   #report(change: StateChange, container: ContainerView | undefined): void {
+    const hasNotice = this.#notice !== '' && change.state <= TaskState.running;
+    const message = hasNotice ? `${change.message}; ${this.#notice}` : change.message;
     this.#setStatus(
       newTaskStatus({
         state: change.state,
         timestampMs: this.#parts.clock.wallMs(),
-        message: change.message.slice(0, limits.taskTextLength),
+        message: message.slice(0, limits.taskTextLength),
         error: change.error.slice(0, limits.taskTextLength),
         containerId: container?.containerId ?? this.#status.containerId,
         pid: container?.pid ?? 0,

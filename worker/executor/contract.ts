@@ -65,12 +65,13 @@ export interface Executor {
   ): Promise<void>;
   /**
    * Creates the task's networks and container, after `pull`. An image that was removed in the
-   * meantime is pulled again. Idempotent.
+   * meantime is pulled again. `notify` receives what the user should know although the task starts. Idempotent.
    */
   prepare(
     assignment: Assignment,
     progress: (message: string) => void,
     signal: AbortSignal,
+    notify?: (notice: string) => void,
   ): Promise<void>;
   /** Starts the container that `prepare` created. Idempotent. */
   start(assignment: Assignment, signal: AbortSignal): Promise<void>;

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
-import type { StreamHandler, StreamOpener } from '../../common/ports/streams.ts';
+import type { StreamHandler } from '../../common/ports/streams.ts';
 import type { VolumeCopier } from '../../common/ports/volume-copier.ts';
 import type { VolumeHost } from '../../common/ports/volume-host.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
@@ -15,6 +15,9 @@ import { LocalCopies } from './local-copies.ts';
 import { moveDestination } from './move/move-destination.ts';
 import { moveSource } from './move/move-source.ts';
 import { StartGuard } from './start-guard.ts';
+import { NodeTrees } from './trees/node-trees.ts';
+import type { TreeHost } from './trees/port.ts';
+import type { TreeManager } from './trees/tree-client.ts';
 import { VolumeServer, type VolumeServerParts } from './volume-server.ts';
 
 /** The ports through which a worker reaches its volumes. They are part of `WorkerParts`. */
@@ -25,13 +28,15 @@ export interface VolumePorts {
   readonly volumeCopier?: VolumeCopier | undefined;
   /** Without them, the node refuses backup jobs. */
   readonly backupPorts?: BackupPorts | undefined;
+  /** Without it, the node lacks the capability `file-trees`. */
+  readonly treeHost?: TreeHost | undefined;
 }
 
 export interface NodeVolumesParts extends VolumePorts {
   readonly nodeId: string;
   readonly engine: EngineApi;
-  /** Opens streams to other nodes. */
-  readonly cluster: StreamOpener;
+  /** Reaches the session's manager, and opens streams to other nodes. */
+  readonly cluster: TreeManager;
   readonly pushedArchive: BackupServerParts['pushedArchive'];
   readonly pull: VolumeServerParts['pull'];
   readonly clock: Clock;
@@ -46,6 +51,7 @@ export interface NodeVolumesParts extends VolumePorts {
 export interface NodeVolumes {
   readonly inventory: Inventory;
   readonly guard: StartGuard;
+  readonly trees: NodeTrees | undefined;
   readonly calls: readonly RpcHandler[];
   readonly streams: readonly StreamHandler[];
   /** Background jobs that run as long as the agent does. */
@@ -74,5 +80,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
     streams.push(backups);
     jobs.push((signal) => backups.cleanUp(signal));
   }
-  return { inventory, guard, calls, streams, jobs };
+  const trees = parts.treeHost && new NodeTrees({ ...parts, host: parts.treeHost, volumes: host });
+  if (trees !== undefined) jobs.push((signal) => trees.run(signal));
+  return { inventory, guard, trees, calls, streams, jobs };
 }

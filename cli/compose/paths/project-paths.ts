@@ -1,4 +1,6 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { filesLabel } from '../../../common/pure/labels.ts';
+import { formatTreeReference } from '../../../common/pure/tree-mounts.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ComposeModel, ComposeMount } from '../model.ts';
 import { Place, type Finding } from '../translate/findings.ts';
@@ -8,9 +10,6 @@ import { classifyPath, type Classified, type PathClass } from './classify.ts';
 import { isWithin, relativePath, type ProjectDisk } from './disk.ts';
 import { packTree, type PackedTree, type PackOptions } from './pack.ts';
 import { projectUses, type ProjectSource, type Use } from './uses.ts';
-
-/** The container label that lists a task's file trees as `ro:HASH:TARGET` or `rw:HASH:TARGET`. */
-const filesLabel = 'shoal.files';
 
 /** A file or directory of the project that services mount. */
 export interface ProjectPath extends Classified {
@@ -193,7 +192,11 @@ function mountOf(
     },
   };
   if (pathClass !== 'config') return { mount, hasHome: true };
-  const entry = `${volume ? 'rw' : 'ro'}:${tree?.hash}:${target.replace(/[%,]/g, encodeURIComponent)}`;
+  const entry = formatTreeReference({
+    hash: tree?.hash ?? '',
+    target,
+    writable: volume !== undefined,
+  });
   const labels = { [filesLabel]: entry };
   if (volume === undefined) return { labels, hasHome: false };
   const { scale = 1, deploy = {} } = services[service] ?? {};

@@ -84,6 +84,7 @@ function describe(
     case Table.backupRepositories:
     case Table.stacks:
     case Table.releaseParts:
+    case Table.fileTrees:
       return undefined;
   }
 }

@@ -1,8 +1,8 @@
-import type { ApiRole } from '../../../common/pure/api-roles.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceId } from '../../../common/pure/ids.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { hashesOf } from '../../homes/file-trees.ts';
 import { localMountsOf } from '../../homes/mounts.ts';
 import type { SecretCertificates } from '../../https/secret-certificate.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -20,6 +20,7 @@ import { resolveNetworks } from './networks.ts';
 import { withOperatorVolumes } from './operator-volumes.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
 import { guardRoute, withRoute } from './route.ts';
+import { withTrees, type TreeAdmission } from './trees.ts';
 import { previousSpec, updateWrite } from './update.ts';
 import { checkRunsAtHome, withVolumeSettings } from './volumes.ts';
 import { createWrite, findService } from './service.ts';
@@ -45,9 +46,8 @@ export type ServiceRequest =
   /** Gives the service a spec that was stored before, and creates it if there is none with that id. */
   | { readonly kind: 'restore'; readonly id: ServiceId; readonly spec: ServiceSpec };
 
-export interface AdmissionParts {
+export interface AdmissionParts extends TreeAdmission {
   readonly calendar: Calendar;
-  readonly role: ApiRole | undefined;
   readonly secrets?: SecretCertificates | undefined;
 }
 
@@ -85,6 +85,7 @@ export function admitService(
     ],
     needsFreshView:
       isPushed(spec) ||
+      hashesOf(spec).length > 0 ||
       publishesPorts(spec) ||
       spec.fixedVips.size > 0 ||
       spec.route !== undefined ||
@@ -124,7 +125,7 @@ function subjectOf(
 function completeSpec(
   view: StoreView,
   spec: ServiceSpec,
-  { calendar, role }: AdmissionParts,
+  { calendar, role, pendingTrees }: AdmissionParts,
   row?: ServiceRow,
 ): ServiceSpec {
   const current = row?.current.spec;
@@ -136,6 +137,7 @@ function completeSpec(
   // Below its level, the networks are shown in the task template as before.
   const hasLegacyNetworks = spec.hasLegacyNetworks && hasFeature(view, 'legacyNetworks');
   const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks }, role, current);
-  const pinned = withPushedImage(view, withBehaviours(view, given, current));
+  const shipping = withTrees(view, given, { role, pendingTrees }, current);
+  const pinned = withPushedImage(view, withBehaviours(view, shipping, current));
   return withVolumeSettings(view, withRoute(view, withHostOptions(pinned, current), current), row);
 }

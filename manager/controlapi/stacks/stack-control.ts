@@ -168,18 +168,32 @@ export class StackControl implements StackApi {
       await withLocalCopies(nodes, image, await caller.lookUpImage(image, auth));
     const images = await chooseImages(view, lookUp, { stack, project });
     const goalOf = (context: PlanContext): Goal => goalOfProject(context, project, images);
-    return await this.#plan(staging, caller, { stack, runsJobs: true }, goalOf);
+    return await this.#plan(
+      staging,
+      caller,
+      { stack, runsJobs: true, pendingTrees: project.pendingTrees },
+      goalOf,
+    );
   }
 
   async #plan(
     staging: StagingParts,
     caller: ReleaseCaller,
-    { stack, runsJobs }: { readonly stack: string; readonly runsJobs: boolean },
+    {
+      stack,
+      runsJobs,
+      pendingTrees,
+    }: { stack: string; runsJobs: boolean; pendingTrees?: readonly string[] },
     goalOf: (context: PlanContext) => Goal,
   ): Promise<Checked> {
     const { calendar, certificates, pendingView, proposer } = this.#parts;
     if (pendingView === undefined) throw new ShoalError('unavailable', 'this manager cannot plan');
-    const admission = { calendar, role: caller.context.role, secrets: certificates?.secrets };
+    const admission = {
+      calendar,
+      role: caller.context.role,
+      secrets: certificates?.secrets,
+      pendingTrees,
+    };
     const scratch = pendingView();
     let planned;
     try {

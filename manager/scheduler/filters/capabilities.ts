@@ -10,6 +10,7 @@ import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
 import { hasContainerOptions } from '../../store/container-options.ts';
+import { hashesOf, pendingSeed } from '../../homes/file-trees.ts';
 
 const features: Readonly<Record<Capability, string>> = {
   secrets: 'secrets and configs',
@@ -26,6 +27,7 @@ const features: Readonly<Record<Capability, string>> = {
   images: 'pushed images',
   volumes: 'volume moves',
   compose: 'port addresses and other Compose behaviours',
+  'file-trees': 'file trees',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */
@@ -40,6 +42,8 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   if (rows.some((row) => isOverlay(row.spec) && isEncrypted(row.spec)))
     needed.push(Capability.encryption);
   if (container?.pushedImage === true) needed.push(Capability.images);
+  const isSeeded = container?.mounts.some(({ source }) => pendingSeed(view, source) !== undefined);
+  if (hashesOf(spec).length > 0 || isSeeded === true) needed.push(Capability.fileTrees);
   if (hasContainerOptions(spec.task)) needed.push(Capability.containerOptions);
   // At cluster level 1, `shoal.*` labels have no effect, and older managers place such tasks on any
   // node.

@@ -163,6 +163,7 @@ function specLevel(spec: ServiceSpec): number {
   return levelNeeded({
     composeBehaviours: spec.behaviours.size > 0,
     containerOptions: hasContainerOptions(spec.task),
+    fileTrees: (spec.task?.container?.trees.length ?? 0) > 0,
     jobs: isJobSpec(spec),
     legacyNetworks: spec.hasLegacyNetworks,
     networks: hasNewPort === true,

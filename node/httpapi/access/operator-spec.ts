@@ -112,6 +112,11 @@ const containerRules: Rules<ContainerSpec> = {
   isolation: true,
   secrets: fileModes,
   configs: fileModes,
+  trees: (trees) =>
+    when(
+      trees.some(({ keepsSetId }) => keepsSetId),
+      'a file tree with a setuid or setgid file',
+    ),
   privileges: (privileges) => violation(privilegeRules, privileges),
   hostOptions,
 };

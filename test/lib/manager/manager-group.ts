@@ -12,6 +12,7 @@ import type { Leadership } from '../../../manager/consensus/port.ts';
 import type { Peers } from '../../../manager/consensus/peers.ts';
 import type { Bootstrap } from '../../../manager/bootstrap/bootstrap.ts';
 import { PeerAdmission } from '../../../manager/consensus/peer-admission.ts';
+import { TreeArchives } from '../../../manager/controlapi/trees/tree-archives.ts';
 import { Manager } from '../../../manager/manager.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { consensusAddress } from '../../../manager/membership/addresses.ts';
@@ -104,6 +105,7 @@ export class ManagerGroup {
   /** The member numbers of the managers that are cut off from the network. */
   readonly #isolated = new Set<number>();
   readonly #latency: Random;
+  readonly #treeDisks = new Map<number, MemoryDisk>();
   #lives = 0;
 
   constructor({ seed = 1, changes = {} }: ManagerGroupOptions = {}) {
@@ -124,6 +126,13 @@ export class ManagerGroup {
     const manager = this.members[number - 1]?.life?.manager;
     if (manager === undefined) throw new Error(`manager ${number} is down`);
     return manager;
+  }
+
+  /** The disk of a manager's file trees. A kill does not crash it. */
+  treeDisk(number: number): MemoryDisk {
+    const disk = this.#treeDisks.get(number) ?? new MemoryDisk({ random: seededRandom(number) });
+    this.#treeDisks.set(number, disk);
+    return disk;
   }
 
   get living(): readonly number[] {
@@ -164,7 +173,7 @@ export class ManagerGroup {
       address: hostOf(number),
     });
     const joined = joiningClient(channel).join(request, { signal: new AbortController().signal });
-    const { nodeId, raftId, managers, incarnation } = await this.#run(joined);
+    const { nodeId, raftId, managers, incarnation } = await this.run(joined);
     const member = {
       number,
       nodeId,
@@ -192,8 +201,8 @@ export class ManagerGroup {
     }
     for (const channel of life.channels) channel.disconnect();
     member.disk = member.disk.crash();
-    await this.#run(life.server.close());
-    await this.#run(life.manager[Symbol.asyncDispose]());
+    await this.run(life.server.close());
+    await this.run(life.manager[Symbol.asyncDispose]());
   }
 
   async restart(number: number, options: BeginOptions = {}): Promise<void> {
@@ -274,7 +283,7 @@ export class ManagerGroup {
   }
 
   /** Advances virtual time until `work` settles. */
-  async #run<Result>(work: Promise<Result>): Promise<Result> {
+  async run<Result>(work: Promise<Result>): Promise<Result> {
     let isDone = false;
     const noted = work.finally(() => {
       isDone = true;
@@ -317,6 +326,12 @@ export class ManagerGroup {
       dialer: this.#dialer(member.number),
       entropy,
       signer: noSigner,
+      archives: new TreeArchives({
+        disk: this.treeDisk(member.number),
+        directory: '/trees',
+        cipher: testCipher(),
+        entropy,
+      }),
       calendar: systemCalendar,
       knownManagers: member.known,
       managerAddress: addressOf(member.host),
@@ -337,7 +352,7 @@ export class ManagerGroup {
         this.failed.add(member.number);
       },
     });
-    const server = new MemoryRpcServer(manager.handlers, this.clock);
+    const server = new MemoryRpcServer(manager.handlers, this.clock, manager.streams);
     const life: Life = {
       admission: new PeerAdmission(recoversAs ?? member.incarnation, (incarnation) => {
         consensus.removed(incarnation);
@@ -352,7 +367,7 @@ export class ManagerGroup {
       leftBehindBy: undefined,
     };
     member.life = life;
-    await this.#run(manager.start(ended.signal));
+    await this.run(manager.start(ended.signal));
   }
 
   #newConsensus(
@@ -526,6 +541,7 @@ export class ManagerGroup {
       serverStream: async function* (method, request, options) {
         yield* connect().serverStream(method, request, options);
       },
+      connect: async (signal) => await connect().connect(signal),
       [Symbol.asyncDispose]: () => Promise.resolve(),
     };
   }

@@ -38,6 +38,7 @@ import type { ResolverRedirects } from './resolver-redirects.ts';
 import { engineAttachmentsOf } from './task-attachments.ts';
 import type { TaskResolvConf } from './task-resolv-conf.ts';
 import type { PushedImages } from '../pushed/pushed-images.ts';
+import { withTrees, type TaskTrees } from './tree-mounts.ts';
 
 /** Containers inspected concurrently while listing. */
 const maxEngineInspectFanOut = 16;
@@ -48,6 +49,7 @@ const infoDeadlineMs = 1_000;
 export interface DockerExecutorParts {
   readonly engine: EngineApi;
   readonly pushedImages?: Pick<PushedImages, 'ensure'> | undefined;
+  readonly trees?: TaskTrees | undefined;
   readonly networks: TaskNetworks;
   readonly files: Pick<TaskFiles, 'pathOf'>;
   /** Without these two, containers ask the engine's resolver first. */
@@ -161,10 +163,16 @@ export class DockerExecutor implements Executor {
     assignment: Assignment,
     progress: (message: string) => void,
     signal: AbortSignal,
+    notify?: (notice: string) => void,
   ): Promise<void> {
     if ((await this.inspect(assignment.taskId, signal)) !== undefined) return;
     const attachments = engineAttachmentsOf(assignment, this.#networks);
-    const body = containerBody(assignment, this.node, attachments);
+    const plain = withFileMounts(
+      containerBody(assignment, this.node, attachments),
+      assignment,
+      this.#parts.files,
+    );
+    const body = await withTrees(plain, assignment, { ...this.#parts, progress, notify }, signal);
     await this.#ensureImage(assignment, false, progress, signal);
     for (const network of assignment.networks) await this.#networks.ensure(network, signal);
     try {
@@ -325,8 +333,7 @@ export class DockerExecutor implements Executor {
     try {
       const info = (): Promise<EngineInfo | undefined> => this.#knownInfo(signal);
       const resolving = (await resolvConf?.mount(assignment, body, info)) ?? body;
-      const whole = withFileMounts(resolving, assignment, this.#parts.files);
-      const { Id: containerId } = await engine.createContainer(name, whole, signal);
+      const { Id: containerId } = await engine.createContainer(name, resolving, signal);
       this.#table.put(assignment.taskId, containerId);
     } catch (error) {
       if (!isShoalError(error, 'conflict')) throw error;

@@ -289,7 +289,7 @@ function recordBeside(directory: string): string {
   return join(dirname(directory), 'shoal.json');
 }
 
-function requireVisible(volume: HostVolume): HostVolume {
+export function requireVisible(volume: HostVolume): HostVolume {
   if (volume.isHidden !== true) return volume;
   const advice = "run the daemon as root on the engine's host";
   const text = `the daemon has no access to the engine's files for volume ${volume.name}: ${advice}`;

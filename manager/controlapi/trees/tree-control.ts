@@ -1,0 +1,164 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { ServerCall } from '../../../common/ports/rpc.ts';
+import type { TreeApi } from '../../../common/ports/tree-api.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { decodeTree, setIdBits } from '../../../common/pure/file-tree.ts';
+import { isTreeHash } from '../../../common/pure/tree-mounts.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { newSeed, Table } from '../../../proto/gen/objects.ts';
+import {
+  newEndSeedResponse,
+  newFindSeedResponse,
+  type EndSeedRequest,
+  type EndSeedResponse,
+  type FindSeedRequest,
+  type FindSeedResponse,
+} from '../../../proto/gen/trees.ts';
+import type { SeedState } from '../../../proto/http/trees.ts';
+import type { SeedsServer } from '../../../proto/rpc/trees.ts';
+import {
+  isOnMajority,
+  openTasksOn,
+  pendingSeed,
+  seedRefusal,
+  volumesToSeed,
+} from '../../homes/file-trees.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { StoreView } from '../../store/view.ts';
+import { submitChange, type SubmitParts } from '../submit.ts';
+import { endSeedChange, seedChange, uploadChange, wantChange } from './tree-changes.ts';
+import type { TreeKeeper } from './tree-keeper.ts';
+
+/** How long an upload waits for the other managers' copies; less than `clientAnswerMs`. */
+const majorityMs = 45_000;
+
+interface TreeParts extends SubmitParts {
+  readonly nodeId?: string;
+  readonly treeKeeper?: TreeKeeper | undefined;
+  readonly ca: { readonly clock: Clock };
+  readonly wallMs: () => number;
+}
+
+/** The use cases of file trees and seeds on one manager. */
+export class TreeControl implements TreeApi, SeedsServer {
+  readonly #parts: TreeParts;
+
+  constructor(parts: TreeParts) {
+    this.#parts = parts;
+  }
+
+  async missing(context: RequestContext, hashes: readonly string[]): Promise<readonly string[]> {
+    const distinct = [...new Set(hashes)].map(checkedHash);
+    const keeper = await this.#keeper(context);
+    await keeper.submit(context, (view) => wantChange(view, distinct, this.#nowMs));
+    const { view } = this.#parts.proposer;
+    const missing: string[] = [];
+    for (const hash of distinct) {
+      const row = view.row(Table.fileTrees, hash);
+      if (!row || !isOnMajority(view, row) || !(await keeper.canGet(row))) missing.push(hash);
+    }
+    return missing;
+  }
+
+  async upload(context: RequestContext, hash: string, archive: Uint8Array): Promise<void> {
+    const { nodeId = '', refusal } = this.#parts;
+    const keeper = await this.#keeper(context);
+    const noRoom = refusal?.();
+    if (noRoom !== undefined) throw noRoom;
+    const entries = decodeTree(archive);
+    const hasSetId = entries.some(({ mode }) => (mode & setIdBits) !== 0);
+    const upload = { hash, nodeId, hasSetId, isFile: entries[0]?.kind === 'file' };
+    await keeper.store(checkedHash(hash), archive, () =>
+      submitChange(this.#parts, context, (view) =>
+        uploadChange(view, { ...upload, wantedAtMs: this.#nowMs }),
+      ),
+    );
+    await this.#awaitMajority(keeper, hash, context.signal);
+  }
+
+  async seedState({ signal }: RequestContext, volume: string): Promise<SeedState> {
+    const view = await this.#freshView(signal);
+    const Refusal = seedRefusal(view, checkedVolume(volume));
+    return { Pending: pendingSeed(view, volume)?.id ?? '', Refusal };
+  }
+
+  async seed(context: RequestContext, volume: string, hash: string): Promise<void> {
+    const seed = newSeed({ volume: checkedVolume(volume), keepsSetId: context.role === 'admin' });
+    const keeper = await this.#keeper(context);
+    await keeper.submit(context, (view) => seedChange(view, checkedHash(hash), seed));
+  }
+
+  async findSeed({ volume }: FindSeedRequest, call: ServerCall): Promise<FindSeedResponse> {
+    const view = await this.#freshView(call.signal);
+    const row = isSeeder(view, call, volume) ? pendingSeed(view, volume) : undefined;
+    const seed = row?.spec.seeds.find((one) => one.volume === volume);
+    return newFindSeedResponse({ hash: row?.id ?? '', seed });
+  }
+
+  async endSeed({ volume }: EndSeedRequest, call: ServerCall): Promise<EndSeedResponse> {
+    const actor = { kind: 'node', nodeId: call.peer.nodeId } as const;
+    const context = { actor, traceId: '', signal: call.signal };
+    const keeper = await this.#keeper(context);
+    const { view } = this.#parts.proposer;
+    if (pendingSeed(view, volume) !== undefined && !isSeeder(view, call, volume))
+      throw new ShoalError('permissionDenied', 'no task on the node mounts this volume');
+    await keeper.submit(context, (now) => endSeedChange(now, volume));
+    return newEndSeedResponse();
+  }
+
+  async #awaitMajority(keeper: TreeKeeper, hash: string, signal: AbortSignal): Promise<void> {
+    const { proposer, ca } = this.#parts;
+    const text =
+      'a majority of the managers has not stored the files yet: see their logs, and try again';
+    const error = (): Error => new ShoalError('unavailable', text);
+    await withDeadline(
+      { clock: ca.clock, durationMs: majorityMs, signal, error },
+      async (inner) => {
+        for (; ; await keeper.changed.next(inner)) {
+          const row = proposer.view.row(Table.fileTrees, hash);
+          if (row !== undefined && isOnMajority(proposer.view, row)) return;
+        }
+      },
+    );
+  }
+
+  /** Also waits for a read barrier. */
+  async #keeper({ signal }: RequestContext): Promise<TreeKeeper> {
+    const { treeKeeper } = this.#parts;
+    if (!hasFeature(await this.#freshView(signal), 'fileTrees'))
+      throw new ShoalError(
+        'levelTooLow',
+        'file trees need a newer version of Shoal on every manager: upgrade all managers, then try again',
+      );
+    if (treeKeeper === undefined)
+      throw new ShoalError('unavailable', 'this manager stores no files');
+    return treeKeeper;
+  }
+
+  get #nowMs(): number {
+    return Math.max(this.#parts.proposer.view.clusterMs, Math.floor(this.#parts.wallMs()));
+  }
+
+  async #freshView(signal: AbortSignal): Promise<StoreView> {
+    await this.#parts.proposer.barrier(signal);
+    return this.#parts.proposer.view;
+  }
+}
+
+function isSeeder(view: StoreView, { peer }: ServerCall, volume: string): boolean {
+  return openTasksOn(view, peer.nodeId).some((task) => volumesToSeed(view, task).includes(volume));
+}
+
+function checkedHash(hash: string): string {
+  if (isTreeHash(hash)) return hash;
+  throw new ShoalError('invalidArgument', 'the hash of a file tree is 64 lower-case hex digits');
+}
+
+function checkedVolume(name: string): string {
+  if (/^[a-zA-Z0-9][\w.-]{1,254}$/.test(name)) return name;
+  throw new ShoalError(
+    'invalidArgument',
+    `${JSON.stringify(name.slice(0, 100))} is not a valid volume name`,
+  );
+}

@@ -1,0 +1,44 @@
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { maxTreeBytes } from '../../../common/pure/file-tree.ts';
+import { awaitSignal } from '../../../common/run/await-signal.ts';
+import { Semaphore } from '../../../common/run/semaphore.ts';
+import type { Route } from '../call.ts';
+import type { ApiParts } from '../parts.ts';
+import { shoalRoute, type ShoalCall } from '../shoal-route.ts';
+
+/** `/shoal/trees` and `/shoal/seeds`: the files that a project ships. */
+export function treeRoutes({ control, clock }: ApiParts): readonly Route[] {
+  // An upload is held in memory.
+  const uploads = new Semaphore({ clock, width: 2, permitMs: 30_000 });
+  const upload = async (call: ShoalCall<'POST /shoal/trees/:hash/upload'>): Promise<void> => {
+    const { request, params, context } = call;
+    const { trees } = control.cluster();
+    const permit = await uploads.take(context.signal);
+    try {
+      const archive = await awaitSignal(request.body(maxTreeBytes), context.signal);
+      if (archive === undefined)
+        throw new ShoalError(
+          'limitExceeded',
+          `the file tree is larger than ${humanBytes(maxTreeBytes)}`,
+        );
+      await trees.upload(context, params.hash, archive);
+    } finally {
+      permit.end();
+    }
+  };
+  return [
+    shoalRoute('POST /shoal/trees/missing', async ({ body, context }) => {
+      const hashes = (await body()).texts('Hashes');
+      return { Hashes: await control.cluster().trees.missing(context, hashes) };
+    }),
+    shoalRoute('POST /shoal/trees/:hash/upload', upload, { deadlineMs: undefined }),
+    shoalRoute('GET /shoal/seeds', ({ query, context }) =>
+      control.cluster().trees.seedState(context, query.get('name') ?? ''),
+    ),
+    shoalRoute('POST /shoal/seeds', async ({ body, context }) => {
+      const fields = await body();
+      await control.cluster().trees.seed(context, fields.text('Volume'), fields.text('Hash'));
+    }),
+  ];
+}

@@ -1,0 +1,274 @@
+/** A node's file trees on a real file system, without an engine. */
+import { execFileSync } from 'node:child_process';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
+import { newTreeMount } from '../../../../proto/gen/specs.ts';
+import { EngineTreeHost } from '../../../../worker/volumes/platform/trees/engine-tree-host.ts';
+import { NodeTrees } from '../../../../worker/volumes/trees/node-trees.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { treeOf, type Files } from '../../../lib/trees.ts';
+
+const { signal } = new AbortController();
+let root: string;
+let data: string;
+let node: ReturnType<typeof newNode>;
+
+beforeEach(() => {
+  root = fs.mkdtempSync(join(tmpdir(), 'shoal-trees-'));
+  data = join(root, 'volumes/v/_data');
+  node = newNode();
+});
+afterEach(() => {
+  fs.rmSync(root, { recursive: true, force: true });
+});
+
+function newNode() {
+  const manager = { archives: new Map(), seed: '', isDown: false, failsToEnd: false };
+  const users = [];
+  const openStream = async ({ request }) => {
+    if (manager.isDown) throw new ShoalError('timeout', 'no answer');
+    const pieces = [manager.archives.get(Buffer.from(request).toString())];
+    return { read: async () => pieces.shift(), [Symbol.dispose]: () => undefined };
+  };
+  const unary = async ({ name }) => {
+    if (name.endsWith('findSeed'))
+      return { hash: manager.seed, seed: manager.seed ? { keepsSetId: false } : undefined };
+    if (manager.failsToEnd) throw new ShoalError('lostQuorum', 'no leader');
+    manager.seed = '';
+    return {};
+  };
+  const create = async (name) => {
+    fs.mkdirSync(data, { recursive: true });
+    return { name, directory: data, isEmpty: fs.readdirSync(data).length === 0 };
+  };
+  const storage = async () => ({ root, securityOptions: [] });
+  const host = new EngineTreeHost({
+    volumes: { storage },
+    fallback: '',
+    clock: { wallMs: Date.now },
+  });
+  const cluster = { openStream, manager: () => ({ unary }) };
+  const trees = new NodeTrees({
+    host,
+    cluster,
+    volumes: { create, users: async () => users },
+    log: new KeptLog(),
+  });
+  const upload = (...tree: Parameters<typeof treeOf>) => {
+    const { hash, archive } = treeOf(...tree);
+    manager.archives.set(hash, archive);
+    return hash;
+  };
+  const start = (wanted, mounts = [], volumesToSeed = []) =>
+    trees.provide(
+      newAssignment({ spec: { container: { trees: wanted.map(newTreeMount) } }, volumesToSeed }),
+      mounts,
+      signal,
+    );
+  return { manager, users, host, upload, start };
+}
+
+const volume = { Type: 'volume', Source: 'v', Target: '/conf' };
+const ship = (files: Files) =>
+  node.start([{ hash: node.upload(files), target: '/conf', writable: true }], [volume]);
+const write = (path: string, text: string) => fs.writeFileSync(join(data, path), text);
+const modeOf = (path: string) => (fs.statSync(path).mode & 0o7777).toString(8);
+
+/** The files and links below a directory, in the form of `Files`. */
+function filesIn(directory: string): Record<string, string> {
+  const found = fs.readdirSync(directory, { withFileTypes: true }).flatMap((entry) => {
+    const path = join(directory, entry.name);
+    if (entry.isDirectory())
+      return Object.entries(filesIn(path)).map(([name, text]) => [`${entry.name}/${name}`, text]);
+    if (entry.isSymbolicLink()) return [[entry.name, `-> ${fs.readlinkSync(path)}`]];
+    return entry.isFile() && entry.name !== '.shoal-files.json'
+      ? [[entry.name, fs.readFileSync(path, 'utf8')]]
+      : [];
+  });
+  return Object.fromEntries(found);
+}
+
+describe('a read-only tree', () => {
+  test('comes from a private cache, which works without a manager until it is swept', async () => {
+    const files = { 'bin/run': 'code', current: '-> bin/run' };
+    const hash = node.upload(files, { 'bin/run': { mode: 0o6755 } });
+    const [mount] = (await node.start([{ hash, target: '/app' }])).mounts;
+    const [privileged] = (await node.start([{ hash, target: '/app', keepsSetId: true }])).mounts;
+    expect(mount).toMatchObject({ Type: 'bind', Target: '/app', ReadOnly: true });
+    expect(filesIn(mount.Source)).toEqual(files);
+    expect([mount, privileged].map(({ Source }) => modeOf(`${Source}/bin/run`))).toEqual([
+      '755',
+      '6755',
+    ]);
+    expect(modeOf(join(root, 'shoal-trees'))).toBe('700');
+    node = newNode();
+    node.manager.isDown = true;
+    await node.host.sweep(async () => [], 60_000, signal);
+    await node.host.sweep(async () => [mount.Source], 0, signal);
+    expect((await node.start([{ hash, target: '/app' }])).mounts).toEqual([mount]);
+    await expect(node.start([{ hash, target: '/app', keepsSetId: true }])).rejects.toMatchObject({
+      code: 'unavailable',
+      message: "waiting for the task's files: no answer",
+    });
+  });
+
+  test('has mount points for what is mounted below it, and follows no link for them', async () => {
+    const outer = node.upload({ out: `-> ${root}` });
+    const trees = [
+      { hash: outer, target: '/app' },
+      { hash: node.upload('text'), target: '/app/etc/one' },
+    ];
+    const mounts = ['/app/var/data', '/app/var/data/deeper', '/app/out/new'].map((Target) => ({
+      Type: 'tmpfs',
+      Target,
+    }));
+    const { Source } = (await node.start(trees, mounts)).mounts.at(-1);
+    expect(filesIn(Source)).toEqual({ out: `-> ${root}`, 'etc/one': '' });
+    expect(fs.readdirSync(`${Source}/var/data`)).toEqual([]);
+    expect(fs.existsSync(join(root, 'new'))).toBe(false);
+  });
+
+  test('is not used if its content has another hash', async () => {
+    const hash = node.upload('right');
+    node.manager.archives.set(hash, treeOf('wrong').archive);
+    await expect(node.start([{ hash, target: '/a' }])).rejects.toThrow('other content');
+  });
+});
+
+describe('a writable copy', () => {
+  const first = {
+    same: '1',
+    changed: '1',
+    edited: '1',
+    'old/gone': '1',
+    'kept/gone': '1',
+    becomes: '1',
+  };
+  const second = {
+    same: '1',
+    changed: '2',
+    edited: '2',
+    fresh: '2',
+    taken: '2',
+    'becomes/directory': '2',
+  };
+
+  test('gets only what was shipped differently, and a rollback brings the old content back', async () => {
+    expect(await ship(first)).toEqual({ mounts: [volume], notice: '' });
+    const own = { same: 'own', edited: 'own', taken: 'own', 'kept/own': 'own' };
+    for (const [path, text] of Object.entries(own)) write(path, text);
+    for (const _ of [1, 2])
+      expect((await ship(second)).notice).toMatch(/changed them: \/conf\/edited, \/conf\/taken$/);
+    expect(filesIn(data)).toEqual({ ...second, ...own });
+    expect(fs.existsSync(join(data, 'old'))).toBe(false);
+    expect((await ship(first)).notice).toBe('');
+    expect(filesIn(data)).toEqual({ ...first, ...own });
+  });
+
+  test('knows what was shipped after only its data has moved', async () => {
+    await ship(first);
+    fs.cpSync(data, join(root, 'moved'), { recursive: true });
+    fs.rmSync(join(root, 'volumes'), { recursive: true });
+    fs.cpSync(join(root, 'moved'), data, { recursive: true });
+    node = newNode();
+    expect((await ship(second)).notice).toBe('');
+    expect(filesIn(data)).toEqual(second);
+  });
+
+  test("follows no container's link, opens no pipe, and trusts no path of the record", async () => {
+    const outside = join(root, 'outside');
+    fs.mkdirSync(outside);
+    for (const name of ['a', 'gone']) fs.writeFileSync(join(outside, name), '1');
+    await ship({ 'sub/a': '1', 'sub/gone': '1', b: '1', c: '1' });
+    for (const name of ['sub', 'b', 'c']) fs.rmSync(join(data, name), { recursive: true });
+    fs.symlinkSync(outside, join(data, 'sub'));
+    fs.symlinkSync(join(outside, 'a'), join(data, 'b'));
+    execFileSync('mkfifo', [join(data, 'c')]);
+    const record = fs.readFileSync(join(data, '.shoal-files.json'), 'utf8');
+    write('.shoal-files.json', record.replace('"sub/gone"', '"../../../outside/gone"'));
+    expect((await ship({ 'sub/a': '2', b: '2', c: '2' })).notice).toMatch(
+      /\/conf\/sub\/a, \/conf\/b, \/conf\/c$/,
+    );
+    expect(filesIn(outside)).toEqual({ a: '1', gone: '1' });
+  });
+
+  test('of one file keeps the inode that running containers have mounted', async () => {
+    const [aside, bind] = (await ship('1')).mounts;
+    expect([aside, bind]).toMatchObject([
+      { Source: 'v', ReadOnly: true },
+      { Type: 'bind', Target: '/conf', ReadOnly: false },
+    ]);
+    const { ino } = fs.statSync(bind.Source);
+    await ship('2');
+    expect([fs.statSync(bind.Source).ino, filesIn(data)]).toEqual([ino, { file: '2' }]);
+    for (const own of ['own', '']) {
+      fs.writeFileSync(bind.Source, own);
+      for (const _ of [1, 2]) expect((await ship('3')).notice).toMatch(/them: \/conf$/);
+      expect(filesIn(data)).toEqual({ file: own });
+    }
+    fs.rmSync(join(data, 'file'));
+    fs.symlinkSync(root, join(data, 'file'));
+    await expect(ship('3')).rejects.toMatchObject({ code: 'engineRefused' });
+  });
+
+  test('completes or undoes an update that has failed halfway', async () => {
+    await ship({ a: '1' });
+    await expect(ship({ a: '2', b: '2', ['x'.repeat(300)]: '2' })).rejects.toThrow(
+      'cannot update the files in volume v',
+    );
+    expect(filesIn(data)).toEqual({ a: '2', b: '2' });
+    expect((await ship({ a: '1' })).notice).toBe('');
+    expect(filesIn(data)).toEqual({ a: '1' });
+  });
+});
+
+describe('a seed', () => {
+  const start = () => node.start([], [volume], ['v']);
+
+  test('fills the volume once, with owners and modes, before the task may start', async () => {
+    node.manager.seed = node.upload(
+      { rows: '1' },
+      { '': { uid: 999, mode: 0o700 }, rows: { mode: 0o4600 } },
+    );
+    node.users.push({ isRunning: true, mounts: ['v'], containerName: 'old' });
+    await expect(start()).rejects.toThrow('container old must stop');
+    node.users.pop();
+    node.manager.failsToEnd = true;
+    await expect(start()).rejects.toMatchObject({ code: 'unavailable' });
+    expect([fs.statSync(data).uid, modeOf(data), modeOf(`${data}/rows`)]).toEqual([
+      999,
+      '700',
+      '600',
+    ]);
+    write('rows', '2');
+    node.manager.failsToEnd = false;
+    await start();
+    expect(filesIn(data)).toEqual({ rows: '2' });
+    fs.rmSync(data, { recursive: true });
+    await start();
+    expect(filesIn(data)).toEqual({});
+  });
+
+  test('that fails halfway leaves the volume empty and stays pending', async () => {
+    node.manager.seed = node.upload({ rows: '1', ['x'.repeat(300)]: '1' });
+    await expect(start()).rejects.toThrow('cannot fill volume v');
+    expect(filesIn(join(root, 'volumes'))).toEqual({});
+    expect(node.manager.seed).not.toBe('');
+  });
+});
+
+test("a missing subdirectory of a project's data is created, but not behind a link", async () => {
+  const Labels = { 'com.docker.stack.namespace': 'shop' };
+  const start = (Subpath) =>
+    node.start([], [{ ...volume, VolumeOptions: { NoCopy: true, Labels, Subpath } }]);
+  await start('a/b');
+  expect(modeOf(join(data, 'a/b'))).toBe('755');
+  fs.symlinkSync(root, join(data, 'out'));
+  await start('out/new');
+  expect(fs.existsSync(join(root, 'new'))).toBe(false);
+});

@@ -1,0 +1,241 @@
+import { afterEach, describe, expect, test } from 'vitest';
+
+import { systemCalendar } from '../../../../common/platform/calendar.ts';
+import { treeStream } from '../../../../common/pure/tree-mounts.ts';
+import { acceptedStream, connectWithHello } from '../../../../common/run/streams/connect.ts';
+import { admitService } from '../../../../manager/controlapi/services/admission.ts';
+import { TreeArchives } from '../../../../manager/controlapi/trees/tree-archives.ts';
+import {
+  endSeedChange,
+  expiryChange,
+  seedChange,
+  treeGraceMs,
+  uploadChange,
+  wantChange,
+} from '../../../../manager/controlapi/trees/tree-changes.ts';
+import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
+import { privilegedSetting } from '../../../../node/httpapi/access/operator-spec.ts';
+import { newSeed, Table } from '../../../../proto/gen/objects.ts';
+import { fixedEntropy, testCipher } from '../../../lib/manager/consensus.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
+import { ManagerGroup } from '../../../lib/manager/manager-group.ts';
+import { treeOf } from '../../../lib/trees.ts';
+
+const [one, two] = ['1', '2'].map((digit) => digit.repeat(64));
+const files = (label, more = {}) => ({ mounts: [], labels: { 'shoal.files': label }, ...more });
+
+function cluster() {
+  const rig = new HomesRig();
+  for (const id of ['n1', 'n2', 'n3'])
+    rig.nodeDescription(id, { capabilities: ['labels', 'file-trees'] });
+  const apply = (change) => change.ops.length > 0 && rig.fixture.change(change);
+  const upload = (hash, facts = {}) =>
+    apply(
+      uploadChange(rig.view, {
+        hash,
+        nodeId: 'n1',
+        hasSetId: false,
+        isFile: false,
+        wantedAtMs: rig.fixture.wallMs,
+        ...facts,
+      }),
+    );
+  return { rig, apply, upload };
+}
+
+describe('the label shoal.files', () => {
+  test('becomes part of the task, which needs a node that knows it', () => {
+    const { rig, upload } = cluster();
+    upload(one);
+    rig.create('web', files(` ro:${one}:/etc//a%2Cb%25/ ,rw:${one}:/m0`, { mounts: ['conf'] }));
+    const { spec } = rig.serviceNamed('web').current;
+    expect(spec.task.container.trees).toMatchObject([
+      { hash: one, target: '/etc/a,b%', writable: false },
+      { hash: one, target: '/m0', writable: true },
+    ]);
+    expect(neededCapabilities(rig.view, spec)).toContain('file-trees');
+  });
+
+  test.each([
+    [`ro:${two}:/a`, 'has not been uploaded'],
+    [`ro:${one}:a`, 'invalid value'],
+    [`ro:${one}:/a/..`, 'invalid value'],
+    ['ro:../x:/a', 'invalid value'],
+    [`rw:${one}:/a`, 'needs a named volume at /a'],
+    [`ro:${one}:/m0`, 'duplicate mount point'],
+    [`ro:${one}:/a,ro:${one}:/a/`, 'duplicate mount point'],
+  ])('%s is refused', (label, message) => {
+    const { rig, upload } = cluster();
+    upload(one);
+    expect(() => rig.create('web', files(label, { mounts: ['conf'] }))).toThrow(message);
+  });
+
+  test('may name a pending tree in a plan', () => {
+    const request = { kind: 'create', id: 's', spec: volumeSpec('web', files(`ro:${one}:/a`)) };
+    const { spec } = admitService(cluster().rig.view, request, {
+      calendar: systemCalendar,
+      role: 'admin',
+      pendingTrees: [one],
+    });
+    expect(spec.task.container.trees).toHaveLength(1);
+  });
+
+  test('has no effect if an older release stored it', () => {
+    const { rig } = cluster();
+    rig.createOld('web', files('anything'));
+    rig.change('web', files('anything', { replicas: 2 }));
+    expect(rig.serviceNamed('web').current.spec.task.container.trees).toEqual([]);
+  });
+
+  test("keeps setuid bits only in an admin's own service", () => {
+    const { rig, apply, upload } = cluster();
+    upload(one, { hasSetId: true });
+    const options = files(`ro:${one}:/a`);
+    const request = { kind: 'create', id: 's', spec: volumeSpec('theirs', options) };
+    apply(admitService(rig.view, request, { calendar: systemCalendar, role: 'operator' }));
+    rig.change('theirs', { ...options, replicas: 2 });
+    rig.create('own', options);
+    const specs = ['theirs', 'own'].map((name) => rig.serviceNamed(name).current.spec);
+    expect(specs.map(({ task }) => task.container.trees[0].keepsSetId)).toEqual([false, true]);
+    expect(specs.map(privilegedSetting)).toEqual([undefined, expect.stringContaining('setuid')]);
+  });
+});
+
+describe('an unused tree', () => {
+  function ageing() {
+    const { rig, apply, upload } = cluster();
+    const after = (ms) => {
+      rig.advance(ms);
+      apply(expiryChange(rig.view, rig.fixture.wallMs));
+      return rig.view.rows(Table.fileTrees).map(({ id }) => id);
+    };
+    upload(one);
+    upload(two);
+    return { rig, apply, after };
+  }
+
+  test('is removed after the grace time, unless a spec or a previous spec has it', () => {
+    const { rig, after } = ageing();
+    rig.create('web', files(`ro:${one}:/a`));
+    rig.change('web', files(''));
+    rig.run(20_000);
+    expect(after(treeGraceMs - 30_000)).toEqual([one, two]);
+    expect(after(30_000)).toEqual([one, two]);
+    expect(() => rig.create('late', files(`ro:${two}:/a`))).toThrow('has not been uploaded');
+    expect(after(61_000)).toEqual([one]);
+  });
+
+  test('stays while it is a seed, and when a client asks for it', () => {
+    const { rig, apply, after } = ageing();
+    apply(seedChange(rig.view, one, newSeed({ volume: 'data' })));
+    after(treeGraceMs + 1);
+    apply(wantChange(rig.view, [two], rig.fixture.wallMs));
+    expect(after(61_000)).toEqual([one, two]);
+  });
+});
+
+describe('a seed', () => {
+  const seed = newSeed({ volume: 'data' });
+
+  test("goes to the first task's node, and to no task after it has ended", () => {
+    const { rig, apply, upload } = cluster();
+    upload(one);
+    upload(two);
+    apply(seedChange(rig.view, one, seed));
+    apply(seedChange(rig.view, two, seed));
+    expect(rig.view.rows(Table.fileTrees).map(({ spec }) => spec.seeds.length)).toEqual([0, 1]);
+    rig.create('db');
+    expect(neededCapabilities(rig.view, rig.serviceNamed('db').current.spec)).toContain(
+      'file-trees',
+    );
+    expect(assignmentOf(rig.view, rig.live('db')).volumesToSeed).toEqual(['data']);
+    apply(endSeedChange(rig.view, 'data'));
+    expect(assignmentOf(rig.view, rig.live('db')).volumesToSeed).toEqual([]);
+    rig.copy(rig.live('db').nodeId, 'data', { empty: true });
+    expect(() => seedChange(rig.view, one, seed)).toThrow('volume data is in use by a task on');
+  });
+
+  test('is refused for a volume with data, and if it is one file', () => {
+    const { rig, upload } = cluster();
+    upload(one);
+    upload(two, { isFile: true });
+    expect(() => seedChange(rig.view, two, seed)).toThrow('must be a directory');
+    rig.copy('n2', 'data', { empty: false });
+    expect(() => seedChange(rig.view, one, seed)).toThrow('volume data already has data on');
+  });
+});
+
+describe("the managers' copies", () => {
+  const { hash, archive } = treeOf({ key: 'correct horse '.repeat(50_000) });
+  const path = `/trees/${hash}`;
+  let group: ManagerGroup;
+  afterEach(async () => {
+    expect(group.failures).toEqual([]);
+    await group.end();
+  });
+  const trees = (number) => group.manager(number).api.trees;
+  const holders = (number) =>
+    group.manager(number).view.row(Table.fileTrees, hash)?.spec.holders.length;
+  const stored = (number) => {
+    const place = {
+      disk: group.treeDisk(number),
+      directory: '/trees',
+      cipher: testCipher(),
+      entropy: fixedEntropy(1),
+    };
+    return group.run(
+      Array.fromAsync(new TreeArchives(place).read(hash)).then((all) => Buffer.concat(all)),
+    );
+  };
+  const fetchAs = async (nodeId) => {
+    const channel = group.members[0].life.server.channel({ nodeId, clusterId: '', role: 'worker' });
+    const hello = { handler: treeStream, request: Buffer.from(hash) };
+    using stream = await acceptedStream(
+      await connectWithHello(channel, hello, context.signal),
+      group.clock,
+      context.signal,
+    );
+    return await stream.read();
+  };
+
+  test('are encrypted, on a majority before the upload ends, and reach new and returning managers', async () => {
+    group = await ManagerGroup.of(3);
+    await group.kill(3);
+    await expect(group.run(trees(2).upload(context, one, archive))).rejects.toThrow(
+      `has the hash ${hash}`,
+    );
+    expect(await group.run(trees(2).missing(context, [hash]))).toEqual([hash]);
+    await group.run(trees(2).upload(context, hash, archive));
+    expect(holders(2)).toBe(2);
+    expect(await group.run(trees(1).missing(context, [hash]))).toEqual([]);
+    expect(Buffer.from(await group.run(group.treeDisk(1).readFile(path))).includes('horse')).toBe(
+      false,
+    );
+    await group.restart(3);
+    await group.join();
+    await group.clock.advanceUntil(() => holders(1) === 4, 30_000);
+    for (const number of [3, 4]) expect((await stored(number)).equals(archive)).toBe(true);
+    await expect(group.run(fetchAs(group.members[1].nodeId))).rejects.toThrow(
+      'no task on the node mounts',
+    );
+  });
+
+  test('that are all lost are a problem until the next upload', async () => {
+    group = await ManagerGroup.of(1);
+    const kinds = async () =>
+      (await group.run(group.manager(1).api.problems.list(context))).map(({ Kind }) => Kind);
+    await group.run(trees(1).upload(context, hash, archive));
+    await group.run(trees(1).seed(context, 'data', hash));
+    expect(await kinds()).not.toContain('files-missing');
+    const disk = group.treeDisk(1);
+    await group.run(disk.open(path, 'write').then((file) => file.truncate(256 * 1024 + 28)));
+    await expect(stored(1)).rejects.toThrow('damaged');
+    await group.clock.advanceUntil(() => holders(1) === 0, 90_000);
+    expect(await kinds()).toContain('files-missing');
+    expect(await group.run(trees(1).missing(context, [hash]))).toEqual([hash]);
+    await group.run(trees(1).upload(context, hash, archive));
+    expect(await kinds()).not.toContain('files-missing');
+  });
+});

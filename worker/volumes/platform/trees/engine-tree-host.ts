@@ -1,0 +1,226 @@
+import { hash, randomUUID } from 'node:crypto';
+import {
+  access,
+  constants,
+  chmod,
+  chown,
+  lstat,
+  mkdir,
+  readdir,
+  readFile,
+  rename,
+  rm,
+  stat,
+  utimes,
+} from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import type { EngineVolumeClient } from '../../../../common/platform/engine/volume-client.ts';
+import type { Clock } from '../../../../common/ports/clock.ts';
+import type { HostVolume } from '../../../../common/ports/volume-host.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
+import { hostIdOf, remappedRoot, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';
+import { SingleFlight } from '../../../../common/run/single-flight.ts';
+import type { CopyUpdate, TreeHost, TreeSource } from '../../trees/port.ts';
+import { requireVisible } from '../engine-volume-host.ts';
+import { explained, unless } from '../file-errors.ts';
+import { syncDirectory } from '../record-file.ts';
+import { openBeneath, openDirectory, pathIn } from './beneath.ts';
+import { settle, unpack } from './unpack.ts';
+import { sha256, updateCopy } from './writable-copy.ts';
+
+export interface EngineTreeHostParts {
+  readonly volumes: Pick<EngineVolumeClient, 'storage'>;
+  /** The cache of a daemon that may not write to the engine's directory. */
+  readonly fallback: string;
+  readonly clock: Pick<Clock, 'wallMs'>;
+}
+
+interface Place {
+  readonly cache: string;
+  readonly remapped: RemappedRoot | undefined;
+  readonly untilMs: number;
+}
+
+/**
+ * Keeps read-only trees in the directory `shoal-trees` of the engine's root, which is as lasting
+ * and as private as the containers themselves. Each is the entry `root` of a directory whose time
+ * says when it was last asked for.
+ */
+export class EngineTreeHost implements TreeHost {
+  readonly sha256: TreeHost['sha256'] = sha256;
+  readonly #parts: EngineTreeHostParts;
+  readonly #writing = new SingleFlight<void>();
+  #known: Place | undefined;
+
+  constructor(parts: EngineTreeHostParts) {
+    this.#parts = parts;
+  }
+
+  isFile(path: string): Promise<boolean> {
+    return stat(path).then(
+      (status) => !status.isDirectory(),
+      () => false,
+    );
+  }
+
+  async cached(
+    source: TreeSource,
+    signal: AbortSignal,
+  ): Promise<{ path: string; isFile: boolean }> {
+    const directory = join((await this.#place(signal)).cache, hash('sha256', source.version));
+    const path = join(directory, 'root');
+    const provide = async (): Promise<boolean> => {
+      const now = new Date(this.#parts.clock.wallMs());
+      await unless(['ENOENT'], utimes(directory, now, now));
+      if ((await unless(['ENOENT'], lstat(path))) === undefined) {
+        const entries = await this.#owned(await source.load(), signal);
+        await this.#writing.run(
+          directory,
+          (inner) => this.#write(directory, entries, inner),
+          signal,
+        );
+      }
+      return (await lstat(path)).isFile();
+    };
+    return { path, isFile: await explained("write the task's files", provide()) };
+  }
+
+  async sweep(
+    mounted: () => Promise<readonly string[]>,
+    idleMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { cache } = await this.#place(signal);
+    const sweep = async (): Promise<void> => {
+      const names = (await unless(['ENOENT'], readdir(cache))) ?? [];
+      const used = new Set(names.length === 0 ? [] : await mounted());
+      for (const directory of names.map((name) => join(cache, name))) {
+        const status = await unless(['ENOENT'], lstat(directory));
+        if (status === undefined || used.has(join(directory, 'root'))) continue;
+        if (idleMs > 0 && this.#parts.clock.wallMs() - status.mtimeMs < idleMs) continue;
+        // A crash must not leave half a tree under its name.
+        const doomed = join(cache, randomUUID());
+        await rename(directory, doomed);
+        await syncDirectory(cache);
+        await rm(doomed, { recursive: true, force: true });
+      }
+    };
+    await explained(`clean ${cache}`, sweep());
+  }
+
+  async seed(
+    volume: HostVolume,
+    entries: readonly TreeEntry[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { name, directory } = requireVisible(volume);
+    const owned = await this.#owned(entries, signal);
+    const staged = join(dirname(directory), 'shoal-seed');
+    const fill = async (): Promise<void> => {
+      await rm(staged, { recursive: true, force: true });
+      try {
+        await unpack(staged, owned, signal);
+        // The kernel replaces a directory only if it is empty.
+        await rename(staged, directory);
+        await syncDirectory(dirname(directory));
+        await syncDirectory(dirname(dirname(directory)));
+      } finally {
+        await rm(staged, { recursive: true, force: true });
+      }
+    };
+    await explained(`fill volume ${name}`, fill());
+  }
+
+  async updateCopy(
+    volume: HostVolume,
+    source: TreeSource,
+    signal: AbortSignal,
+  ): Promise<CopyUpdate> {
+    const { name, directory } = requireVisible(volume);
+    const load = async (): Promise<readonly TreeEntry[]> =>
+      await this.#owned(await source.load(), signal);
+    return await explained(
+      `update the files in volume ${name}`,
+      updateCopy(directory, { ...source, load }, signal),
+    );
+  }
+
+  async makeDirectories(volume: HostVolume, path: string, signal: AbortSignal): Promise<void> {
+    const { name: volumeName, directory } = requireVisible(volume);
+    const { remapped = { uid: 0, gid: 0 } } = await this.#place(signal);
+    const names = path.split('/').filter((name) => name !== '' && !name.includes('\0'));
+    const make = async (): Promise<void> => {
+      for (const [depth, name] of names.entries()) {
+        await using parent = await openBeneath(directory, names.slice(0, depth));
+        if (parent === undefined) return;
+        const isNew = await unless(
+          ['EEXIST'],
+          mkdir(pathIn(parent, name)).then(() => true),
+        );
+        await using made = isNew ? await openDirectory(pathIn(parent, name)) : undefined;
+        if (made !== undefined) await settle(made, { ...remapped, mode: 0o755 });
+      }
+    };
+    await explained(`create ${path} in volume ${volumeName}`, make());
+  }
+
+  async #write(
+    directory: string,
+    entries: readonly TreeEntry[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { cache, remapped } = await this.#place(signal);
+    await mkdir(cache, { recursive: true, mode: 0o700 });
+    // The runtime resolves a mount's source as the container's root.
+    if (remapped !== undefined) await chown(cache, 0, remapped.gid).then(() => chmod(cache, 0o710));
+    const staged = join(cache, randomUUID());
+    try {
+      await mkdir(staged);
+      await chmod(staged, 0o711);
+      await unpack(join(staged, 'root'), entries, signal);
+      await syncDirectory(staged);
+      await unless(['ENOTEMPTY'], rename(staged, directory));
+      await syncDirectory(cache);
+      await syncDirectory(dirname(cache));
+    } finally {
+      await rm(staged, { recursive: true, force: true });
+    }
+  }
+
+  /** Gives the entries the host's ids. */
+  async #owned(entries: readonly TreeEntry[], signal: AbortSignal): Promise<readonly TreeEntry[]> {
+    const { remapped } = await this.#place(signal);
+    if (remapped === undefined) return entries;
+    const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');
+    const [users, groups] = await Promise.all([read('/etc/subuid'), read('/etc/subgid')]);
+    return entries.map((entry) => {
+      const uid = hostIdOf(entry.uid, remapped.uid, users);
+      const gid = hostIdOf(entry.gid, remapped.gid, groups);
+      if (uid !== undefined && gid !== undefined) return { ...entry, uid, gid };
+      const owner = `${entry.uid}:${entry.gid}`;
+      throw new ShoalError(
+        'invalidArgument',
+        `the engine's userns-remap does not map the owner ${owner} of a shipped file`,
+      );
+    });
+  }
+
+  /** The engine's `/info` is slow, so it is asked again only after a minute. */
+  async #place(signal: AbortSignal): Promise<Place> {
+    const { volumes, fallback, clock } = this.#parts;
+    if (this.#known !== undefined && clock.wallMs() < this.#known.untilMs) return this.#known;
+    const { root, securityOptions } = await volumes.storage(signal);
+    const isWritable = await access(root, constants.W_OK).then(
+      () => true,
+      () => false,
+    );
+    const cache = isWritable ? join(root, 'shoal-trees') : fallback;
+    this.#known = {
+      cache,
+      remapped: remappedRoot(root, securityOptions),
+      untilMs: clock.wallMs() + 60_000,
+    };
+    return this.#known;
+  }
+}

@@ -1,0 +1,67 @@
+// The record of what was shipped into a writable copy. It lies in the volume, so that moves and
+// backups carry it along. A container can therefore forge it, which may affect only that volume.
+import { readFile, rename, rm, stat } from 'node:fs/promises';
+import { member, textOf } from '../../../../common/platform/engine/parse.ts';
+import { syncDirectory } from '../record-file.ts';
+import { hold, pathIn } from './beneath.ts';
+import { writeLeaf } from './unpack.ts';
+
+export const recordName = '.shoal-files.json';
+const maxRecordBytes = 64 * 1024 * 1024;
+
+export interface ShippedRecord {
+  /** The version that the copy has in full. Empty during an update and after a conflict. */
+  readonly version: string;
+  /** The tree is one file. */
+  readonly isFile: boolean;
+  /** The signatures that each path was shipped with. A path has several during an update. */
+  readonly shipped: ReadonlyMap<string, readonly string[]>;
+}
+
+/** A missing or damaged record is an empty one: every file then counts as a container's. */
+export async function readShipped(root: string): Promise<ShippedRecord> {
+  await using file = await hold(`${root}/${recordName}`);
+  const status = await file?.stat();
+  const isReadable = file !== undefined && status?.isFile() && status.size <= maxRecordBytes;
+  const json = isReadable ? parsed(await readFile(pathIn(file), 'utf8')) : undefined;
+  const rows = member(json, 'shipped');
+  return {
+    version: textOf(json, 'version'),
+    isFile: member(json, 'isFile') === true,
+    shipped: new Map(Array.isArray(rows) ? rows.filter(isRow) : []),
+  };
+}
+
+/** Replaces the record atomically and durably. `scratch` is a path beside the volume. */
+export async function writeShipped(
+  root: string,
+  scratch: string,
+  record: ShippedRecord,
+): Promise<void> {
+  const data = Buffer.from(JSON.stringify({ ...record, shipped: [...record.shipped] }));
+  // A container's root may read and `chown -R` it, also under `userns-remap`.
+  const { uid, gid } = await stat(root);
+  await rm(scratch, { force: true });
+  await writeLeaf(scratch, { path: '', kind: 'file', mode: 0o600, uid, gid, data });
+  await rename(scratch, `${root}/${recordName}`);
+  await syncDirectory(root);
+}
+
+function isRow(row: unknown): row is [string, string[]] {
+  if (!Array.isArray(row)) return false;
+  const [path, signatures] = row as unknown[];
+  return (
+    typeof path === 'string' &&
+    (path === '' || !/(?:^|\/)\.{0,2}(?:\/|$)|\0/.test(path)) &&
+    Array.isArray(signatures) &&
+    signatures.every((one) => typeof one === 'string')
+  );
+}
+
+function parsed(text: string): unknown {
+  try {
+    return JSON.parse(text);
+  } catch {
+    return undefined;
+  }
+}

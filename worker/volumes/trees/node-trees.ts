@@ -1,0 +1,226 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { MountBody } from '../../../common/ports/engine-api.ts';
+import type { Log } from '../../../common/ports/log.ts';
+import type { HostVolume, VolumeHost } from '../../../common/ports/volume-host.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { cleanTarget, conflictNotice, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import type { Assignment } from '../../../proto/gen/dispatcher.ts';
+import type { TreeMount } from '../../../proto/gen/specs.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import { mounts as usesVolume } from '../users.ts';
+import { pointsBelow, withMountPoints, type MountPoint } from './mount-points.ts';
+import type { TreeHost } from './port.ts';
+import { TreeClient, type TreeManager } from './tree-client.ts';
+
+/** How long a cached tree stays after the last task has asked for it, if no container mounts it. */
+const idleMs = 600_000;
+const conflictsShown = 5;
+
+export interface NodeTreesParts {
+  readonly host: TreeHost;
+  readonly volumes: Pick<VolumeHost, 'create' | 'users'>;
+  readonly cluster: TreeManager;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+export interface TaskMounts {
+  readonly mounts: readonly MountBody[];
+  /** What the user should know although the task starts; usually empty. */
+  readonly notice: string;
+}
+
+/** Gives a task its file trees, and the seeds of its volumes, before its container is created. */
+export class NodeTrees {
+  readonly #parts: NodeTreesParts;
+  readonly #client: TreeClient;
+  readonly #busyVolumes = new Set<string>();
+  readonly #released = new Wakeup();
+
+  constructor(parts: NodeTreesParts) {
+    this.#parts = parts;
+    this.#client = new TreeClient(parts.cluster, parts.host);
+  }
+
+  /**
+   * Returns the container's mounts with those of the trees.
+   * @throws ShoalError `unavailable` if the task must wait, `engineRefused` if it cannot run here
+   */
+  async provide(
+    assignment: Assignment,
+    given: readonly MountBody[],
+    signal: AbortSignal,
+  ): Promise<TaskMounts> {
+    const trees = assignment.spec?.container?.trees ?? [];
+    try {
+      for (const mount of given.filter(({ Type }) => Type === 'volume'))
+        await this.#prepareVolume(mount, assignment, signal);
+      const { mounts, notice } = await this.#withCopies(given, trees, signal);
+      return { mounts: await this.#withReadOnly(mounts, trees, signal), notice };
+    } catch (cause) {
+      const isPassing =
+        isShoalError(cause, 'unavailable') || isShoalError(cause, 'engineUnavailable');
+      if (isPassing || !isShoalError(cause)) throw cause;
+      // A slow engine is not the task's fault.
+      const code = cause.code === 'timeout' ? 'engineUnavailable' : 'engineRefused';
+      throw new ShoalError(code, cause.message, { cause });
+    }
+  }
+
+  /** Removes unused trees from the cache until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { host, volumes, clock, log } = this.#parts;
+    const mounted = async (): Promise<readonly string[]> =>
+      (await volumes.users(signal)).flatMap(({ mounts }) => mounts);
+    try {
+      for (;;) {
+        await clock.sleep(idleMs, signal);
+        await host.sweep(mounted, idleMs, signal).catch((error: unknown) => {
+          if (!isShoalError(error)) throw error;
+          log.at('warn', 'cannot remove unused file trees', { error });
+        });
+      }
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+
+  async #prepareVolume(
+    mount: MountBody,
+    assignment: Assignment,
+    signal: AbortSignal,
+  ): Promise<void> {
+    if (assignment.volumesToSeed.includes(mount.Source ?? ''))
+      await this.#onVolume(mount, signal, (volume) => this.#seed(volume, signal));
+    // These options mark a project's data. Under Compose it is a bind mount, whose source is created.
+    const { Subpath, NoCopy, Labels, DriverConfig } = mount.VolumeOptions ?? {};
+    if (Subpath === undefined || !NoCopy || DriverConfig || !Labels?.[stackNamespaceLabel]) return;
+    await this.#onVolume(mount, signal, (volume) =>
+      this.#parts.host.makeDirectories(volume, cleanTarget(Subpath).slice(1), signal),
+    );
+  }
+
+  /** The seed ends before any container starts, so a volume with data either has it or must not get it. */
+  async #seed(volume: HostVolume, signal: AbortSignal): Promise<void> {
+    const { host, volumes, log } = this.#parts;
+    const { name } = volume;
+    const { hash, seed } = await this.#client.findSeed(name, signal);
+    if (seed === undefined) return;
+    if (volume.isEmpty) {
+      const entries = await this.#client.entries(hash, seed.keepsSetId, signal);
+      const user = (await volumes.users(signal)).find(
+        (one) => one.isRunning && usesVolume(one, name),
+      );
+      if (user !== undefined)
+        throw new ShoalError(
+          'unavailable',
+          `${waitingForFiles}container ${user.containerName} must stop before volume ${name} is filled`,
+        );
+      await host.seed(volume, entries, signal);
+    } else log.at('warn', 'a volume already has data, so its seed is dropped', { name });
+    await this.#client.endSeed(name, signal);
+  }
+
+  async #withCopies(
+    given: readonly MountBody[],
+    trees: readonly TreeMount[],
+    signal: AbortSignal,
+  ): Promise<TaskMounts> {
+    const mounts = [...given];
+    const conflicts: string[] = [];
+    for (const [index, tree] of trees.entries()) {
+      if (!tree.writable) continue;
+      const { hash, keepsSetId, target } = tree;
+      const mount = given.find(({ Target }) => cleanTarget(Target) === target);
+      if (mount?.Type !== 'volume')
+        throw new ShoalError('invalidArgument', `no volume is mounted at ${target}`);
+      const source = {
+        version: versionOf(tree),
+        load: () => this.#client.entries(hash, keepsSetId, signal),
+      };
+      const { file, ...update } = await this.#onVolume(mount, signal, (volume) =>
+        this.#parts.host.updateCopy(volume, source, signal),
+      );
+      conflicts.push(...update.conflicts.map((path) => (file ? target : `${target}/${path}`)));
+      if (file === undefined) continue;
+      // The volume stays mounted, so that the engine and moves see that it is in use.
+      const aside = { ...mount, Target: `/.shoal/${index}`, ReadOnly: true };
+      const bind = {
+        Type: 'bind',
+        Source: file,
+        Target: target,
+        ReadOnly: mount.ReadOnly === true,
+      } as const;
+      mounts.splice(mounts.indexOf(mount), 1, aside, bind);
+    }
+    return { mounts, notice: noticeOf(conflicts) };
+  }
+
+  /** Takes the deepest trees first, because a tree needs the kinds of the mount points below it. */
+  async #withReadOnly(
+    given: readonly MountBody[],
+    trees: readonly TreeMount[],
+    signal: AbortSignal,
+  ): Promise<readonly MountBody[]> {
+    const { host } = this.#parts;
+    const readOnly = trees.filter(({ writable }) => !writable);
+    const mounts = [...given];
+    const points: MountPoint[] = [];
+    for (const { Type, Source = '', Target } of given) {
+      const path = cleanTarget(Target);
+      if (readOnly.some(({ target }) => path.startsWith(`${target}/`)))
+        points.push({ path, isFile: Type === 'bind' && (await host.isFile(Source)) });
+    }
+    for (const tree of readOnly.toSorted(
+      (left, right) => right.target.length - left.target.length,
+    )) {
+      const { hash, keepsSetId, target } = tree;
+      const below = pointsBelow(target, points);
+      const source = {
+        version: JSON.stringify([versionOf(tree), below]),
+        load: async () =>
+          withMountPoints(await this.#client.entries(hash, keepsSetId, signal), below),
+      };
+      const { path, isFile } = await host.cached(source, signal);
+      points.push({ path: target, isFile });
+      mounts.push({ Type: 'bind', Source: path, Target: target, ReadOnly: true });
+    }
+    return mounts;
+  }
+
+  /** Creates the mount's volume if it is missing. Tasks that start together take turns. */
+  async #onVolume<T>(
+    { Source: name = '', VolumeOptions: options }: MountBody,
+    signal: AbortSignal,
+    work: (volume: HostVolume) => Promise<T>,
+  ): Promise<T> {
+    const { Name: driver = '', Options } = options?.DriverConfig ?? {};
+    if (!['', 'local'].includes(driver) || Options?.['device'] !== undefined)
+      throw new ShoalError(
+        'invalidArgument',
+        `volume ${name} cannot hold shipped files: it is not a plain local volume`,
+      );
+    while (this.#busyVolumes.has(name)) await this.#released.next(signal);
+    this.#busyVolumes.add(name);
+    try {
+      return await work(
+        await this.#parts.volumes.create(name, options?.Labels ?? {}, signal, Options),
+      );
+    } finally {
+      this.#busyVolumes.delete(name);
+      this.#released.notify();
+    }
+  }
+}
+
+function versionOf({ hash, keepsSetId }: TreeMount): string {
+  return keepsSetId ? `${hash}+setid` : hash;
+}
+
+function noticeOf(conflicts: readonly string[]): string {
+  if (conflicts.length === 0) return '';
+  const more = conflicts.length - conflictsShown;
+  const shown = conflicts.slice(0, conflictsShown).join(', ');
+  return `${conflictNotice}${shown}${more > 0 ? ` and ${more} more` : ''}`;
+}

@@ -1,0 +1,40 @@
+import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { TreeEntry } from '../../../common/pure/file-tree.ts';
+
+/** One variant of a tree. Its entries are loaded only if the node lacks it. */
+export interface TreeSource {
+  /** Equal for equal entries. */
+  readonly version: string;
+  readonly load: () => Promise<readonly TreeEntry[]>;
+}
+
+export interface CopyUpdate {
+  /** The paths that were left alone because a container has changed them. */
+  readonly conflicts: readonly string[];
+  /** For a tree that is one file: the host path to mount. */
+  readonly file: string | undefined;
+}
+
+/**
+ * The files behind a node's file trees. Owners are a container's ids. Only one call at a time may
+ * work on a volume. Methods throw `ShoalError`s with a message for users.
+ */
+export interface TreeHost {
+  sha256(bytes: Uint8Array): Promise<string>;
+  /** True if the host path exists and is not a directory. */
+  isFile(path: string): Promise<boolean>;
+  /** Returns the cached copy, which it first writes if necessary. */
+  cached(source: TreeSource, signal: AbortSignal): Promise<{ path: string; isFile: boolean }>;
+  /** Removes the cached copies that `mounted` does not list and that were not asked for within `idleMs`. */
+  sweep(
+    mounted: () => Promise<readonly string[]>,
+    idleMs: number,
+    signal: AbortSignal,
+  ): Promise<void>;
+  /** Fills an empty volume atomically and durably. No container may run on it. */
+  seed(volume: HostVolume, entries: readonly TreeEntry[], signal: AbortSignal): Promise<void>;
+  /** Brings a writable copy to this version, except for what a container has written. */
+  updateCopy(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<CopyUpdate>;
+  /** Creates the missing directories of a relative path. It stops at anything else, such as a link. */
+  makeDirectories(volume: HostVolume, path: string, signal: AbortSignal): Promise<void>;
+}

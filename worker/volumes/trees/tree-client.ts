@@ -1,0 +1,83 @@
+import type { RpcChannel } from '../../../common/ports/rpc.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { concatBytes } from '../../../common/pure/bytes.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import {
+  decodeTree,
+  maxTreeBytes,
+  setIdBits,
+  type TreeEntry,
+} from '../../../common/pure/file-tree.ts';
+import { treeStream, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
+import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { SingleFlight } from '../../../common/run/single-flight.ts';
+import {
+  newEndSeedRequest,
+  newFindSeedRequest,
+  type FindSeedResponse,
+} from '../../../proto/gen/trees.ts';
+import { seedsClient } from '../../../proto/rpc/trees.ts';
+import type { TreeHost } from './port.ts';
+
+export interface TreeManager extends StreamOpener {
+  /** The channel to the session's manager. */
+  manager(): RpcChannel;
+}
+
+/** Asks the session's manager for trees and seeds. Every failure is `unavailable`, so that a task waits and tries again. */
+export class TreeClient {
+  readonly #cluster: TreeManager;
+  readonly #host: Pick<TreeHost, 'sha256'>;
+  readonly #fetching = new SingleFlight<readonly TreeEntry[]>();
+
+  constructor(cluster: TreeManager, host: Pick<TreeHost, 'sha256'>) {
+    this.#cluster = cluster;
+    this.#host = host;
+  }
+
+  async entries(
+    hash: string,
+    keepsSetId: boolean,
+    signal: AbortSignal,
+  ): Promise<readonly TreeEntry[]> {
+    const fetch = (inner: AbortSignal): Promise<readonly TreeEntry[]> => this.#fetch(hash, inner);
+    const entries = await waiting(() => this.#fetching.run(hash, fetch, signal));
+    return keepsSetId ? entries : entries.map((one) => ({ ...one, mode: one.mode & ~setIdBits }));
+  }
+
+  findSeed(volume: string, signal: AbortSignal): Promise<FindSeedResponse> {
+    return waiting(() =>
+      seedsClient(this.#cluster.manager()).findSeed(newFindSeedRequest({ volume }), { signal }),
+    );
+  }
+
+  async endSeed(volume: string, signal: AbortSignal): Promise<void> {
+    await waiting(() =>
+      seedsClient(this.#cluster.manager()).endSeed(newEndSeedRequest({ volume }), { signal }),
+    );
+  }
+
+  async #fetch(hash: string, signal: AbortSignal): Promise<readonly TreeEntry[]> {
+    const target = { nodeId: '', handler: treeStream, request: encodeUtf8(hash) };
+    using stream = await this.#cluster.openStream(target, signal);
+    const pieces: Uint8Array[] = [];
+    let bytes = 0;
+    for (let piece = await stream.read(); piece !== undefined; piece = await stream.read()) {
+      pieces.push(piece);
+      bytes += piece.length;
+      if (bytes > maxTreeBytes) break;
+    }
+    const archive = concatBytes(pieces.splice(0));
+    if ((await this.#host.sha256(archive)) === hash) return decodeTree(archive);
+    throw new ShoalError('corrupt', 'the manager has sent other content');
+  }
+}
+
+async function waiting<T>(ask: () => Promise<T>): Promise<T> {
+  try {
+    return await ask();
+  } catch (cause) {
+    if (!isShoalError(cause)) throw cause;
+    throw new ShoalError('unavailable', waitingForFiles + cause.message, { cause });
+  }
+}
