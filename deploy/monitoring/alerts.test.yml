@@ -3,174 +3,160 @@ rule_files:
   - alerts.yml
 
 tests:
-  - name: a problem alerts once, also through the gap between two leaders
-    interval: 15s
+  - name: a service without replicas alerts once, also while the leader changes
+    interval: 1m
     input_series:
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="service-down", service="web"}
-        values: 1x6 stale
-      - series: shoal_problem_since_timestamp_seconds{host="m2", kind="service-down", service="web"}
-        values: _x9 2x4
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="service-down", service="brief"}
-        values: 1x3 stale
+      - series: shoal_service_replicas_running{host="m1", service="web"}
+        values: 0x3 stale
+      - series: shoal_service_replicas_desired{host="m1", service="web"}
+        values: 2x3 stale
+      - series: shoal_service_replicas_running{host="m2", service="web"}
+        values: _x3 0x12
+      - series: shoal_service_replicas_desired{host="m2", service="web"}
+        values: _x3 2x12
+      - series: shoal_service_replicas_running{host="m1", service="off"}
+        values: 0x15
+      - series: shoal_service_replicas_desired{host="m1", service="off"}
+        values: 0x15
     alert_rule_test:
       - { alertname: ShoalServiceDown, eval_time: 1m, exp_alerts: [] }
       - alertname: ShoalServiceDown
         eval_time: 3m
         exp_alerts:
-          - exp_labels: { severity: critical, kind: service-down, service: web }
+          - exp_labels: { severity: critical, service: web }
             exp_annotations:
-              summary: Service web has no running replica. Run shoal status.
+              summary: Service web has no running replica. Run shoal explain web.
+      - alertname: ShoalServiceDown
+        eval_time: 4m
+        exp_alerts:
+          - exp_labels: { severity: critical, service: web }
+            exp_annotations:
+              summary: Service web has no running replica. Run shoal explain web.
+      - { alertname: ShoalServiceDegraded, eval_time: 14m, exp_alerts: [] }
 
-  - name: each lasting problem has its alert, except a drained node that is down
+  - name: an alert lasts through the gap between two leaders
+    interval: 15s
+    input_series:
+      - series: shoal_job_last_run_failed{host="m1", service="backup"}
+        values: 1x6 stale
+      - series: shoal_job_last_run_failed{host="m2", service="backup"}
+        values: _x9 1x4
+    alert_rule_test:
+      - alertname: ShoalJobFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: backup }
+            exp_annotations:
+              summary: The last run of job backup failed.
+
+  - name: a crash loop alerts, and so does a global service without tasks
     interval: 1m
     input_series:
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="drained-node-down", node="w2"}
+      - series: shoal_service_replicas_running{host="m1", service="web", mode="replicated"}
+        values: 0 1 0 1 0 1 0 1 0 1 0 1 0 1
+      - series: shoal_service_replicas_desired{host="m1", service="web", mode="replicated"}
+        values: 1x13
+      - series: shoal_service_replicas_desired{host="m1", service="off", mode="replicated"}
+        values: 0x13
+      - series: shoal_service_replicas_desired{host="m1", service="agent", mode="global"}
+        values: 0x13
+    alert_rule_test:
+      - alertname: ShoalServiceDegraded
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: web, mode: replicated }
+            exp_annotations:
+              summary: Service web lacks replicas. Run shoal explain web.
+      - alertname: ShoalGlobalServiceEmpty
+        eval_time: 12m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: agent, mode: global }
+            exp_annotations:
+              summary: Global service agent has no task on any node. Run shoal explain agent.
+
+  - name: a run that never ends
+    interval: 1m
+    input_series:
+      - series: shoal_job_active_since_timestamp_seconds{host="m1", service="backup"}
+        values: 0x370
+    alert_rule_test:
+      - { alertname: ShoalJobStuck, eval_time: 359m, exp_alerts: [] }
+      - alertname: ShoalJobStuck
+        eval_time: 361m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: backup }
+            exp_annotations:
+              summary: A run of job backup has been active for over 6 hours. Run shoal job history backup.
+
+  - name: missing replicas alert, and the extra one of a start-first update does not
+    interval: 1m
+    input_series:
+      - series: shoal_service_replicas_running{host="m1", service="web"}
+        values: 2x15
+      - series: shoal_service_replicas_desired{host="m1", service="web"}
+        values: 3x15
+      - series: shoal_service_replicas_running{host="m1", service="api"}
+        values: 4x15
+      - series: shoal_service_replicas_desired{host="m1", service="api"}
+        values: 3x15
+    alert_rule_test:
+      - { alertname: ShoalServiceDegraded, eval_time: 9m, exp_alerts: [] }
+      - alertname: ShoalServiceDegraded
+        eval_time: 11m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: web }
+            exp_annotations:
+              summary: Service web lacks replicas. Run shoal explain web.
+
+  - name: rollouts and jobs
+    interval: 1m
+    input_series:
+      - series: shoal_service_update_state{host="m1", service="web", state="paused"}
         values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="node-down", node="w1"}
+      - series: shoal_service_update_state{host="m1", service="api", state="updating"}
         values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="quorum-at-risk"}
+      - series: shoal_service_update_state{host="m1", service="db", state="completed"}
         values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="service-degraded", service="web"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="global-service-empty", service="web"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="release-failed", stack="shop"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-paused", service="web"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-held", service="web"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-slow", service="web"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-rolled-back", service="web"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="job-failed", service="web"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="job-stuck", service="web"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-home-unavailable", volume="pg"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-unprotected", volume="pg"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="backup-failed", volume="pg"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="network-nearly-full", network="ingress"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="route-certificate", domain="a.test"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="node-certificate", node="w1"}
-        values: 1x70
-      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="root-expiring"}
-        values: 1x70
+      - series: shoal_job_last_run_failed{host="m1", service="backup"}
+        values: 0 1 1 0
+    alert_rule_test:
+      - alertname: ShoalRolloutPaused
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: web, state: paused }
+            exp_annotations:
+              summary: The rollout of web is paused.
+      - { alertname: ShoalRolloutSlow, eval_time: 50m, exp_alerts: [] }
+      - alertname: ShoalRolloutSlow
+        eval_time: 61m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: api, state: updating }
+            exp_annotations:
+              summary: The rollout of api has run for over an hour.
+      - alertname: ShoalJobFailed
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, service: backup }
+            exp_annotations:
+              summary: The last run of job backup failed.
+      - { alertname: ShoalJobFailed, eval_time: 3m, exp_alerts: [] }
+
+  - name: a node that is down alerts unless it was drained
+    interval: 1m
+    input_series:
+      - series: shoal_cluster_node_info{host="m1", node="w1", state="down", availability="active"}
+        values: 1x5
+      - series: shoal_cluster_node_info{host="m1", node="w2", state="down", availability="drain"}
+        values: 1x5
+      - series: shoal_cluster_node_info{host="m1", node="w3", state="ready", availability="active"}
+        values: 1x5
     alert_rule_test:
       - alertname: ShoalNodeDown
         eval_time: 3m
         exp_alerts:
-          - exp_labels: { severity: warning, kind: node-down, node: w1 }
+          - exp_labels: { severity: warning, node: w1, state: down, availability: active }
             exp_annotations:
-              summary: Node w1 is down. Run shoal status.
-      - alertname: ShoalManagerUnreachable
-        eval_time: 5m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: quorum-at-risk }
-            exp_annotations:
-              summary: The leader cannot reach every manager. Run shoal status.
-      - alertname: ShoalServiceDegraded
-        eval_time: 10m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: service-degraded, service: web }
-            exp_annotations:
-              summary: Service web lacks replicas. Run shoal status.
-      - alertname: ShoalGlobalServiceEmpty
-        eval_time: 10m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: global-service-empty, service: web }
-            exp_annotations:
-              summary: Global service web has no task on any node. Run shoal status.
-      - alertname: ShoalReleaseFailed
-        eval_time: 1m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: release-failed, stack: shop }
-            exp_annotations:
-              summary: The latest release of stack shop has failed or is stuck. Run shoal status.
-      - alertname: ShoalRolloutPaused
-        eval_time: 1m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: update-paused, service: web }
-            exp_annotations:
-              summary: The rollout of web is paused. Run shoal status.
-      - alertname: ShoalRolloutHeld
-        eval_time: 5m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: update-held, service: web }
-            exp_annotations:
-              summary: The rollout of web cannot advance. Run shoal status.
-      - alertname: ShoalRolloutSlow
-        eval_time: 0m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: update-slow, service: web }
-            exp_annotations:
-              summary: The rollout of web has run for over an hour. Run shoal status.
-      - alertname: ShoalRolledBack
-        eval_time: 0m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: update-rolled-back, service: web }
-            exp_annotations:
-              summary: The update of web was rolled back. Run shoal status.
-      - alertname: ShoalJobFailed
-        eval_time: 0m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: job-failed, service: web }
-            exp_annotations:
-              summary: The last run of job web failed. Run shoal status.
-      - alertname: ShoalJobStuck
-        eval_time: 10m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: job-stuck, service: web }
-            exp_annotations:
-              summary: A run of job web does not finish. Run shoal status.
-      - alertname: ShoalVolumeUnavailable
-        eval_time: 2m
-        exp_alerts:
-          - exp_labels: { severity: critical, kind: volume-home-unavailable, volume: pg }
-            exp_annotations:
-              summary: Tasks wait for volume pg (volume-home-unavailable). Run shoal status.
-      - alertname: ShoalVolumeAtRisk
-        eval_time: 15m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: volume-unprotected, volume: pg }
-            exp_annotations:
-              summary: Volume pg needs attention (volume-unprotected). Run shoal status.
-      - alertname: ShoalBackupProblem
-        eval_time: 5m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: backup-failed, volume: pg }
-            exp_annotations:
-              summary: A backup of pg has a problem (backup-failed). Run shoal status.
-      - alertname: ShoalAddressShortage
-        eval_time: 5m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: network-nearly-full, network: ingress }
-            exp_annotations:
-              summary: ingress is short of addresses or ports (network-nearly-full). Run shoal status.
-      - alertname: ShoalRouteCertificate
-        eval_time: 1h
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: route-certificate, domain: a.test }
-            exp_annotations:
-              summary: The certificate of a.test has a problem or expires soon. Run shoal status.
-      - alertname: ShoalCertificateNotRenewed
-        eval_time: 5m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: node-certificate, node: w1 }
-            exp_annotations:
-              summary: The certificate of w1 is overdue for renewal. Run shoal status.
-      - alertname: ShoalRootExpiresSoon
-        eval_time: 0m
-        exp_alerts:
-          - exp_labels: { severity: warning, kind: root-expiring }
-            exp_annotations:
-              summary: The root CA expires within 90 days. Run shoal status.
+              summary: Node w1 is down.
 
   - name: problems that a node reports about itself
     interval: 1m
@@ -228,12 +214,55 @@ tests:
             exp_annotations:
               summary: A published port cannot be bound on w2. Run shoal doctor.
 
-  - name: the quorum is lost
+  - name: a certificate for 100 minutes is due by minute 80
     interval: 1m
     input_series:
+      - series: shoal_node_certificate_issued_timestamp_seconds{host="m1"}
+        values: 0x100
+      - series: shoal_node_certificate_expiry_timestamp_seconds{host="m1"}
+        values: 6000x100
+      - series: shoal_node_root_expiry_timestamp_seconds{host="m1"}
+        values: 7779000x100
+    alert_rule_test:
+      - { alertname: ShoalCertificateNotRenewed, eval_time: 84m, exp_alerts: [] }
+      - alertname: ShoalCertificateNotRenewed
+        eval_time: 87m
+        exp_alerts:
+          - exp_labels: { severity: warning, host: m1 }
+            exp_annotations:
+              summary: The certificate of m1 is overdue for renewal.
+      - { alertname: ShoalRootExpiresSoon, eval_time: 49m, exp_alerts: [] }
+      - alertname: ShoalRootExpiresSoon
+        eval_time: 51m
+        exp_alerts:
+          - exp_labels: { severity: warning }
+            exp_annotations:
+              summary: The root CA expires within 90 days. Rotate it.
+
+  - name: one manager is lost, then the quorum
+    interval: 1m
+    input_series:
+      - series: shoal_raft_leader{host="m1"}
+        values: 1x9 0x5
+      - series: shoal_raft_leader{host="m2"}
+        values: 0x15
       - series: shoal_raft_has_leader{host="m2"}
         values: 1x9 0x5
+      - series: shoal_raft_voters{host="m1"}
+        values: 3x15
+      - series: shoal_raft_voters{host="m2"}
+        values: 3x15
+      - series: shoal_raft_reachable_voters{host="m1"}
+        values: 3 2x8 1x5
+      - series: shoal_raft_reachable_voters{host="m2"}
+        values: 3 2x8 1x5
     alert_rule_test:
+      - alertname: ShoalManagerUnreachable
+        eval_time: 7m
+        exp_alerts:
+          - exp_labels: { severity: warning, host: m1 }
+            exp_annotations:
+              summary: The leader reaches only 2 of the voting managers.
       - { alertname: ShoalNoLeader, eval_time: 9m, exp_alerts: [] }
       - alertname: ShoalNoLeader
         eval_time: 12m
@@ -306,3 +335,102 @@ tests:
           - exp_labels: { severity: warning, host: m1, kind: nft }
             exp_annotations:
               summary: Something keeps changing the nft state of m1.
+
+  - name: a lasting problem of a route's certificate alerts, and so does its expiry
+    interval: 1m
+    input_series:
+      - series: shoal_http_certificate_problem{domain="failing.test"}
+        values: 1x70
+      - series: shoal_http_certificate_problem{domain="new.test"}
+        values: 1x5 0x65
+      - series: shoal_http_certificate_expiry_timestamp_seconds{domain="new.test", source="auto"}
+        values: 86400x70
+      - series: shoal_http_certificate_expiry_timestamp_seconds{domain="old.test", source="secret"}
+        values: 86400x70
+    alert_rule_test:
+      - alertname: ShoalRouteCertificate
+        eval_time: 65m
+        exp_alerts:
+          - exp_labels: { severity: warning, domain: failing.test }
+            exp_annotations:
+              summary: The certificate of failing.test has a problem or expires soon. Run shoal route ls.
+          - exp_labels: { severity: warning, domain: old.test, source: secret }
+            exp_annotations:
+              summary: The certificate of old.test has a problem or expires soon. Run shoal route ls.
+
+  - name: the other problems of the list
+    interval: 1m
+    input_series:
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="files-missing", service="web"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="release-failed", stack="shop"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-held", service="web"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-rolled-back", service="web"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="job-stuck", service="web"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-home-unavailable", volume="pg"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-unprotected", volume="pg"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="backup-failed", volume="pg"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="network-nearly-full", network="ingress"}
+        values: 1x70
+    alert_rule_test:
+      - alertname: ShoalReleaseFailed
+        eval_time: 1m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: release-failed, stack: shop }
+            exp_annotations:
+              summary: The latest release of stack shop has failed or is stuck. Run shoal status.
+      - alertname: ShoalRolloutHeld
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: update-held, service: web }
+            exp_annotations:
+              summary: The rollout of web cannot advance. Run shoal status.
+      - alertname: ShoalRolledBack
+        eval_time: 0m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: update-rolled-back, service: web }
+            exp_annotations:
+              summary: The update of web was rolled back. Run shoal status.
+      - alertname: ShoalJobBlocked
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: job-stuck, service: web }
+            exp_annotations:
+              summary: A run of job web does not finish. Run shoal status.
+      - alertname: ShoalVolumeUnavailable
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: volume-home-unavailable, volume: pg }
+            exp_annotations:
+              summary: Tasks wait for volume pg (volume-home-unavailable). Run shoal status.
+      - alertname: ShoalVolumeAtRisk
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: volume-unprotected, volume: pg }
+            exp_annotations:
+              summary: Volume pg needs attention (volume-unprotected). Run shoal status.
+      - alertname: ShoalBackupProblem
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: backup-failed, volume: pg }
+            exp_annotations:
+              summary: A backup of pg has a problem (backup-failed). Run shoal status.
+      - alertname: ShoalAddressShortage
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: network-nearly-full, network: ingress }
+            exp_annotations:
+              summary: ingress is short of addresses or ports (network-nearly-full). Run shoal status.
+      - alertname: ShoalShippedFiles
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: files-missing, service: web }
+            exp_annotations:
+              summary: Files of a project are missing from the managers, or could not be updated. Run shoal status.

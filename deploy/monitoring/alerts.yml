@@ -1,148 +1,8 @@
 # Alert rules for Shoal. `promtool test rules alerts.test.yml` checks them.
+# Only the leader exports the series of services and nodes. The rules drop its `instance` and `host`
+# labels, so that an alert stays the same alert when the leader changes. They look back three scrape
+# intervals, because the old leader's series may end before the new leader is scraped.
 groups:
-  # The leader decides what is a problem, as for `shoal status`. These rules only name each kind and
-  # say how long it may last. They drop the leader's `instance` and `host` labels, so that an alert
-  # stays the same alert when the leader changes. They look back three scrape intervals, because the
-  # old leader's series may end before the new leader is scraped.
-  - name: shoal-problems
-    rules:
-      - alert: ShoalNodeDown
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="node-down"}[45s]))
-        for: 3m
-        labels: { severity: warning }
-        annotations:
-          summary: Node {{ $labels.node }} is down. Run shoal status.
-
-      - alert: ShoalManagerUnreachable
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="quorum-at-risk"}[45s]))
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: The leader cannot reach every manager. Run shoal status.
-
-      - alert: ShoalServiceDown
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="service-down"}[45s]))
-        for: 2m
-        labels: { severity: critical }
-        annotations:
-          summary: Service {{ $labels.service }} has no running replica. Run shoal status.
-
-      - alert: ShoalServiceDegraded
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="service-degraded"}[45s]))
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: Service {{ $labels.service }} lacks replicas. Run shoal status.
-
-      - alert: ShoalGlobalServiceEmpty
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="global-service-empty"}[45s]))
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: Global service {{ $labels.service }} has no task on any node. Run shoal status.
-
-      - alert: ShoalReleaseFailed
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"release-failed|release-stuck"}[45s]))
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: The latest release of stack {{ $labels.stack }} has failed or is stuck. Run shoal status.
-
-      - alert: ShoalShippedFiles
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"files-missing|files-conflict"}[45s]))
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: Files of a project are missing from the managers, or could not be updated. Run shoal status.
-
-      - alert: ShoalRolloutPaused
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-paused"}[45s]))
-        for: 1m
-        labels: { severity: warning }
-        annotations:
-          summary: The rollout of {{ $labels.service }} is paused. Run shoal status.
-
-      - alert: ShoalRolloutHeld
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-held"}[45s]))
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: The rollout of {{ $labels.service }} cannot advance. Run shoal status.
-
-      - alert: ShoalRolloutSlow
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-slow"}[45s]))
-        labels: { severity: warning }
-        annotations:
-          summary: The rollout of {{ $labels.service }} has run for over an hour. Run shoal status.
-
-      - alert: ShoalRolledBack
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-rolled-back"}[45s]))
-        labels: { severity: warning }
-        annotations:
-          summary: The update of {{ $labels.service }} was rolled back. Run shoal status.
-
-      - alert: ShoalJobFailed
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="job-failed"}[45s]))
-        labels: { severity: warning }
-        annotations:
-          summary: The last run of job {{ $labels.service }} failed. Run shoal status.
-
-      - alert: ShoalJobStuck
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="job-stuck"}[45s]))
-        for: 10m
-        labels: { severity: warning }
-        annotations:
-          summary: A run of job {{ $labels.service }} does not finish. Run shoal status.
-
-      - alert: ShoalVolumeUnavailable
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-home-unavailable|volume-needs-adoption|volume-waiting"}[45s]))
-        for: 2m
-        labels: { severity: critical }
-        annotations:
-          summary: Tasks wait for volume {{ $labels.volume }} ({{ $labels.kind }}). Run shoal status.
-
-      - alert: ShoalVolumeAtRisk
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-unprotected|volume-diverged|volume-operation-failed"}[45s]))
-        for: 15m
-        labels: { severity: warning }
-        annotations:
-          summary: Volume {{ $labels.volume }} needs attention ({{ $labels.kind }}). Run shoal status.
-
-      - alert: ShoalBackupProblem
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-overdue"}[45s]))
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: A backup{{ with $labels.volume }} of {{ . }}{{ end }} has a problem ({{ $labels.kind }}). Run shoal status.
-
-      - alert: ShoalAddressShortage
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"network-nearly-full|allocation-failed"}[45s]))
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: '{{ or $labels.network $labels.service }} is short of addresses or ports ({{ $labels.kind }}). Run shoal status.'
-
-      - alert: ShoalRouteCertificate
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="route-certificate"}[45s]))
-        for: 1h
-        labels: { severity: warning }
-        annotations:
-          summary: The certificate of {{ $labels.domain }} has a problem or expires soon. Run shoal status.
-
-      - alert: ShoalCertificateNotRenewed
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="node-certificate"}[45s]))
-        for: 5m
-        labels: { severity: warning }
-        annotations:
-          summary: The certificate of {{ $labels.node }} is overdue for renewal. Run shoal status.
-
-      - alert: ShoalRootExpiresSoon
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="root-expiring"}[45s]))
-        labels: { severity: warning }
-        annotations:
-          summary: The root CA expires within 90 days. Run shoal status.
-
-  # What no leader can report: its own absence, the state of each daemon, and trends over time.
   - name: shoal
     rules:
       - alert: ShoalNoTargets
@@ -159,6 +19,13 @@ groups:
         annotations:
           summary: Prometheus cannot scrape {{ $labels.host }}. Check its daemon and --metrics-addr.
 
+      - alert: ShoalNodeDown
+        expr: max without (instance, host) (last_over_time(shoal_cluster_node_info{state!="ready", availability!="drain"}[45s]))
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.node }} is {{ $labels.state }}.
+
       - alert: ShoalNodeError
         expr: shoal_node_swarm_error == 1
         for: 2m
@@ -173,6 +40,76 @@ groups:
         annotations:
           summary: The data root of {{ $labels.host }} is nearly full.
 
+      - alert: ShoalServiceDown
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_service_replicas_running[45s])) == 0
+          and max without (instance, host) (last_over_time(shoal_service_replicas_desired[45s])) > 0
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Service {{ $labels.service }} has no running replica. Run shoal explain {{ $labels.service }}.
+
+      - alert: ShoalServiceDegraded
+        # The minimum over time also catches a crash loop, whose replicas run part of the time.
+        expr: >-
+          min without (instance, host) (min_over_time(shoal_service_replicas_running[2m]))
+          < min without (instance, host) (min_over_time(shoal_service_replicas_desired[2m]))
+          and max without (instance, host) (max_over_time(shoal_service_replicas_running[2m])) > 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Service {{ $labels.service }} lacks replicas. Run shoal explain {{ $labels.service }}.
+
+      - alert: ShoalGlobalServiceEmpty
+        # A global service wants no task on a node that is down, or after its last restart attempt.
+        expr: max without (instance, host) (last_over_time(shoal_service_replicas_desired{mode="global"}[45s])) == 0
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Global service {{ $labels.service }} has no task on any node. Run shoal explain {{ $labels.service }}.
+
+      - alert: ShoalRolloutPaused
+        expr: max without (instance, host) (last_over_time(shoal_service_update_state{state=~"paused|rollback_paused"}[45s]))
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The rollout of {{ $labels.service }} is paused.
+
+      - alert: ShoalRolloutSlow
+        expr: max without (instance, host) (last_over_time(shoal_service_update_state{state=~"updating|rollback_started"}[45s]))
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The rollout of {{ $labels.service }} has run for over an hour.
+
+      - alert: ShoalJobFailed
+        expr: max without (instance, host) (last_over_time(shoal_job_last_run_failed[45s])) == 1
+        labels: { severity: warning }
+        annotations:
+          summary: The last run of job {{ $labels.service }} failed.
+
+      - alert: ShoalJobStuck
+        # By default a failing task is retried without limit, so its run never fails.
+        expr: time() - max without (instance, host) (last_over_time(shoal_job_active_since_timestamp_seconds[45s])) > 6 * 3600
+        labels: { severity: warning }
+        annotations:
+          summary: A run of job {{ $labels.service }} has been active for over 6 hours. Run shoal job history {{ $labels.service }}.
+
+      - alert: ShoalCertificateNotRenewed
+        expr: >-
+          shoal_node_certificate_expiry_timestamp_seconds - time()
+          < (shoal_node_certificate_expiry_timestamp_seconds - shoal_node_certificate_issued_timestamp_seconds) / 5
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of {{ $labels.host }} is overdue for renewal.
+
+      - alert: ShoalRootExpiresSoon
+        expr: min without (instance, host) (shoal_node_root_expiry_timestamp_seconds) - time() < 90 * 86400
+        labels: { severity: warning }
+        annotations:
+          summary: The root CA expires within 90 days. Rotate it.
+
       - alert: ShoalNoLeader
         # Every target has `up`, so this also fires when every manager is down.
         expr: max without (instance, host) (shoal_raft_has_leader or 0 * up{job=~"shoal.*"}) == 0
@@ -180,6 +117,15 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: No manager reports a leader. Without one, the cluster accepts no changes.
+
+      - alert: ShoalManagerUnreachable
+        expr: >-
+          shoal_raft_reachable_voters < shoal_raft_voters
+          and shoal_raft_leader == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The leader reaches only {{ $value }} of the voting managers.
 
       - alert: ShoalFrequentLeaderChanges
         expr: max without (instance, host) (increase(shoal_raft_leader_changes_total[15m])) > 3
@@ -214,3 +160,79 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: The proxy process of {{ $labels.host }} cannot start. Run shoal doctor.
+
+      - alert: ShoalRouteCertificate
+        # Shoal renews the other certificates itself, and their whole lifetime may be under 7 days.
+        expr: >-
+          max without (instance, host) (last_over_time(shoal_http_certificate_problem[45s])) > 0
+          or max without (instance, host) (last_over_time(shoal_http_certificate_expiry_timestamp_seconds{source="secret"}[45s]))
+          - time() < 7 * 86400
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: The certificate of {{ $labels.domain }} has a problem or expires soon. Run shoal route ls.
+
+  # The problems of `shoal status` that no rule above covers. A leader before 0.3.0 does not export them.
+  - name: shoal-problems
+    rules:
+      - alert: ShoalReleaseFailed
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"release-failed|release-stuck"}[45s]))
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: The latest release of stack {{ $labels.stack }} has failed or is stuck. Run shoal status.
+
+      - alert: ShoalRolloutHeld
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-held"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The rollout of {{ $labels.service }} cannot advance. Run shoal status.
+
+      - alert: ShoalRolledBack
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-rolled-back"}[45s]))
+        labels: { severity: warning }
+        annotations:
+          summary: The update of {{ $labels.service }} was rolled back. Run shoal status.
+
+      - alert: ShoalJobBlocked
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="job-stuck"}[45s]))
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A run of job {{ $labels.service }} does not finish. Run shoal status.
+
+      - alert: ShoalVolumeUnavailable
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-home-unavailable|volume-needs-adoption|volume-waiting"}[45s]))
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: Tasks wait for volume {{ $labels.volume }} ({{ $labels.kind }}). Run shoal status.
+
+      - alert: ShoalVolumeAtRisk
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-unprotected|volume-diverged|volume-operation-failed"}[45s]))
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Volume {{ $labels.volume }} needs attention ({{ $labels.kind }}). Run shoal status.
+
+      - alert: ShoalBackupProblem
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-overdue"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A backup{{ with $labels.volume }} of {{ . }}{{ end }} has a problem ({{ $labels.kind }}). Run shoal status.
+
+      - alert: ShoalAddressShortage
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"network-nearly-full|allocation-failed"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: '{{ or $labels.network $labels.service }} is short of addresses or ports ({{ $labels.kind }}). Run shoal status.'
+
+      - alert: ShoalShippedFiles
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"files-missing|files-conflict"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Files of a project are missing from the managers, or could not be updated. Run shoal status.

@@ -28,7 +28,9 @@ test('every kind of problem has an alert', () => {
   const selected = [...wordsIn('alerts.yml', /(?<=kind=~?")[^"]+/g)].flatMap((one) =>
     one.split('|'),
   );
-  // The daemons' own series alert for the first three. A drained node may be down for maintenance.
-  const others = ['no-leader', 'node-error', 'node-warning', 'drained-node-down'];
+  // Other series alert for these, except for a drained node, which may be down for maintenance.
+  const others = `no-leader quorum-at-risk node-error node-warning node-down drained-node-down
+    service-down service-degraded global-service-empty update-paused update-slow job-failed
+    route-certificate node-certificate root-expiring`.split(/\s+/);
   expect([...selected, ...others].toSorted()).toEqual(Object.keys(problemKinds).toSorted());
 });
