@@ -3,6 +3,8 @@ import { JobRunState, NodeState, UpdateState, type ServiceJob } from '../../prot
 import { nodeAvailabilityName, nodeRoleName } from '../../proto/gen/specs.ts';
 import { shownStatus } from '../store/node-status.ts';
 import { liveNodeIds, serviceStatus } from '../controlapi/views.ts';
+import { isFinishedOneShot } from '../problems/releases.ts';
+import { stackLabel } from '../store/dependency-label.ts';
 import { isActiveRun } from '../store/job.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -83,15 +85,13 @@ export function* clusterSamples(view: StoreView): Generator<Sample> {
   yield* nodes.map(nodeSample);
   for (const row of view.services()) {
     const { spec } = row.current;
-    const labels = {
-      service: spec.name,
-      stack: spec.labels.get('com.docker.stack.namespace') ?? '',
-    };
+    const labels = { service: spec.name, stack: spec.labels.get(stackLabel) ?? '' };
     if (row.job !== undefined) {
       yield* jobSamples(row.job, labels);
       continue;
     }
     const status = serviceStatus(row, { all: view.tasksOfService(row.id), liveNodes });
+    if (status.runningTasks === 0 && isFinishedOneShot(view, row, view.clusterMs)) continue;
     const mode = spec.mode?.mode?.kind === 'global' ? 'global' : 'replicated';
     yield { spec: desired, labels: { ...labels, mode }, value: status.desiredTasks };
     yield { spec: running, labels: { ...labels, mode }, value: status.runningTasks };

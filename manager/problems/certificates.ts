@@ -10,6 +10,8 @@ const dayMs = 86_400_000;
 const rootNoticeMs = 90 * dayMs;
 /** Only for certificates from secrets. Shoal renews the others, whose whole lifetime may be shorter. */
 const secretNoticeMs = 7 * dayMs;
+/** How long the first certificate of a host may take. */
+const issuingMs = 600_000;
 /** A node renews its certificate before only this share of the lifetime is left. */
 const overdueShare = 1 / 5;
 
@@ -17,13 +19,16 @@ const overdueShare = 1 / 5;
 export function certificateFindings(sources: ProblemSources): readonly Finding[] {
   const { view, nowMs, certificates } = sources;
   return [
-    ...certificates.map((certificate) => ofRoute(certificate, nowMs)),
+    ...certificates.map((certificate) => ofRoute(certificate, sources)),
     ...view.nodes().map((node) => ofNode(node, nowMs)),
     ofRoot(sources),
   ].filter((finding) => finding !== undefined);
 }
 
-function ofRoute(certificate: RouteCertificate, nowMs: number): Finding | undefined {
+function ofRoute(
+  certificate: RouteCertificate,
+  { view, nowMs }: ProblemSources,
+): Finding | undefined {
   const { Host, Source, State, ExpiresAt = '', FailedAt = '', Error } = certificate;
   const isSecret = Source.startsWith('secret:');
   const about = {
@@ -36,9 +41,18 @@ function ofRoute(certificate: RouteCertificate, nowMs: number): Finding | undefi
   const name = `the certificate for ${Host}`;
   if (Error !== undefined)
     return { ...about, cause: `${name}: ${Error}`, sinceMs: parseRfc3339(FailedAt) };
+  if (State === 'pending') {
+    const writes = view
+      .servicesWithRoutes()
+      .filter(({ current }) => current.spec.route?.hosts.includes(Host))
+      .map(({ current }) => current.writtenAtMs);
+    const sinceMs = Math.max(...writes) + issuingMs;
+    if (writes.length === 0 || nowMs < sinceMs) return undefined;
+    return { ...about, cause: `${name} is still pending`, sinceMs };
+  }
   const expiresMs = parseRfc3339(ExpiresAt) ?? Infinity;
   const sinceMs = expiresMs - (isSecret ? secretNoticeMs : 0);
-  if (State === 'pending' || nowMs < sinceMs) return undefined;
+  if (nowMs < sinceMs) return undefined;
   return { ...about, cause: `${name} ${expiryText(expiresMs, nowMs)}`, sinceMs };
 }
 

@@ -5,6 +5,7 @@ import { latestRelease, releaseTitle, servicesOfStack, stackOf } from '../releas
 import { releaseSentence } from '../releases/verdict.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
+import type { StoreView } from '../store/view.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 
 /** A release that runs longer than this is stuck. */
@@ -18,7 +19,7 @@ export function releaseFindings(sources: ProblemSources): readonly Finding[] {
 }
 
 /** As under Compose, a service of a release whose tasks have exited with 0 and are not restarted is done. */
-export function isFinishedOneShot({ view, nowMs }: ProblemSources, service: ServiceRow): boolean {
+export function isFinishedOneShot(view: StoreView, service: ServiceRow, nowMs: number): boolean {
   if (service.job !== undefined || !view.row(Table.stacks, stackOf(service.current.spec)))
     return false;
   return conditionOf(view, service, { sinceRevision: Infinity, nowMs }).state === 'done';

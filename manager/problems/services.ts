@@ -58,7 +58,7 @@ class ServiceChecker {
       ? [failedJob(scope), stuckJob(scope)]
       : [missingReplicas(scope), troubledUpdate(scope), missingEndpoint(scope)];
     const findings = found.flatMap((one) =>
-      one === undefined || isFinishedOneShot(this.#sources, service)
+      one === undefined || isFinishedOneShot(view, service, clusterMs)
         ? []
         : [{ ...one, subject: serviceSubject(service) }],
     );
@@ -95,7 +95,9 @@ function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
   const served = new Set(tasks.filter((task) => isServing(view, task, clusterMs)).map(slotOf));
   const replicas = mode?.mode?.kind === 'replicated' ? mode.mode.value.replicas : undefined;
   if (replicas !== undefined && served.size >= replicas) return undefined;
-  const stuck = stuckTasks(scope).filter(({ task }) => !served.has(slotOf(task)));
+  const stuck = stuckTasks({ ...scope, isOut: served.size === 0 }).filter(
+    ({ task }) => !served.has(slotOf(task)),
+  );
   const wanted =
     replicas ??
     new Set(

@@ -13,6 +13,8 @@ import type { Finding } from './finding.ts';
 
 /** How long a task may take to run, when nothing has failed. */
 const patienceMs = 300_000;
+/** The same for a service without a running task. The alert `ShoalServiceDown` waits as long. */
+const downPatienceMs = 120_000;
 /** How long the scheduler may take to use the room that a stopped task has left. */
 const reschedulingMs = 5000;
 
@@ -27,6 +29,8 @@ export interface StuckTask extends Pick<Finding, 'cause' | 'remedy' | 'suggest'>
 export interface StuckScope extends WaitScope {
   /** The problem of a dependency that keeps the holds from ending. */
   readonly blocker: Pick<Finding, 'remedy' | 'sinceMs'> | undefined;
+  /** True for a service, other than a job, of which no task runs. */
+  readonly isOut?: boolean;
 }
 
 /** True for a task that runs on a node that is not down, and is not between two crashes. */
@@ -84,7 +88,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
     lacksNode: false,
   });
   const seeLogs = `see "shoal service logs ${service.current.spec.name}"`;
-  const isLate = clusterMs - task.createdAtMs > patienceMs;
+  const isLate = clusterMs - task.createdAtMs > (scope.isOut ? downPatienceMs : patienceMs);
   if (wait === undefined) {
     const error = taskError(task, view);
     // Any other text is that of a hold which has just ended.

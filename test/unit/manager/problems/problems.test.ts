@@ -10,7 +10,7 @@ import {
   TaskState,
 } from '../../../../proto/gen/objects.ts';
 import * as specs from '../../../../proto/gen/specs.ts';
-import { HomesRig } from '../../../lib/manager/homes-rig.ts';
+import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
 
 const [minuteMs, hourMs, dayMs] = [60_000, 3_600_000, 86_400_000];
 const never = {
@@ -90,14 +90,18 @@ describe('services', () => {
     expect([...seen]).toContainEqual(expect.stringContaining('runs 2 of 3 tasks'));
   });
 
-  test('a task that takes over five minutes to start is one', () => {
+  test('a start may take five minutes, or two if no replica runs, as for the alert', () => {
     const rig = new Rig();
+    rig.create('api');
     rig.report = () => undefined;
+    rig.change('api', { replicas: 2 });
     rig.create('web');
-    rig.advance(4 * minuteMs);
+    rig.advance(1.5 * minuteMs);
     expect(rig.kinds()).toEqual([]);
-    rig.advance(2 * minuteMs);
+    rig.advance(2.5 * minuteMs);
     expect(rig.all()).toMatchObject([{ Cause: expect.stringContaining('web.1 is assigned') }]);
+    rig.advance(2 * minuteMs);
+    expect(rig.kinds()).toEqual(['service-down web', 'service-degraded api']);
   });
 
   test('a task without a node gets the change that explain suggests', () => {
@@ -327,6 +331,17 @@ describe('the cluster', () => {
       'node-certificate n1',
       'root-expiring',
     ]);
+  });
+
+  test('a certificate that stays pending', () => {
+    const rig = new Rig();
+    const route = specs.newHttpRoute({ hosts: ['new.test'], tls: specs.RouteTls.auto });
+    rig.service('web', volumeSpec('web', { mounts: [], replicas: 0, spec: { route } }));
+    const certificates = [{ Host: 'new.test', Source: 'auto', State: 'pending' }];
+    rig.advance(9 * minuteMs);
+    expect(rig.kinds({ certificates })).toEqual([]);
+    rig.advance(2 * minuteMs);
+    expect(rig.kinds({ certificates })).toEqual(['route-certificate new.test']);
   });
 
   test('a network is nearly full from nine tenths of its addresses', () => {

@@ -8,6 +8,7 @@ import { Store } from '../../../../manager/store/store.ts';
 import { describe, expect, it } from 'vitest';
 import { imageUsers } from '../../../../manager/controlapi/services/image.ts';
 import { lockMs } from '../../../../manager/controlapi/stacks/staging.ts';
+import { clusterSamples } from '../../../../manager/metrics/cluster-samples.ts';
 import { releaseFindings } from '../../../../manager/problems/releases.ts';
 import { steadyMs } from '../../../../manager/releases/condition.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
@@ -248,6 +249,8 @@ describe('the verdict', () => {
     expect(
       (await rig.api.problems.list(context)).filter(({ Subject }) => Subject.Type === 'service'),
     ).toEqual([]);
+    // A series of missing replicas would fire `ShoalServiceDown`.
+    expect([...clusterSamples(rig.fixture.view)].filter(({ labels }) => labels.mode)).toEqual([]);
   });
 
   it('puts the volumes that services share on a node that suits them all', async () => {
