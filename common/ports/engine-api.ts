@@ -190,7 +190,11 @@ export interface MountBody {
     readonly DriverConfig?: { readonly Name?: string; readonly Options?: StringMap };
     readonly Subpath?: string;
   };
-  readonly TmpfsOptions?: { readonly SizeBytes?: number; readonly Mode?: number };
+  readonly TmpfsOptions?: {
+    readonly SizeBytes?: number;
+    readonly Mode?: number;
+    readonly Options?: readonly (readonly string[])[];
+  };
 }
 
 export interface PortBinding {
@@ -209,6 +213,10 @@ export interface HostConfigBody extends HostOptions {
   readonly NetworkMode?: string;
   readonly RestartPolicy?: { readonly Name: 'no' };
   readonly Mounts?: readonly MountBody[];
+  /** `SOURCE:TARGET:OPTIONS`. */
+  readonly Binds?: readonly string[];
+  /** Mount options by target. */
+  readonly Tmpfs?: StringMap;
   readonly PortBindings?: Readonly<Record<string, readonly PortBinding[]>>;
   readonly NanoCpus?: number;
   readonly Memory?: number;
@@ -312,6 +320,8 @@ export interface ContainerDetails {
   readonly Hostname?: string;
   readonly State: ContainerStateDetails;
   readonly Labels: StringMap;
+  /** The paths that the image declares as volumes; absent if there are none. */
+  readonly Volumes?: readonly string[];
   /** The host port bindings, keyed by container port, such as `80/tcp`. */
   readonly Ports: Readonly<Record<string, readonly PortBinding[]>>;
   /** The container's endpoints, by network name. */

@@ -216,6 +216,13 @@ groups:
         annotations:
           summary: Volume {{ $labels.volume }} needs attention ({{ $labels.kind }}). Run shoal status.
 
+      - alert: ShoalDataNotKept
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="volume-anonymous"}[45s]))
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: Service {{ $labels.service }} loses its data with each new task. Run shoal status.
+
       - alert: ShoalBackupProblem
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-overdue"}[45s]))
         for: 5m

@@ -1,5 +1,6 @@
 import { newAssignedVolume, newAssignment, newNodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { AssignedVolume, Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
+import { Table } from '../../proto/gen/objects.ts';
 import { type LogDriver, PublishMode, type TaskSpec } from '../../proto/gen/specs.ts';
 import { ComposeLabel } from '../../common/pure/labels.ts';
 import { isOverlay, isPredefinedNetwork } from '../../common/pure/network-kinds.ts';
@@ -9,6 +10,7 @@ import { boundUses } from '../homes/mounts.ts';
 import { volumeRow } from '../homes/users.ts';
 import { hasBehaviour } from '../specs/behaviours.ts';
 import { shownSlot } from '../specs/job.ts';
+import { stackLabel } from '../store/dependency-label.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -38,6 +40,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     networks: networksOf(view, task),
     hostPorts: ports.filter(({ addresses }) => addresses.length === 0),
     addressedHostPorts: ports.filter(({ addresses }) => addresses.length > 0),
+    reportsImageVolumes: view.row(Table.stacks, spec.labels.get(stackLabel) ?? '') !== undefined,
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],

@@ -125,11 +125,10 @@ export function withoutDevices(view: StoreView, uses: readonly VolumeUse[]): rea
 function bondOf(mount: LocalMount, slot: number, spec: ServiceSpec): VolumeUse['bond'] {
   const mode = spec.mode?.mode?.kind;
   if (spec.volumes === undefined || mode === 'global' || mode === 'globalJob') return 'per-node';
-  if (mount.isReadOnly)
-    return labelledPolicy(spec) === VolumePolicy.volumesPerNode ? 'per-node' : 'follows';
+  if (mount.isReadOnly && labelledPolicy(spec) === undefined) return 'follows';
   const policy = policyOf(spec);
   if (policy === VolumePolicy.volumesPerNode) return 'per-node';
-  if (policy === VolumePolicy.volumesShared) return 'shared';
+  if (policy === VolumePolicy.volumesShared || mount.isReadOnly) return 'shared';
   return mount.isOfSlot || slot === (firstSlotOf(spec) ?? slot) ? 'exclusive' : 'per-node';
 }
 

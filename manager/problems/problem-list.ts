@@ -1,6 +1,7 @@
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { problemId, problemKinds, type Problem } from '../../proto/http/problems.ts';
 import { compareText } from '../store/order.ts';
+import { anonymousVolumeFindings } from './anonymous-volumes.ts';
 import { certificateFindings } from './certificates.ts';
 import { treeFindings } from './file-trees.ts';
 import type { Finding, ProblemSources } from './finding.ts';
@@ -19,6 +20,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   networkFindings,
   certificateFindings,
   volumeFindings,
+  anonymousVolumeFindings,
 ];
 
 /** How many problems of one list get a suggested change. Each tries a placement on every node. */

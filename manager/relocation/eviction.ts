@@ -16,6 +16,9 @@ import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { reasonWith } from '../timeline/reasons.ts';
 import { canMoveVolumes, pickDestination } from './destination.ts';
+import { hasBehaviour } from '../specs/behaviours.ts';
+import { nodeMatcher } from '../specs/constraint.ts';
+import { ComposeLabel } from '../../common/pure/labels.ts';
 
 /** The pause after an automatic move has failed. It grows with each further failure. */
 const retryMs = 30_000;
@@ -93,9 +96,19 @@ function mustLeave({ view, volumes, node }: Group): boolean {
 }
 
 /** Returns why the volumes cannot move to any node, or undefined. */
-export function whyImmovable({ volumes, node }: Group): string | undefined {
+export function whyImmovable({ view, volumes, node }: Group): string | undefined {
   const path = volumes.find(({ id }) => isHostPath(id));
   if (path !== undefined) return `Shoal never moves the host path ${path.id}`;
+  const sticky = volumes
+    .flatMap(({ id }) => slotsBoundTo(view, id))
+    .map(({ service }) => service.current)
+    .find(
+      ({ spec }) =>
+        hasBehaviour(spec, ComposeLabel.sticky) &&
+        nodeMatcher(spec.task?.placement?.constraints ?? [])(node),
+    );
+  if (sticky !== undefined)
+    return `service ${sticky.spec.name} has the label ${ComposeLabel.sticky}`;
   return canMoveVolumes(node) ? undefined : `${nodeName(node)} runs an older release of Shoal`;
 }
 

@@ -10,6 +10,7 @@ import { confirm, placeGroup, type Nodes, type Placed } from './place-group.ts';
 import { placeWithVolumes } from './place-with-volumes.ts';
 import type { Failing } from './recent-failures.ts';
 import { isBetter, type NodeScore } from './node-score.ts';
+import { isSticky } from './sticky-node.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
 
 interface Explained {
@@ -51,7 +52,10 @@ export function placeService(
         return { placed, explained, unplaced: undefined };
       continue;
     }
-    if (first !== undefined && usesOfTask(scope.view, first).length > 0) {
+    if (
+      first !== undefined &&
+      (isSticky(scope.service) || usesOfTask(scope.view, first).length > 0)
+    ) {
       if (!placeEach(nodes, group, { explained, unplaced, budget }))
         return { placed, explained, unplaced: undefined };
       continue;
@@ -105,7 +109,10 @@ function placeEach(
     const { placed, explanation } = placeWithVolumes(nodes, task);
     nodes.add(placed);
     if (placed.length > 0) {
-      if (!results.budget.spend(1) || usesOfTask(nodes.view, task).some(needsHome)) return false;
+      const { view } = nodes;
+      const isTied =
+        isSticky(view.service(task.serviceId)) || usesOfTask(view, task).some(needsHome);
+      if (!results.budget.spend(1) || isTied) return false;
     } else if (nodeId === '') firstReason ||= explanation;
     else if (explanation !== task.explanation) results.explained.push({ task, explanation });
   }

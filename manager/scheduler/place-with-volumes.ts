@@ -8,9 +8,10 @@ import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { confirm, placeGroup, type GroupPlacement, type Nodes } from './place-group.ts';
+import { stickyNodeOf } from './sticky-node.ts';
 
 /**
- * Schedules one task that mounts local volumes: at their home if they have one, and otherwise
+ * Schedules one task that mounts local volumes or is sticky: at their home if they have one, else on its sticky node, and otherwise
  * preferably where its slot last ran. The result's placement names the homes to claim.
  */
 export function placeWithVolumes(nodes: Nodes, task: TaskRow): GroupPlacement {
@@ -29,7 +30,11 @@ function placeAt(nodes: Nodes, task: TaskRow, { anchor, preferred }: Gate): Grou
     return { placed: [], explanation: `${where}: ${atHome.explanation}` };
   }
   if (task.nodeId !== '') return confirm(nodes, task);
-  return placeAnywhere(nodes, task, preferred);
+  const sticky = stickyNodeOf(view, task);
+  if (sticky === undefined) return placeAnywhere(nodes, task, preferred);
+  const { placed, explanation } = confirm(nodes, task, sticky.id);
+  const why = `the service stays on ${nodeName(sticky)} until a constraint excludes that node`;
+  return { placed, explanation: explanation && `${why}: ${explanation}` };
 }
 
 function placeAnywhere(

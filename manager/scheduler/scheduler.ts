@@ -31,6 +31,7 @@ import type { StoreView } from '../store/view.ts';
 import { NodeIndex } from './node-index.ts';
 import type { Placed } from './place-group.ts';
 import { placeService, type ServicePlacement } from './place-service.ts';
+import { hasRunThere, isSticky, rememberedNodeId } from './sticky-node.ts';
 import { mayBeHeir } from './vacancies.ts';
 
 /**
@@ -47,7 +48,7 @@ export class Scheduler implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     const dependents = dependentsAffectedBy(event, view).map(({ id }) => `service/${id}`);
-    return [...dependents, ...this.#keysOfCapacity(event, view)];
+    return [...dependents, ...keysOfSticky(event, view), ...this.#keysOfCapacity(event, view)];
   }
 
   /** Services whose tasks began to wait, or may fit after the event. */
@@ -77,7 +78,12 @@ export class Scheduler implements Decider {
     if (service === undefined) return noDecision;
     const index = this.#indexOf(view);
     const waiting = index.waitingOf(id);
-    if (waiting.length === 0) return noDecision;
+    if (waiting.length === 0) {
+      const sets = isSticky(service)
+        ? explanationOf(view, service, service.placement?.unplaced ?? [])
+        : [];
+      return sets.length === 0 ? noDecision : { ...noDecision, sets };
+    }
     budget.spend(index.nodeCount >> 4);
     const { clusterMs } = now;
     const holds = new Map<SpecRevisionRow, Hold | undefined>();
@@ -87,7 +93,10 @@ export class Scheduler implements Decider {
       return holds.get(revision);
     };
     const placement = placeService({ service, view, index, clusterMs }, waiting, holdOf, budget);
-    const sets = [...draftsOf(view, placement, now), ...explanationOf(service, placement.unplaced)];
+    const sets = [
+      ...draftsOf(view, placement, now),
+      ...explanationOf(view, service, placement.unplaced),
+    ];
     const restMs = holds.values().find((hold) => hold?.restMs !== undefined)?.restMs;
     const wakeAtMs = restMs === undefined ? undefined : now.nowMs + restMs;
     return { sets, wakeAtMs, more: placement.unplaced === undefined };
@@ -96,6 +105,14 @@ export class Scheduler implements Decider {
   #indexOf(view: StoreView): NodeIndex {
     return this.derivedIndex.covers(view) ? this.derivedIndex : NodeIndex.of(view);
   }
+}
+
+/** A sticky service whose task runs on a node that is not stored yet. */
+function keysOfSticky(event: StoreEvent, view: StoreView): readonly string[] {
+  const task = taskOf(event);
+  const service = task && hasRunThere(task) ? view.service(task.serviceId) : undefined;
+  const isNews = isSticky(service) && service.placement?.stickyNodeId !== task?.nodeId;
+  return isNews ? [`service/${service.id}`] : [];
 }
 
 /** A new spec or update state may hold or release the tasks that already wait, as a volume policy does. */
@@ -153,19 +170,23 @@ function draftsOf(view: StoreView, placement: ServicePlacement, now: DecideTime)
 }
 
 /**
- * Stores on the service why its tasks cannot be scheduled, once per spec version. Writes nothing if
- * the text is unchanged.
+ * Stores on the service why its tasks cannot be scheduled, once per spec version, and its sticky node.
+ * Writes nothing if both are unchanged.
  */
 function explanationOf(
-  { id, placement }: ServiceRow,
+  view: StoreView,
+  service: ServiceRow,
   unplaced: ServicePlacement['unplaced'],
 ): readonly Draft[] {
+  const { id, placement } = service;
+  const stickyNodeId = rememberedNodeId(view, service);
   const known = placement?.unplaced ?? [];
   const isKnown = ({ specVersion, explanation }: UnplacedTasks, at: number): boolean =>
     known[at]?.specVersion === specVersion && known[at].explanation === explanation;
   if (unplaced === undefined) return [];
-  if (unplaced.length === known.length && unplaced.every(isKnown)) return [];
-  const value = withUnknown(newServicePlacement({ unplaced }), placement?.unknown);
+  const isSame = unplaced.length === known.length && unplaced.every(isKnown);
+  if (isSame && stickyNodeId === (placement?.stickyNodeId ?? '')) return [];
+  const value = withUnknown(newServicePlacement({ unplaced, stickyNodeId }), placement?.unknown);
   const op = putOp({ ...homeOf.servicePlacement, key: id }, { kind: 'servicePlacement', value });
   return [{ reason: reasonOf(unplaced[0]?.explanation), reads: [], claims: [], ops: [op] }];
 }

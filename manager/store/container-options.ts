@@ -10,3 +10,8 @@ export function hasContainerOptions(task: TaskSpec | undefined): boolean {
     (reservations?.genericResources.length ?? 0) > 0
   );
 }
+
+/** True when a tmpfs of the task has options that releases before 0.3.0 would ignore. */
+export function hasTmpfsOptions(task: TaskSpec | undefined): boolean {
+  return task?.container?.mounts.some(({ tmpfsOptions }) => tmpfsOptions.length > 0) === true;
+}

@@ -957,6 +957,8 @@ export interface Assignment {
   readonly addressedHostPorts: readonly PortConfig[];
   /** A task that has never been healthy is not stopped for failing its health check. */
   readonly waitsForHealth: boolean;
+  /** The status of the running task names the image's volumes that the spec does not mount. */
+  readonly reportsImageVolumes: boolean;
   /** The volumes that had a pending seed when this assignment was built. The node asks a manager before it fills one. */
   readonly volumesToSeed: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
@@ -983,6 +985,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     incomplete: fields.incomplete ?? false,
     addressedHostPorts: fields.addressedHostPorts ?? noItems,
     waitsForHealth: fields.waitsForHealth ?? false,
+    reportsImageVolumes: fields.reportsImageVolumes ?? false,
     volumesToSeed: fields.volumesToSeed ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -1046,11 +1049,12 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writer.finish(mark);
   }
   if (value.waitsForHealth) writer.bool(176, value.waitsForHealth);
+  if (value.reportsImageVolumes) writer.bool(184, value.reportsImageVolumes);
   for (const item of value.volumesToSeed) writer.string(242, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 30];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1071,6 +1075,7 @@ export function readAssignment(reader: Reader): Assignment {
     incomplete: false,
     addressedHostPorts: noItems,
     waitsForHealth: false,
+    reportsImageVolumes: false,
     volumesToSeed: noItems,
   };
   let unknown: number[] | undefined;
@@ -1148,6 +1153,9 @@ export function readAssignment(reader: Reader): Assignment {
       }
       case 176:
         value.waitsForHealth = reader.bool('waitsForHealth');
+        break;
+      case 184:
+        value.reportsImageVolumes = reader.bool('reportsImageVolumes');
         break;
       case 242:
         value.volumesToSeed = reader.added('volumesToSeed', value.volumesToSeed, reader.string('volumesToSeed'));

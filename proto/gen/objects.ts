@@ -5467,6 +5467,8 @@ export function readVirtualIp(reader: Reader): VirtualIp {
  */
 export interface ServicePlacement {
   readonly unplaced: readonly UnplacedTasks[];
+  /** With `shoal.placement.sticky`, the node on which a task of the service last ran. */
+  readonly stickyNodeId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5475,6 +5477,7 @@ export interface ServicePlacement {
 export function newServicePlacement(fields: Partial<ServicePlacement> = {}): ServicePlacement {
   const value: ServicePlacement = {
     unplaced: fields.unplaced ?? noItems,
+    stickyNodeId: fields.stickyNodeId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5497,14 +5500,16 @@ export function writeServicePlacement(writer: Writer, value: ServicePlacement): 
     writeUnplacedTasks(writer, item);
     writer.finish(mark);
   }
+  if (value.stickyNodeId !== '') writer.string(18, value.stickyNodeId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const servicePlacementFields: readonly number[] = [1];
+const servicePlacementFields: readonly number[] = [1, 2];
 
 export function readServicePlacement(reader: Reader): ServicePlacement {
   const value: Draft<ServicePlacement> = {
     unplaced: noItems,
+    stickyNodeId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5516,6 +5521,9 @@ export function readServicePlacement(reader: Reader): ServicePlacement {
         reader.leave(outerEnd);
         break;
       }
+      case 18:
+        value.stickyNodeId = reader.string('stickyNodeId');
+        break;
       default:
         unknown = reader.skip(tag, servicePlacementFields, unknown);
     }

@@ -3298,6 +3298,8 @@ export interface Mount {
   readonly bindCreateMountpoint: boolean;
   readonly volumeSubpath: string;
   readonly consistency: string;
+  /** Further mount options of a tmpfs, such as `exec` or `uid=1000`. */
+  readonly tmpfsOptions: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3320,6 +3322,7 @@ export function newMount(fields: Partial<Mount> = {}): Mount {
     bindCreateMountpoint: fields.bindCreateMountpoint ?? false,
     volumeSubpath: fields.volumeSubpath ?? '',
     consistency: fields.consistency ?? '',
+    tmpfsOptions: fields.tmpfsOptions ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3352,10 +3355,11 @@ export function writeMount(writer: Writer, value: Mount): void {
   if (value.bindCreateMountpoint) writer.bool(104, value.bindCreateMountpoint);
   if (value.volumeSubpath !== '') writer.string(114, value.volumeSubpath);
   if (value.consistency !== '') writer.string(122, value.consistency);
+  for (const item of value.tmpfsOptions) writer.string(162, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const mountFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
+const mountFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 20];
 
 export function readMount(reader: Reader): Mount {
   const value: Draft<Mount> = {
@@ -3374,6 +3378,7 @@ export function readMount(reader: Reader): Mount {
     bindCreateMountpoint: false,
     volumeSubpath: '',
     consistency: '',
+    tmpfsOptions: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3423,6 +3428,9 @@ export function readMount(reader: Reader): Mount {
         break;
       case 122:
         value.consistency = reader.string('consistency');
+        break;
+      case 162:
+        value.tmpfsOptions = reader.added('tmpfsOptions', value.tmpfsOptions, reader.string('tmpfsOptions'));
         break;
       default:
         unknown = reader.skip(tag, mountFields, unknown);

@@ -134,6 +134,14 @@ export class JsonFields<Name extends string = string> {
     return this.#list(name).map((item, index) => asText(item, jsonPath(this.#pathOf(name), index)));
   }
 
+  textLists(name: Name): string[][] {
+    return this.#list(name).map((item, index) => {
+      const path = jsonPath(this.#pathOf(name), index);
+      if (!Array.isArray(item)) throw wrongType(path, 'array', item);
+      return item.map((text: JsonValue, at) => asText(text, jsonPath(path, at)));
+    });
+  }
+
   textMap(name: Name): Map<string, string> {
     const value = this.#value(name);
     if (value === undefined) return new Map();

@@ -32,6 +32,7 @@ export const problemKinds = {
   'volume-operation-failed': 'warning',
   'volume-diverged': 'warning',
   'volume-unprotected': 'warning',
+  'volume-anonymous': 'warning',
   'backup-failed': 'warning',
   'backup-overdue': 'warning',
   'drained-node-down': 'warning',

@@ -46,7 +46,6 @@ const serviceRows: readonly Unsupported[] = [
   wordAt(`${container}.Mounts.*.Type`, 'npipe', 'cluster', 'image'),
   { path: `${container}.Mounts.*.BindOptions.ReadOnlyNonRecursive`, when: isGiven },
   { path: `${container}.Mounts.*.BindOptions.ReadOnlyForceRecursive`, when: isGiven },
-  { path: `${container}.Mounts.*.TmpfsOptions.Options`, when: isGiven },
   { path: `${container}.Mounts.*.ImageOptions`, when: isGiven },
   { path: `${container}.Mounts.*.ClusterOptions`, when: isGiven },
 ];

@@ -8,6 +8,7 @@ import { releaseSteps } from './smoke/release-steps.ts';
 import { describe } from 'vitest';
 
 import { sharedCluster } from './smoke/cluster.ts';
+import { composeLabelSteps } from './smoke/compose-label-steps.ts';
 import { copySteps } from './smoke/copy-steps.ts';
 import { dashboardSteps } from './smoke/dashboard-steps.ts';
 import { doctorSteps } from './smoke/doctor-steps.ts';
@@ -54,6 +55,9 @@ describe('a release', () => {
 });
 describe('file trees', () => {
   treeSteps(cluster);
+});
+describe('the behaviours of Compose', () => {
+  composeLabelSteps(cluster);
 });
 describe('a pushed image', () => {
   imageSteps(cluster);

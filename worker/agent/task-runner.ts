@@ -16,6 +16,7 @@ import type { ActionFailure, StateChange } from '../task/step.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
 import { StopRetry, stopPatienceMs } from './stop-retry.ts';
 import type { TaskSecrets } from './task-secrets.ts';
+import { anonymousVolumes } from '../task/anonymous-volumes.ts';
 
 /** Stop grace period when the spec sets none, in milliseconds (swarm mode's default). */
 const defaultStopGraceMs = 10_000;
@@ -187,6 +188,7 @@ export class TaskRunner {
       failure: this.#failure,
       lostAddresses: lostAddresses(this.#assignment, container),
       waitsForHealth: this.#assignment.waitsForHealth,
+      anonymousVolumes: anonymousVolumes(this.#assignment, container),
     });
     if (step.action !== 'start') this.#endLaunch();
     if (step.report !== undefined) this.#report(step.report, container);

@@ -28,6 +28,8 @@ export interface ContainerView {
   readonly addresses: readonly string[];
   /** Host-mode ports as the engine bound them. */
   readonly ports: TaskStatus['ports'];
+  /** The paths that the image declares as volumes; absent if there are none. */
+  readonly imageVolumes?: readonly string[];
 }
 
 /**

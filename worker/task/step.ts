@@ -1,3 +1,4 @@
+import { startedMessage } from '../../common/pure/image-volumes.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
 
 /** The state of a task's container, as input to `stepTask`. */
@@ -42,6 +43,8 @@ export interface TaskStepInput {
   readonly lostAddresses: readonly string[];
   /** A task that has never been healthy keeps starting, however many checks fail. */
   readonly waitsForHealth: boolean;
+  /** The image's volumes that the report of RUNNING names, because the spec does not mount them. */
+  readonly anonymousVolumes?: readonly string[];
 }
 
 /**
@@ -182,7 +185,7 @@ function stepRunning(facts: TaskStepInput, container: ContainerInfo): TaskStep {
       return stopRunning(facts, unhealthy);
     case 'none':
     case 'healthy':
-      return report(facts, TaskState.running, 'started', '');
+      return report(facts, TaskState.running, startedMessage(facts.anonymousVolumes ?? []), '');
   }
 }
 

@@ -1,4 +1,5 @@
 import { ComposeLabel, VolumeLabel } from '../../../common/pure/labels.ts';
+import { isTmpfsOption } from '../../../common/pure/tmpfs-options.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ComposeMount } from '../model.ts';
@@ -132,11 +133,10 @@ function shortTmpfs(text: string, place: Place): JsonRecord {
       return [name, value];
     }),
   );
-  const defaults = ['', 'size', 'mode', 'ro', 'rw', 'noexec', 'nosuid', 'nodev'];
-  const others = [...options.keys()].filter((name) => !defaults.includes(name));
+  const given = rest.split(',').filter((option) => !/^(?:|ro|rw|(?:size|mode)=.*)$/s.test(option));
+  const others = given.filter((option) => !isTmpfsOption(option));
   if (others.length > 0) place.ignored(`these options are not supported: ${others.join(', ')}`);
-  // Without its owner, a restrictive mode would lock the container's user out.
-  const mode = options.has('uid') || options.has('gid') ? undefined : options.get('mode');
+  const mode = options.get('mode');
   if (mode !== undefined && !/^[0-7]{1,5}$/.test(mode)) place.refused('the mode must be octal');
   return {
     Type: 'tmpfs',
@@ -145,6 +145,7 @@ function shortTmpfs(text: string, place: Place): JsonRecord {
     TmpfsOptions: {
       SizeBytes: place.bytes(options.get('size')),
       Mode: mode === undefined ? undefined : Number.parseInt(mode, 8),
+      Options: given.filter(isTmpfsOption).map((option) => option.split('=')),
     },
   };
 }

@@ -55,6 +55,7 @@ import {
 import { EngineImageClient } from './image-client.ts';
 import { EngineVolumeClient } from './volume-client.ts';
 import { engineAnswerMs, enginePullSilenceMs } from './limits.ts';
+import { withShortMounts } from './short-mounts.ts';
 
 /** Idle timeout of a container log that is read without `follow`. */
 const engineLogSilenceMs = 60_000;
@@ -108,9 +109,11 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     body: ContainerCreateBody,
     signal: AbortSignal,
   ): Promise<ContainerCreated> {
-    refuseNewerFields(body, await this.#negotiated(signal));
+    const version = await this.#negotiated(signal);
+    refuseNewerFields(body, version);
+    const sent = withShortMounts(body, version);
     const path = `/containers/create?name=${encodeURIComponent(name)}`;
-    return readContainerCreated(await this.#work('POST', path, signal, body));
+    return readContainerCreated(await this.#work('POST', path, signal, sent));
   }
 
   async inspectContainer(container: string, signal: AbortSignal): Promise<ContainerDetails> {

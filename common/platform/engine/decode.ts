@@ -78,8 +78,10 @@ export function readContainerCreated(body: unknown): ContainerCreated {
 
 export function readContainer(body: unknown): ContainerDetails {
   const network = member(body, 'NetworkSettings');
+  const Volumes = Object.keys(mapOf(member(body, 'Config'), 'Volumes', () => true));
   return {
     Id: textOf(body, 'Id'),
+    ...(Volumes.length === 0 ? {} : { Volumes }),
     Name: textOf(body, 'Name'),
     Image: textOf(member(body, 'Config'), 'Image'),
     Hostname: textOf(member(body, 'Config'), 'Hostname'),

@@ -5,8 +5,9 @@ import {
   serviceLabels,
 } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { hasTmpfsOptions } from '../../store/container-options.ts';
 import type { StoreView } from '../../store/view.ts';
-import { checkLabelLevel } from '../validate/labels.ts';
+import { checkFeatureLevel, checkLabelLevel } from '../validate/labels.ts';
 import { withPortAddresses } from './port-addresses.ts';
 
 const containerName = /^[a-z\d][\w.-]{0,254}$/i;
@@ -33,6 +34,8 @@ export function withBehaviours(
     if (!isValid) throw labelValueError(name, value.slice(0, 100));
     checkLabelLevel(view, name);
   }
+  if (hasTmpfsOptions(spec.task))
+    checkFeatureLevel(view, 'composeBehaviours', 'tmpfs options need');
   return withPortAddresses(view, { ...spec, behaviours }, current);
 }
 

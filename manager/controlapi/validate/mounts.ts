@@ -1,3 +1,4 @@
+import { isTmpfsOption } from '../../../common/pure/tmpfs-options.ts';
 import { MountType, type Mount } from '../../../proto/gen/specs.ts';
 
 const propagations = ['', 'private', 'rprivate', 'shared', 'rshared', 'slave', 'rslave'];
@@ -40,11 +41,17 @@ function sourceProblem(mount: Mount, source: string | undefined): string | undef
     case MountType.volume:
       return volumeProblem(mount, source);
     case MountType.tmpfs:
-      if (mount.tmpfsSizeBytes < 0) return 'the size of a tmpfs cannot be negative';
-      return (source ?? '') === '' ? undefined : 'a tmpfs mount cannot have a source';
+      return tmpfsProblem(mount, source);
     default:
       return undefined;
   }
+}
+
+function tmpfsProblem(mount: Mount, source: string | undefined): string | undefined {
+  if (mount.tmpfsSizeBytes < 0) return 'the size of a tmpfs cannot be negative';
+  const unknown = mount.tmpfsOptions.find((option) => !isTmpfsOption(option));
+  if (unknown !== undefined) return `unknown tmpfs option ${JSON.stringify(unknown.slice(0, 100))}`;
+  return (source ?? '') === '' ? undefined : 'a tmpfs mount cannot have a source';
 }
 
 function volumeProblem(mount: Mount, name: string | undefined): string | undefined {

@@ -1,4 +1,4 @@
-import { MoveLabel } from '../../../common/pure/labels.ts';
+import { ComposeLabel, MoveLabel } from '../../../common/pure/labels.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import {
   MountType,
@@ -11,6 +11,7 @@ import { isExclusive } from '../../homes/mounts.ts';
 import { tieOf } from '../../homes/tie.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
+import { hasBehaviour } from '../../specs/behaviours.ts';
 import { asksToStopFirst } from '../../specs/move-labels.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -33,6 +34,7 @@ export function whyNoExtraTask(view: StoreView, { current }: ServiceRow): string
   if (mode?.kind !== 'replicated') return mode?.kind === 'global' ? 'global service' : 'job';
   if (!hasFeature(view, 'moves')) return 'a manager runs an older version of Shoal';
   if (asksToStopFirst(spec)) return `label ${MoveLabel.drain}=stop-first`;
+  if (hasBehaviour(spec, ComposeLabel.sticky)) return `label ${ComposeLabel.sticky}`;
   if (spec.task?.restart?.condition === RestartCondition.restartNone)
     return 'restart condition is none';
   if (spec.update?.order === UpdateOrder.startFirst && !isExclusive(spec)) return undefined;

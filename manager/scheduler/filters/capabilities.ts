@@ -9,8 +9,8 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
-import { hasContainerOptions } from '../../store/container-options.ts';
 import { hashesOf, pendingSeed } from '../../homes/file-trees.ts';
+import { hasContainerOptions, hasTmpfsOptions } from '../../store/container-options.ts';
 
 const features: Readonly<Record<Capability, string>> = {
   secrets: 'secrets and configs',
@@ -50,7 +50,10 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   const labels = [...spec.labels.keys(), ...(container?.labels.keys() ?? [])];
   if (hasFeature(view, 'shoalLabels') && labels.some((name) => name.startsWith('shoal.')))
     needed.push(Capability.labels);
-  if (spec.behaviours.keys().some((name) => serviceLabels.get(name)?.capability !== undefined))
+  if (
+    hasTmpfsOptions(spec.task) ||
+    spec.behaviours.keys().some((name) => serviceLabels.get(name)?.capability !== undefined)
+  )
     needed.push(Capability.compose);
   const isTemplated = fileReferences(container).some(
     ({ kind, id }) =>

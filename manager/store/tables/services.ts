@@ -8,7 +8,7 @@ import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../pl
 import type { ServiceRow } from '../rows.ts';
 import { shareTask } from '../shared-task.ts';
 import { versionIn, type Stamp, type TableDescription } from '../table-description.ts';
-import { hasContainerOptions } from '../container-options.ts';
+import { hasContainerOptions, hasTmpfsOptions } from '../container-options.ts';
 import { isJobSpec, withRunTimes } from '../job.ts';
 
 /** A service's row holds its spec as revisions, which snapshots store as records of their own. */
@@ -161,7 +161,7 @@ function specLevel(spec: ServiceSpec): number {
       publishMode === PublishMode.ingress && protocol !== PortProtocol.tcp,
   );
   return levelNeeded({
-    composeBehaviours: spec.behaviours.size > 0,
+    composeBehaviours: spec.behaviours.size > 0 || hasTmpfsOptions(spec.task),
     containerOptions: hasContainerOptions(spec.task),
     fileTrees: (spec.task?.container?.trees.length ?? 0) > 0,
     jobs: isJobSpec(spec),

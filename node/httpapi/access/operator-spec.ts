@@ -76,6 +76,8 @@ const mountRules: Rules<Mount> = {
   volumeDriverOptions: (options) => when(options.size > 0, 'a volume option'),
   tmpfsSizeBytes: true,
   tmpfsMode: true,
+  tmpfsOptions: (options) =>
+    when(options.includes('dev') || options.includes('suid'), 'a tmpfs with dev or suid'),
   bindNonRecursive: true,
   bindCreateMountpoint: true,
   volumeSubpath: true,

@@ -85,6 +85,7 @@ function readMount(mount: JsonFields): Mount {
     volumeDriverOptions: driver?.textMap('Options') ?? new Map(),
     tmpfsSizeBytes: tmpfs?.integer('SizeBytes') ?? 0,
     tmpfsMode: tmpfs?.count32('Mode') ?? 0,
+    tmpfsOptions: tmpfs?.textLists('Options').map((parts) => parts.join('=')) ?? [],
   });
 }
 

@@ -79,6 +79,7 @@ function writeMount(mount: Mount): JsonRecord {
         ? omitEmpty({
             SizeBytes: omit.zero(mount.tmpfsSizeBytes),
             Mode: omit.zero(mount.tmpfsMode),
+            Options: omit.empty(mount.tmpfsOptions.map((option) => option.split('='))),
           })
         : undefined,
   };

@@ -91,10 +91,7 @@ const containerSamples: Samples = {
   ),
   'Mounts.*.TmpfsOptions.SizeBytes': kept(1_048_576),
   'Mounts.*.TmpfsOptions.Mode': kept(0o1770),
-  'Mounts.*.TmpfsOptions.Options': refused(
-    'TaskTemplate.ContainerSpec.Mounts.TmpfsOptions.Options',
-    [['noexec']],
-  ),
+  'Mounts.*.TmpfsOptions.Options': kept([['exec'], ['uid', '1000']]),
   StopSignal: kept('SIGINT'),
   StopGracePeriod: kept(3 * second),
   'HealthCheck.Test': kept(['CMD', '/web', '--version']),

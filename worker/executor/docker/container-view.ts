@@ -28,6 +28,7 @@ export function containerView(details: ContainerDetails): ContainerView {
       .map(({ IPAddress: address }) => address)
       .filter((address) => address !== ''),
     ports: boundPorts(details.Ports),
+    ...(details.Volumes && { imageVolumes: details.Volumes }),
   };
 }
 

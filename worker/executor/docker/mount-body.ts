@@ -57,5 +57,8 @@ function tmpfsOptions(mount: Mount): NonNullable<MountBody['TmpfsOptions']> {
   return {
     ...(mount.tmpfsSizeBytes === 0 ? {} : { SizeBytes: mount.tmpfsSizeBytes }),
     ...(mount.tmpfsMode === 0 ? {} : { Mode: mount.tmpfsMode }),
+    ...(mount.tmpfsOptions.length === 0
+      ? {}
+      : { Options: mount.tmpfsOptions.map((option) => option.split('=')) }),
   };
 }

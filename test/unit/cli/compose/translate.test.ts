@@ -251,7 +251,7 @@ test('no key is dropped silently', () => {
     cpu_shares: 512,
     network_mode: 'service:vpn',
     security_opt: ['apparmor=mine'],
-    tmpfs: ['/run:size=1m,exec'],
+    tmpfs: ['/run:size=1m,mpol=local'],
   });
   expect(findings.sort()).toEqual([
     'ignored services.app.cpu_shares',

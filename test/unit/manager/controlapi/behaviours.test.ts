@@ -198,3 +198,53 @@ test('a container name finds the task, unless two services have it', async () =>
   await rig.deploy(services, { name: 'blog' });
   expect(() => rig.api.containers.find('my.db')).toThrow('use blog_db.1 or shop_db.1');
 });
+
+describe('shoal.placement.sticky', () => {
+  const sticky = { mounts: [], labels: { 'shoal.placement.sticky': 'true' } };
+
+  test('the service waits for its node, also after it was scaled to 0, until a constraint moves it', () => {
+    const rig = new HomesRig();
+    rig.create('vpn', { ...sticky, replicas: 2 });
+    expect(rig.running('vpn').toSorted()).toEqual(['1@n1', '2@n1']);
+    rig.change('vpn', { ...sticky, replicas: 0 });
+    rig.run(10_000);
+    expect(rig.tasks(rig.serviceNamed('vpn').id)).toEqual([]);
+    rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+    rig.change('vpn', sticky);
+    expect(rig.error('vpn')).toContain('the service stays on n1');
+    rig.change('vpn', { ...sticky, constraints: ['node.hostname==n3'] });
+    rig.run(10_000);
+    rig.nodeSpec('n1', { availability: NodeAvailability.active });
+    rig.change('vpn', { ...sticky, image: 'vpn:2' });
+    rig.run(10_000);
+    expect(rig.running('vpn')).toEqual(['1@n3']);
+  });
+
+  test('a node on which no task ran is not remembered', () => {
+    const rig = new HomesRig();
+    rig.rejecting.add('n1');
+    rig.create('vpn', sticky);
+    rig.run(300_000);
+    expect(rig.running('vpn')).toEqual(['1@n2']);
+  });
+
+  test('a drain does not move its volume', () => {
+    const rig = new HomesRig();
+    rig.create('vpn', { ...sticky, mounts: ['data'] });
+    rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+    rig.run(10_000);
+    expect(rig.volume().operation.error).toContain('has the label shoal.placement.sticky');
+  });
+});
+
+test.each([
+  ['data', {}],
+  ['/srv/media', { 'shoal.volumes.paths': '/srv/media' }],
+])('a labelled reader of %s that is placed first decides the node', (name, more) => {
+  const rig = new HomesRig();
+  const labels = { 'shoal.volumes': 'shared', ...more };
+  rig.create('reader', { mounts: [`${name}:ro`], labels });
+  expect(rig.volume(name).home.nodeId).toBe('n1');
+  rig.create('writer', { mounts: [name], labels });
+  expect([rig.running('reader'), rig.running('writer')]).toEqual([['1@n1'], ['1@n1']]);
+});

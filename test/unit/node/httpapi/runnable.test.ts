@@ -63,6 +63,10 @@ test.each([
   [mount('bind', '/a', '/a', { BindOptions: { Propagation: 'x' } }), 'ropagation'],
   [mount('tmpfs', '', 'tmp'), 'target must be an absolute path'],
   [mount('tmpfs', '', '/a', { TmpfsOptions: { SizeBytes: -1 } }), 'cannot be negative'],
+  [
+    mount('tmpfs', '', '/a', { TmpfsOptions: { Options: [['exec,bind']] } }),
+    'unknown tmpfs option',
+  ],
   [mount('tmpfs', 'a'), 'tmpfs mount cannot have a source'],
   [mount('volume', 'v1', '/a/..'), 'target cannot be "/"'],
   [mount('volume', '/srv/data'), 'for a path of the host use type=bind'],

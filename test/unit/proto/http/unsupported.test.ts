@@ -43,11 +43,6 @@ describe('a service', () => {
       `${container}.Privileges.CredentialSpec`,
     ],
     [`${container}.Mounts.*.Type`, 'image', `${container}.Mounts.Type "image"`],
-    [
-      `${container}.Mounts.*.TmpfsOptions.Options`,
-      [['noexec']],
-      `${container}.Mounts.TmpfsOptions.Options`,
-    ],
   ])('with %s %j is refused', (path, value, field) => {
     const words = refusal(refuseUnsupportedService, nested(path, value));
     expect(words).toBe(`${field} is not supported yet`);

@@ -111,6 +111,19 @@ async function serving(numbers: readonly number[]): Promise<Stage> {
 }
 
 describe('Proxy', () => {
+  it('opens a port with addresses only on those that the machine has', async () => {
+    await using stage = await serving([1]);
+    const on = (...addresses) => {
+      const set = webSet([1]);
+      return [{ ...set, ports: [], addressedPorts: [{ ...set.ports[0], addresses }] }];
+    };
+    await stage.proxy.apply(2, on('127.0.0.1'), never);
+    expect(await stage.connectRefused()).toContain('refused');
+    const { failures } = await stage.proxy.apply(3, on('192.168.0.1', '192.168.0.2'), never);
+    await stage.open();
+    expect([failures, stage.peersOf(1).length]).toEqual([[], 1]);
+  });
+
   it('reaches every task of the service', async () => {
     await using stage = await serving([1, 2, 3]);
     for (let connection = 0; connection < 6; connection += 1) await stage.open();
