@@ -434,3 +434,16 @@ tests:
           - exp_labels: { severity: warning, kind: files-missing, service: web }
             exp_annotations:
               summary: Files of a project are missing from the managers, or could not be updated. Run shoal status.
+
+  - name: a volume that an image declares and a release does not mount
+    interval: 1m
+    input_series:
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-anonymous", service="db"}
+        values: 1x20
+    alert_rule_test:
+      - alertname: ShoalDataNotKept
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: volume-anonymous, service: db }
+            exp_annotations:
+              summary: Service db loses its data with each new task. Run shoal status.

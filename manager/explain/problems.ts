@@ -53,6 +53,7 @@ const describers: Readonly<
   constraints: unmetConstraints,
   platform: wrongPlatform,
   capability: (_, filter) => [problem('feature not supported', filter.explain(1))],
+  portAddresses: (_, filter) => [problem('address missing', filter.explain(1))],
   hostPorts: takenPorts,
   maxReplicas: replicaLimit,
 };

@@ -7,6 +7,7 @@ import { neededCapabilities } from './filters/capabilities.ts';
 import type { Demand } from './filters/filter.ts';
 import { FilterPipeline } from './filters/pipeline.ts';
 import { neededPlugins } from './filters/plugins.ts';
+import { neededAddresses } from './filters/port-addresses.ts';
 import { hostPortsOf } from './host-port.ts';
 import type { NodeLoad } from './node-index.ts';
 import { arrange } from './spread.ts';
@@ -91,6 +92,7 @@ export function demandOf(view: StoreView, serviceId: string, spec: ServiceSpec):
     spec: task,
     plugins: neededPlugins(view, task),
     hostPorts: hostPortsOf(spec),
+    addresses: neededAddresses(view, spec),
     capabilities: neededCapabilities(view, spec),
   };
 }

@@ -91,6 +91,10 @@ function furnishedRig(): ApiRig {
 
 async function expectService(path: string, sample: Sample): Promise<void> {
   const rig = furnishedRig();
+  const lifecycle = newClusterLifecycle({ level: featureLevel.composeBehaviours });
+  rig.store.change({
+    ops: [createOp({ kind: 'cluster', value: newCluster({ id: 'c1', lifecycle }) })],
+  });
   const answer = await rig.post('/services/create', specWith(path, valueOf(sample)));
   if ('refused' in sample) {
     const message = `${sample.as} is not supported yet`;

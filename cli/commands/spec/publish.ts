@@ -47,7 +47,10 @@ function parseShort(text: string): readonly PortSpec[] {
   const [ports = '', protocol = 'tcp', ...more] = text.split('/');
   const parts = ports.split(':');
   if (more.length > 0 || parts.length > 2) {
-    throw refusal(text, 'is not [published:]target[/protocol]; addresses cannot be given');
+    throw refusal(
+      text,
+      'is not [published:]target[/protocol]; give an address in the label shoal.ports.address',
+    );
   }
   const targets = parseRange(text, parts.at(-1) ?? '');
   const published = parts.length === 2 ? parseRange(text, parts[0] ?? '') : undefined;

@@ -18,6 +18,7 @@ import { isPushed, withPushedImage } from './image.ts';
 import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
 import { resolveNetworks } from './networks.ts';
 import { withOperatorVolumes } from './operator-volumes.ts';
+import { portAddressWarnings } from './port-addresses.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
 import { guardRoute, withRoute } from './route.ts';
 import { withTrees, type TreeAdmission } from './trees.ts';
@@ -80,6 +81,7 @@ export function admitService(
     result: [
       ...serviceLabelWarnings(spec),
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
+      ...portAddressWarnings(view, spec),
       ...volumeWarnings(spec),
       ...cronWarnings(spec, parts.calendar),
     ],

@@ -3,6 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { ComposeLabel, labelValueError } from '../../../common/pure/labels.ts';
 import { parsePortAddress, type PortAddress } from '../../../common/pure/port-addresses.ts';
 import { portProtocolName, type PortConfig, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { hasAddress } from '../../scheduler/filters/port-addresses.ts';
 import { behaviourEntries } from '../../specs/behaviours.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../../timeline/names.ts';
@@ -42,6 +43,16 @@ export function withPortAddresses(
     return { ...port, addresses };
   });
   return spec.endpoint === undefined ? spec : { ...spec, endpoint: { ...spec.endpoint, ports } };
+}
+
+/** Warns of each IPv4 address of a port that no node reports. It may yet arrive, as a floating address does. */
+export function portAddressWarnings(view: StoreView, spec: ServiceSpec): readonly string[] {
+  return [...new Set(spec.endpoint?.ports.flatMap(({ addresses }) => addresses))]
+    .filter((address) => !address.includes(':') && !address.startsWith('127.'))
+    .filter((address) => !view.nodes().some((node) => hasAddress(node, address)))
+    .map(
+      (address) => `no node reports the address ${address}: its ports stay closed until one has it`,
+    );
 }
 
 function keyOfPort({ publishedPort, targetPort, protocol }: PortConfig): string {

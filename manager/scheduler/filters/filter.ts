@@ -9,6 +9,8 @@ export interface Demand {
   readonly spec: TaskSpec;
   /** Host-mode ports with a fixed number. */
   readonly hostPorts: readonly PortConfig[];
+  /** Addresses that the node must have, because host-mode ports are bound to them. */
+  readonly addresses?: readonly string[];
   readonly capabilities: readonly Capability[];
   readonly plugins: readonly Plugin[];
 }
@@ -42,6 +44,7 @@ export interface Filter {
     | 'constraints'
     | 'platform'
     | 'capability'
+    | 'portAddresses'
     | 'hostPorts'
     | 'maxReplicas';
   /** True when placing a task on a node can change the result. Other filters run once per node. */

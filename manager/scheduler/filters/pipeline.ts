@@ -5,6 +5,7 @@ import { hostPortsFilter } from './host-ports.ts';
 import { maxReplicasFilter } from './max-replicas.ts';
 import { platformFilter } from './platform.ts';
 import { pluginsFilter } from './plugins.ts';
+import { portAddressesFilter } from './port-addresses.ts';
 import { readyFilter } from './ready.ts';
 import { resourcesFilter } from './resources.ts';
 
@@ -27,6 +28,7 @@ export class FilterPipeline {
       constraintsFilter(demand.spec.placement?.constraints ?? []),
       platformFilter,
       ...demand.capabilities.map(capabilityFilter),
+      portAddressesFilter,
       hostPortsFilter,
       maxReplicasFilter,
     ];

@@ -55,13 +55,14 @@ async function checkAddresses({ bed }: Cluster): Promise<void> {
     return Object.keys(answers).filter((_, index) => results[index]);
   };
   const everywhere = ['loopback', 'loopback v6', 'loopback udp'];
-  const expectBound = () =>
-    expect
+  const expectBound = async () => {
+    await expect
       .poll(() => Promise.all([manager, worker].map(openPlaces)), patiently)
       .toEqual([
         [...everywhere, 'loopback host mode'],
         [...everywhere, 'outside 8104'],
       ]);
+  };
   await expectBound();
   expect(outputOf(await manager.shoal('service', 'ls'))).toContain('127.0.0.1:8101->80/tcp');
   expect(outputOf(await manager.shoal('service', 'inspect', '--pretty', 'bound'))).toContain(

@@ -69,6 +69,16 @@ describe('shoal.ports.address', () => {
     expect(() => new HomesRig().create('db', withLabel(value))).toThrow(message);
   });
 
+  test('a host-mode port takes its task to the node that has the address', () => {
+    const rig = new HomesRig();
+    rig.nodeDescription('n3', { dataPathAddress: '192.0.2.3' });
+    rig.create('db', withLabel('192.0.2.3:81:80'));
+    expect(rig.running('db')).toEqual(['1@n3']);
+    expect(rig.change('db', withLabel('192.0.2.9:81:80'))).toEqual([
+      expect.stringContaining('no node reports the address 192.0.2.9'),
+    ]);
+  });
+
   test('an old node prevents a new address, but not an update that keeps one', () => {
     const rig = new HomesRig();
     const options = withLabel(' 127.0.0.1:81:80/TCP,\r\n');

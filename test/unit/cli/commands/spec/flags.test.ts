@@ -61,7 +61,7 @@ describe('--publish', () => {
     ['80/icmp', '--publish "80/icmp" has a wrong protocol "icmp"; give one of tcp, udp, sctp'],
     [
       '127.0.0.1:80:80',
-      '--publish "127.0.0.1:80:80" is not [published:]target[/protocol]; addresses cannot be given',
+      '--publish "127.0.0.1:80:80" is not [published:]target[/protocol]; give an address in the label shoal.ports.address',
     ],
     ['82-80', '--publish "82-80" has a wrong range "82-80"'],
     ['1-2-3', '--publish "1-2-3" has a wrong range "1-2-3"'],

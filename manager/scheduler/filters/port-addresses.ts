@@ -1,0 +1,29 @@
+import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { countNodes, type Filter } from './filter.ts';
+
+/** True when the node reports the address as one of its own. Nodes report no loopback and no IPv6 address. */
+export function hasAddress({ status: { description } }: NodeRow, address: string): boolean {
+  return (
+    description?.dataPathAddress === address ||
+    description?.hostNetworks.some((one) =>
+      one.description.startsWith(`address ${address} of `),
+    ) === true
+  );
+}
+
+/** The addresses of the spec's host-mode ports that some node reports. The engine judges the others. */
+export function neededAddresses(view: StoreView, spec: ServiceSpec): readonly string[] {
+  return (spec.endpoint?.ports ?? [])
+    .flatMap(({ publishMode, addresses }) => (publishMode === PublishMode.host ? addresses : []))
+    .filter((address) => view.nodes().some((node) => hasAddress(node, address)));
+}
+
+/** Filter that accepts nodes that have every address to which a host-mode port is bound. */
+export const portAddressesFilter: Filter = {
+  kind: 'portAddresses',
+  isDynamic: false,
+  check: ({ addresses = [] }, { row }) => addresses.every((address) => hasAddress(row, address)),
+  explain: (nodes) => `address of a host-mode port missing on ${countNodes(nodes)}`,
+};
