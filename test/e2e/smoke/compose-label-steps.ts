@@ -38,8 +38,11 @@ async function checkAddresses({ bed }: Cluster): Promise<void> {
     `service create -d --name bound -e UDP_PORT=53 -e PARALLEL=1 --constraint node.hostname==n1 -p 8101:80 -p 8102:53/udp -p published=8103,target=80,mode=host -p 8104:80 -l shoal.ports.address=${entries} ${bed.image}`,
   );
   const openPlaces = async (host: Host): Promise<string[]> => {
-    const answersUdp = async (...where: [readonly string[], string]) =>
-      (await askUdp(...where, 8102)) !== 'timeout';
+    const answersUdp = async (...where: [readonly string[], string]) => {
+      const answer = await askUdp(...where, 8102, 40_000 + host.number);
+      expect(answer).not.toBe('');
+      return answer !== 'timeout';
+    };
     const answers = {
       loopback: host.curl('http://127.0.0.1:8101/'),
       'loopback v6': host.curl('http://[::1]:8101/'),
