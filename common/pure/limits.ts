@@ -92,8 +92,8 @@ export const limits = {
   /** Size of one WAL segment file. */
   walSegmentBytes: 16_777_216,
   /**
-   * Log size that triggers a snapshot on the same condition. A restart therefore replays about this
-   * much log, or as much as the snapshot's size.
+   * Log size that triggers a snapshot, provided the log costs as much to load as the last one. A restart
+   * therefore replays about this much log, or as much as the snapshot's size.
    */
   snapshotLogBytes: 67_108_864,
   /**

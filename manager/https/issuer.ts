@@ -5,9 +5,14 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { acmeSettingsOf } from './acme-settings.ts';
 import { attemptCertificate, type AttemptParts } from './attempt.ts';
 import { hostId, internalIssuer, storedHosts } from './records.ts';
-import { deletionMs, goalOf, nextAttemptMs, type Goal } from './schedule.ts';
+import {
+  deletionMs,
+  goalOf,
+  nextAttemptMs,
+  type Goal,
+  certificateRetryFirstMs,
+} from './schedule.ts';
 import { certificateSources } from './sources.ts';
-import { certificateRetryFirstMs } from './limits.ts';
 
 /** Certificates that the leader orders or signs at the same time. */
 const maxCertificateOrders = 4;

@@ -9,7 +9,9 @@ import { RouteTls, type AcmeSettings } from '../../proto/gen/specs.ts';
 import { directoryOf } from './acme-settings.ts';
 import { internalIssuer } from './records.ts';
 import type { CertificateSource } from './sources.ts';
-import { certificateRetryFirstMs } from './limits.ts';
+
+/** Delay after the first failed attempt to get a certificate. It doubles with each further one. Let's Encrypt allows five an hour. */
+export const certificateRetryFirstMs = 120_000;
 
 /** Longest delay between attempts to get a certificate, unless the CA asks for more. */
 const certificateRetryMaxMs = 21_600_000;

@@ -9,7 +9,9 @@ import { decodeSetting } from '../../common/pure/text.ts';
 import type { NatsSettings } from '../../manager/events/nats/settings.ts';
 import { chooseDataRoot } from '../dataroot/choose.ts';
 import { natsOptions, parseNatsSettings } from './nats-config.ts';
-import { maxJoinRemotes } from './limits.ts';
+
+/** Manager addresses that a node may be given to join or reconnect. */
+export const maxJoinRemotes = 64;
 
 /** Exit code of a daemon that was started with flags or variables it cannot use. */
 export const configErrorExitCode = 2;

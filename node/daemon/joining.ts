@@ -36,7 +36,7 @@ import {
 import type { HostPort, Interfaces } from './addresses.ts';
 import { clockFault, clockFaultOfTls, isClockFault } from './certificates/clock-fault.ts';
 import type { ClusterNets } from './cluster-net.ts';
-import { maxJoinRemotes } from './limits.ts';
+import { maxJoinRemotes } from './config.ts';
 
 const tokenNeeded = 'A valid join token is necessary to join this cluster';
 

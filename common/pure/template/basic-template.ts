@@ -4,7 +4,9 @@
  */
 import { fromText, toText } from './byte-string.ts';
 import { isFields, type Value } from './value.ts';
-import { maxTemplateSpecBytes } from './limits.ts';
+
+/** Output of all templates in one task's container spec. */
+export const maxTemplateSpecBytes = 1_048_576;
 
 /** @returns undefined if `text` is not a basic template, or names a field that `context` lacks. */
 export function expandBasic(text: string, context: Value): string | undefined {

@@ -1,5 +1,5 @@
 import { isShoalError, ShoalError } from '../errors.ts';
-import { expandBasic } from './basic-template.ts';
+import { expandBasic, maxTemplateSpecBytes } from './basic-template.ts';
 import { TemplateBudget } from './budget.ts';
 import { fromText, toText } from './byte-string.ts';
 import {
@@ -10,7 +10,6 @@ import {
 } from './task-context.ts';
 import { Template } from './template.ts';
 import type { Value } from './value.ts';
-import { maxTemplateSpecBytes } from './limits.ts';
 
 /** Evaluation steps of all templates in one task's container spec. */
 const maxTemplateSpecSteps = 100_000;

@@ -4,8 +4,7 @@ import type { RpcChannel } from '../../ports/rpc.ts';
 import type { ByteStream, NodeConnection } from '../../ports/streams.ts';
 import { ShoalError } from '../../pure/errors.ts';
 import { FramedStream } from './framed-stream.ts';
-import { frameOf, FrameType } from './frames.ts';
-import { maxStreamRequestBytes } from './limits.ts';
+import { frameOf, FrameType, maxStreamRequestBytes } from './frames.ts';
 
 /** Opens a new connection to the manager behind `channel`, and sends `hello`. */
 export async function connectWithHello(

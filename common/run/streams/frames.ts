@@ -7,7 +7,9 @@ import {
 import type { NodeConnection } from '../../ports/streams.ts';
 import { concatBytes } from '../../pure/bytes.ts';
 import { isErrorCode, isShoalError, ShoalError } from '../../pure/errors.ts';
-import { maxStreamRequestBytes } from './limits.ts';
+
+/** Size of the request that opens a byte stream. */
+export const maxStreamRequestBytes = 65_536;
 
 export const FrameType = {
   /** Followed by a `StreamHello`. */

@@ -1,7 +1,6 @@
 import type * as net from 'node:net';
 
-import { dropWhenGone } from './splice.ts';
-import { apiGoneClientMs } from './limits.ts';
+import { dropWhenGone, apiGoneClientMs } from './splice.ts';
 
 /**
  * A field that Node's HTTP server sets on its sockets. It is not public API, so it may be absent.

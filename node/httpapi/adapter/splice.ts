@@ -1,6 +1,10 @@
 import type { Duplex } from 'node:stream';
 
-import { apiGoneClientMs } from './limits.ts';
+/**
+ * Interval at which the API checks whether a client that half-closed a raw stream has
+ * disconnected.
+ */
+export const apiGoneClientMs = 1000;
 
 const nothing: Uint8Array = new Uint8Array(0);
 

@@ -23,9 +23,8 @@ import { enginePath, requireOwnTask } from '../containers/own-task.ts';
 import { type EngineSocket, flatHeaders } from './engine-http.ts';
 import { unreachable } from './error-responses.ts';
 import { endToEnd } from './raw-headers.ts';
-import { splice } from './splice.ts';
+import { splice, apiGoneClientMs } from './splice.ts';
 import { streamDuplex } from './stream-duplex.ts';
-import { apiGoneClientMs } from './limits.ts';
 
 /** Log and statistics streams that one node serves. A read-only token can open them, so they must leave room for exec and images. */
 export const maxNodeReaderStreams = 112;

@@ -6,7 +6,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import type { RawPeer } from '../../lib/peers/raw-engine.ts';
 import { RawRig } from './raw-rig.ts';
-import { apiGoneClientMs } from '../../../node/httpapi/adapter/limits.ts';
+import { apiGoneClientMs } from '../../../node/httpapi/adapter/splice.ts';
 
 let rig: RawRig;
 

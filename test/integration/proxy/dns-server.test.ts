@@ -14,7 +14,7 @@ import { seededRandom } from '../../../common/pure/random.ts';
 import { NameTable } from '../../../worker/proxy/name-table.ts';
 import { Forwarder } from '../../../worker/proxy/process/dns/forwarder.ts';
 import { HostResolvers } from '../../../worker/proxy/process/dns/host-resolvers.ts';
-import { parseQuery } from '../../../worker/proxy/process/dns/query.ts';
+import { parseQuery, maxDnsMessageBytes } from '../../../worker/proxy/process/dns/query.ts';
 import { Responder } from '../../../worker/proxy/process/dns/responder.ts';
 import { DnsServer } from '../../../worker/proxy/process/dns/server.ts';
 import { readMessages, withLength } from '../../../worker/proxy/process/dns/tcp-messages.ts';
@@ -28,7 +28,6 @@ import {
   serviceOf,
 } from '../../lib/worker/network-state.ts';
 import { freePort } from '../../lib/sockets.ts';
-import { maxDnsMessageBytes } from '../../../worker/proxy/process/dns/limits.ts';
 import { maxDnsForwardsPerClient } from '../../../worker/proxy/process/dns/forwarder.ts';
 
 const [first, second, third] = ['127.53.0.1', '127.53.0.2', '127.53.0.3'] as const;

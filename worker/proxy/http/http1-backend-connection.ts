@@ -16,7 +16,7 @@ import type { Latin1 } from './latin1.ts';
 import type { Attempt, AttemptFailure, AttemptOwner } from './sides.ts';
 import { IdleTime, type Swept } from './sweeper.ts';
 
-/** Idle timeout of a pooled connection. */
+/** Idle timeout of a pooled connection. With the sweep's delay it stays below the 5 s after which many servers close it. */
 export const httpPoolIdleMs = 2_000;
 
 /** What a connection needs from its pool. */

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
 
-/** Interval at which the proxy checks the timeouts above. Each may expire up to two intervals late. */
+/** Interval at which the proxy checks the timeouts of HTTP connections. Each may expire up to two intervals late. */
 export const httpSweepMs = 1_000;
 
 /** A connection that checks its own timeouts. */

@@ -9,7 +9,7 @@ import { nodeHttpsPlatform } from '../../../../manager/https/platform/node-https
 import { context } from '../../../lib/manager/control-rig.ts';
 import { HttpsRig, until } from '../../../lib/manager/https-rig.ts';
 import { Pebble } from '../../../lib/peers/pebble.ts';
-import { certificateRetryFirstMs } from '../../../../manager/https/limits.ts';
+import { certificateRetryFirstMs } from '../../../../manager/https/schedule.ts';
 import { acmeChallengeMs } from '../../../../manager/https/challenge-barrier.ts';
 
 const platform = nodeHttpsPlatform(new X509Signer());

@@ -1,5 +1,7 @@
 import dnsPacket, { type DecodedPacket } from 'dns-packet';
-import { maxDnsMessageBytes } from './limits.ts';
+
+/** Size of one DNS query, and of one UDP response from the cluster's records. */
+export const maxDnsMessageBytes = 1_232;
 
 /** Size of a DNS message header (RFC 1035, section 4.1.1). */
 export const headerBytes = 12;

@@ -6,9 +6,13 @@ import type { ProxyBackend } from '../../../../proto/gen/node.ts';
 import type { Attempt, PoolOutcome } from '../../http/sides.ts';
 import { IdleTime, type Swept } from '../../http/sweeper.ts';
 import { H2cAttempt } from './h2c-attempt.ts';
-import { connectionWindowBytes, http2Options, taskWindowBytes } from './http2-options.ts';
+import {
+  connectionWindowBytes,
+  http2Options,
+  taskWindowBytes,
+  maxHttp2Streams,
+} from './http2-options.ts';
 import { httpKeepAliveMs, httpStallMs } from '../../limits.ts';
-import { maxHttp2Streams } from './limits.ts';
 
 /** A connection is retired after this many streams, well before HTTP/2 runs out of stream identifiers. */
 const streamsMax = 2 ** 29;
@@ -82,12 +86,10 @@ export class H2cConnection implements Swept {
   }
 
   #begin(): void {
-    const session = process
-      .getBuiltinModule('node:http2')
-      .connect('http://task', {
-        ...http2Options(taskWindowBytes),
-        createConnection: () => this.#socket,
-      });
+    const session = process.getBuiltinModule('node:http2').connect('http://task', {
+      ...http2Options(taskWindowBytes),
+      createConnection: () => this.#socket,
+    });
     this.#session = session;
     // Each stream reports the failure to its own exchange.
     session.on('error', () => undefined);

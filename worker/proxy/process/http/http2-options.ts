@@ -1,6 +1,8 @@
 import type { SessionOptions } from 'node:http2';
 import { limits } from '../../../../common/pure/limits.ts';
-import { maxHttp2Streams } from './limits.ts';
+
+/** Concurrent streams of one HTTP/2 connection. */
+export const maxHttp2Streams = 100;
 
 /** Bytes that a client may send on one stream before the proxy has passed them on. An upload moves at most this much in each round trip. */
 export const clientWindowBytes = 1_048_576;
