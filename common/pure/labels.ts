@@ -246,6 +246,10 @@ export function labelWord(labels: ReadonlyMap<string, string>, name: string): st
   return labels.get(name)?.trim().toLowerCase() ?? serviceLabels.get(name)?.default;
 }
 
+export function labelDefault(name: string): string {
+  return serviceLabels.get(name)?.default ?? '';
+}
+
 /** False when the label has a list of allowed words and `word` is not in it. */
 export function isAllowedWord(name: string, word: string): boolean {
   const values = serviceLabels.get(name)?.values;

@@ -10,7 +10,7 @@ import { boundUses } from '../homes/mounts.ts';
 import { volumeRow } from '../homes/users.ts';
 import { hasBehaviour } from '../specs/behaviours.ts';
 import { shownSlot } from '../specs/job.ts';
-import { stackLabel } from '../store/dependency-label.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -40,7 +40,8 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     networks: networksOf(view, task),
     hostPorts: ports.filter(({ addresses }) => addresses.length === 0),
     addressedHostPorts: ports.filter(({ addresses }) => addresses.length > 0),
-    reportsImageVolumes: view.row(Table.stacks, spec.labels.get(stackLabel) ?? '') !== undefined,
+    reportsImageVolumes:
+      view.row(Table.stacks, spec.labels.get(stackNamespaceLabel) ?? '') !== undefined,
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],

@@ -1,5 +1,6 @@
 import { BackupLabel, isAllowedWord } from '../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { cleanPattern } from '../specs/cron-labels.ts';
 import { parseRetention, type Retention } from './retention.ts';
 
 export type BackupMode = 'pause' | 'stop' | 'command';
@@ -34,9 +35,4 @@ export function backupSettingsOf(spec: ServiceSpec): BackupSettings | undefined 
 export function parseBackupMode(value: string): BackupMode | undefined {
   const word = value.toLowerCase();
   return isAllowedWord(BackupLabel.mode, word) ? (word as BackupMode) : undefined;
-}
-
-/** Separates the fields of a cron pattern by single spaces. */
-export function cleanPattern(pattern: string): string {
-  return pattern.trim().split(/\s+/).join(' ');
 }

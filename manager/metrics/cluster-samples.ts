@@ -4,7 +4,7 @@ import { nodeAvailabilityName, nodeRoleName } from '../../proto/gen/specs.ts';
 import { shownStatus } from '../store/node-status.ts';
 import { liveNodeIds, serviceStatus } from '../controlapi/views.ts';
 import { isFinishedOneShot } from '../problems/releases.ts';
-import { stackLabel } from '../store/dependency-label.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { isActiveRun } from '../store/job.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -85,7 +85,7 @@ export function* clusterSamples(view: StoreView): Generator<Sample> {
   yield* nodes.map(nodeSample);
   for (const row of view.services()) {
     const { spec } = row.current;
-    const labels = { service: spec.name, stack: spec.labels.get(stackLabel) ?? '' };
+    const labels = { service: spec.name, stack: spec.labels.get(stackNamespaceLabel) ?? '' };
     if (row.job !== undefined) {
       yield* jobSamples(row.job, labels);
       continue;

@@ -2,7 +2,7 @@ import type { CollectedSpec, Sample } from '../../common/ports/metrics.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { problemKinds, type Problem } from '../../proto/http/problems.ts';
-import { stackLabel } from '../store/dependency-label.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import type { StoreView } from '../store/view.ts';
 
 const count: CollectedSpec = {
@@ -29,7 +29,7 @@ export function* problemSamples(view: StoreView, problems: readonly Problem[]): 
     const labels = {
       kind: Kind,
       ...(Type !== 'cluster' && { [Type]: Name }),
-      ...(service && { stack: service.current.spec.labels.get(stackLabel) ?? '' }),
+      ...(service && { stack: service.current.spec.labels.get(stackNamespaceLabel) ?? '' }),
     };
     yield { spec: since, labels, value: (parseRfc3339(Since) ?? 0) / 1000 };
   }

@@ -1,5 +1,5 @@
 import type { Schedule } from '../../common/pure/calendar.ts';
-import { CronLabel, isAllowedWord } from '../../common/pure/labels.ts';
+import { CronLabel, isAllowedWord, labelDefault } from '../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { isJobSpec } from '../store/job.ts';
 
@@ -21,14 +21,19 @@ export function cronOf(spec: ServiceSpec): Cron | undefined {
   if (!isScheduled(spec)) return undefined;
   const { labels } = spec;
   return {
-    pattern: (labels.get(CronLabel.schedule) ?? '').trim().split(/\s+/).join(' '),
-    timeZone: labels.get(CronLabel.timeZone)?.trim() || 'UTC',
+    pattern: cleanPattern(labels.get(CronLabel.schedule) ?? ''),
+    timeZone: labels.get(CronLabel.timeZone)?.trim() || labelDefault(CronLabel.timeZone),
     overlap: parseOverlap(labels.get(CronLabel.overlap)) ?? 'skip',
   };
 }
 
-/** Returns undefined for an unknown value. An absent or empty label means `skip`. */
+/** Returns undefined for an unknown value. An absent or empty label means the default. */
 export function parseOverlap(value: string | undefined): Overlap | undefined {
-  const word = value?.trim().toLowerCase() || 'skip';
+  const word = value?.trim().toLowerCase() || labelDefault(CronLabel.overlap);
   return isAllowedWord(CronLabel.overlap, word) ? (word as Overlap) : undefined;
+}
+
+/** Separates the fields of a cron pattern by single spaces. */
+export function cleanPattern(pattern: string): string {
+  return pattern.trim().split(/\s+/).join(' ');
 }

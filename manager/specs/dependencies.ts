@@ -7,12 +7,8 @@ import {
   TaskState,
   UpdateState,
 } from '../../proto/gen/objects.ts';
-import {
-  dependenciesOf,
-  dependentsKey,
-  stackLabel,
-  type Dependency,
-} from '../store/dependency-label.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
+import { dependenciesOf, dependentsKey, type Dependency } from '../store/dependency-label.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
@@ -158,7 +154,7 @@ function rolloutHold(view: StoreView, service: ServiceRow, clusterMs: number): H
   if (waits.length > 0) return holdFor(waits);
   const { spec, writtenAtMs } = service.current;
   const restMs = Math.min(stackDeployMs, writtenAtMs + stackDeployMs - clusterMs);
-  if (restMs <= 0 || !spec.labels.has(stackLabel)) return undefined;
+  if (restMs <= 0 || !spec.labels.has(stackNamespaceLabel)) return undefined;
   // On a stack's first deployment, no dependency has an older version that could be mistaken for the new one.
   const isNew = ({ name }: Dependency): boolean =>
     service.previous === undefined &&

@@ -113,8 +113,8 @@ function parsePort(labels: Labels): number {
 }
 
 function parseTls(labels: Labels): Pick<HttpRoute, 'tls' | 'tlsSecret'> {
-  const value = labels.get(RouteLabel.tls) ?? 'off';
-  const word = value.trim().toLowerCase();
+  const value = labels.get(RouteLabel.tls) ?? '';
+  const word = labelWord(labels, RouteLabel.tls) ?? '';
   if (word === 'off' || word === 'auto' || word === 'internal')
     return { tls: RouteTls[word], tlsSecret: '' };
   const tlsSecret = word.startsWith('secret:') ? value.trim().slice('secret:'.length).trim() : '';

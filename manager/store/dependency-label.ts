@@ -1,8 +1,6 @@
 import { dependsOnLabel, labelRule } from '../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-
-/** The label by which `docker stack deploy` marks the services of a stack. */
-export const stackLabel = 'com.docker.stack.namespace';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 
 /** One entry of `shoal.depends-on`. */
 export interface Dependency {
@@ -25,7 +23,7 @@ export function parseDependencies({ labels }: ServiceSpec): readonly Dependency[
   const entries = value.split(',', dependenciesMax + 1).map((entry) => entry.trim());
   if (entries.length > dependenciesMax)
     return `label ${dependsOnLabel} names more than ${dependenciesMax} services`;
-  const stack = labels.get(stackLabel) ?? '';
+  const stack = labels.get(stackNamespaceLabel) ?? '';
   const dependencies: Dependency[] = [];
   for (const entry of entries) {
     const [, name, condition] = entryPattern.exec(entry) ?? [];

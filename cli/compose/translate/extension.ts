@@ -1,5 +1,5 @@
 import { nearestWord } from '../../../common/pure/edit-distance.ts';
-import { serviceLabels, VolumeLabel } from '../../../common/pure/labels.ts';
+import { RouteLabel, serviceLabels, VolumeLabel } from '../../../common/pure/labels.ts';
 import type { Place } from './findings.ts';
 
 /** A service's `x-shoal`. */
@@ -19,7 +19,7 @@ const labelOfKey: ReadonlyMap<string, string> = new Map([
     label,
   ]),
   ['volumes.policy', VolumeLabel.policy],
-  ['route', 'shoal.http.host'],
+  ['route', RouteLabel.host],
 ]);
 
 /** Keys that are no labels. `mounts` belongs to the classification of the project's paths. */

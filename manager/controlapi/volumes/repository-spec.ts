@@ -7,7 +7,7 @@ import {
   type BackupRepositorySpec,
 } from '../../../proto/gen/objects.ts';
 import type { SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
-import { cleanPattern } from '../../homes/backup-labels.ts';
+import { cleanPattern } from '../../specs/cron-labels.ts';
 import { patternProblem } from '../validate/cron.ts';
 
 const remoteLocation = /^(?:s3|sftp|rest|b2|azure|gs|swift|rclone):./;

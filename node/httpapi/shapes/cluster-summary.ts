@@ -5,6 +5,7 @@ import type {
   NodeSummary,
   ServiceSummary,
 } from '../../../proto/http/cluster-summary.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import {
   availabilityNames,
   enumName,
@@ -139,7 +140,7 @@ function writeService(
   return {
     ID: meta.id,
     Name: spec.name,
-    Stack: spec.labels.get('com.docker.stack.namespace') ?? '',
+    Stack: spec.labels.get(stackNamespaceLabel) ?? '',
     Mode: modeNames[spec.mode?.mode?.kind ?? 'replicated'],
     Image,
     RunningImages: running.some((image) => image !== Image) ? running : undefined,
