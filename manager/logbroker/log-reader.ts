@@ -14,7 +14,8 @@ import type { StoreView } from '../store/view.ts';
 import { LineQueue } from './line-queue.ts';
 import type { LineBatch } from './line-queue.ts';
 import type { LogSink } from './log-sink.ts';
-import { TaskRead, maxLogReads } from './task-read.ts';
+import { TaskRead } from './task-read.ts';
+import { maxLogReads } from './limits.ts';
 
 /** How long a node may be unavailable before clients that read its logs are notified. */
 export const logNodeMs = 5000;

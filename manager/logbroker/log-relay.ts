@@ -10,7 +10,8 @@ import type { LogBatch, NodeLogOrder } from '../../proto/gen/managers.ts';
 import { LineQueue } from './line-queue.ts';
 import type { LineBatch } from './line-queue.ts';
 import type { LogSink } from './log-sink.ts';
-import { TaskRead, maxLogReads } from './task-read.ts';
+import { TaskRead } from './task-read.ts';
+import { maxLogReads } from './limits.ts';
 
 export interface LogRelayParts {
   readonly clock: Clock;

@@ -3,9 +3,6 @@ import type { NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
 import { newLogOrder, newLogRead, newLogStop } from '../../proto/gen/logs.ts';
 import type { LogLine, LogOrder, LogRead } from '../../proto/gen/logs.ts';
 
-/** Task logs read concurrently for one subscription. Other tasks wait. */
-export const maxLogReads = 256;
-
 interface TaskReadFields {
   readonly id: string;
   readonly serviceId: ServiceId;

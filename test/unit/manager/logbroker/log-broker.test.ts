@@ -17,7 +17,7 @@ import { logBrokerClient } from '../../../../proto/rpc/logs.ts';
 import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
 import { maxLogQueueBytes } from '../../../../manager/logbroker/line-queue.ts';
 import { maxLogReaders } from '../../../../manager/logbroker/log-broker.ts';
-import { maxLogReads } from '../../../../manager/logbroker/task-read.ts';
+import { maxLogReads } from '../../../../manager/logbroker/limits.ts';
 import { logNodeMs } from '../../../../manager/logbroker/log-reader.ts';
 
 let rig: LogRig;

@@ -14,7 +14,7 @@ import {
 import { maxRpcStreamBytes } from '../../../../common/run/rpc/memory-channel.ts';
 import { maxLogQueueBytes } from '../../../../manager/logbroker/line-queue.ts';
 import { maxLogRelays } from '../../../../manager/logbroker/log-relays.ts';
-import { maxLogReads } from '../../../../manager/logbroker/task-read.ts';
+import { maxLogReads } from '../../../../manager/logbroker/limits.ts';
 import { logNodeMs } from '../../../../manager/logbroker/log-reader.ts';
 
 let rig: LogRig;
