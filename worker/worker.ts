@@ -45,6 +45,7 @@ import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './dataplane/proxy-share.ts';
 import { UsageSampler } from './usage/usage-sampler.ts';
 import { nodeVolumes, type NodeVolumes, type VolumePorts } from './volumes/node-volumes.ts';
+import { tasksWithTrees } from './volumes/trees/settled-copies.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -121,7 +122,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const hooks = { statusChanged, planned, addressError: () => addressError };
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks);
   await networks.probe(new AbortController().signal);
-  const servers = newServers(parts, statusChanged, () => executor);
+  const servers = newServers(parts, journal, statusChanged, () => executor);
   const { pushed, volumes } = servers;
   const executor: DockerExecutor = new DockerExecutor({
     engine,
@@ -184,6 +185,7 @@ interface Servers {
 
 function newServers(
   parts: WorkerParts,
+  journal: Journal,
   inventoryChanged: () => void,
   executor: () => DockerExecutor,
 ): Servers {
@@ -198,6 +200,7 @@ function newServers(
       manager: () => streams.manager(),
     },
     pushedArchive: pushed?.archive,
+    tasks: () => tasksWithTrees(journal.content),
     inventoryChanged,
     node: () => executor().node,
     pull: (assignment, signal) => executor().pull(assignment, () => undefined, signal),

@@ -65,6 +65,8 @@ export function openTasksOn(view: StoreView, nodeId: string): readonly TaskRow[]
 export function seedRefusal(view: StoreView, name: string): string {
   const filled = copiesOf(view, name).find(({ copy }) => !copy.empty);
   if (filled !== undefined) return `volume ${name} already has data on ${nodeName(filled.node)}`;
+  // No container starts on a volume while its seed is pending.
+  if (pendingSeed(view, name) !== undefined) return '';
   const busy = view.nodes().find(({ id }) => tasksMounting(view, name, id).length > 0);
   if (busy !== undefined) return `volume ${name} is in use by a task on ${nodeName(busy)}`;
   const row = volumeRow(view, name);

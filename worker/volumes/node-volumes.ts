@@ -15,7 +15,7 @@ import { LocalCopies } from './local-copies.ts';
 import { moveDestination } from './move/move-destination.ts';
 import { moveSource } from './move/move-source.ts';
 import { StartGuard } from './start-guard.ts';
-import { NodeTrees } from './trees/node-trees.ts';
+import { NodeTrees, type NodeTreesParts } from './trees/node-trees.ts';
 import type { TreeHost } from './trees/port.ts';
 import type { TreeManager } from './trees/tree-client.ts';
 import { VolumeServer, type VolumeServerParts } from './volume-server.ts';
@@ -39,6 +39,7 @@ export interface NodeVolumesParts extends VolumePorts {
   readonly cluster: TreeManager;
   readonly pushedArchive: BackupServerParts['pushedArchive'];
   readonly pull: VolumeServerParts['pull'];
+  readonly tasks: NodeTreesParts['tasks'];
   readonly clock: Clock;
   readonly log: Log;
   /** The node's values for templates. */

@@ -13,7 +13,7 @@ import { followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
 import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
-import { uploadTrees } from './upload-trees.ts';
+import { uploadTrees, withLostData } from './upload-trees.ts';
 
 export interface DeployFlags extends ComposeOptions, ReleaseFlags {
   readonly prune?: boolean;
@@ -88,7 +88,8 @@ async function rememberedClasses(
   signal: AbortSignal,
 ): Promise<Readonly<Record<string, string>>> {
   try {
-    return (await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal)).PathClasses;
+    const { PathClasses } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+    return await withLostData(context, name, PathClasses, signal);
   } catch (error) {
     if (!isNotFound(error)) throw error;
     if (String(error).includes('page not found'))

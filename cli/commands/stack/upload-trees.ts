@@ -1,6 +1,8 @@
 import type { ProjectPath } from '../../compose/paths/project-paths.ts';
 import type { CommandContext } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
+import { lostData } from '../../compose/paths/classify.ts';
+import { pathVolumeName } from '../../compose/translate/names.ts';
 
 /**
  * Uploads the trees that the cluster lacks, and records the tree of each data path as the seed of
@@ -40,4 +42,23 @@ export async function uploadTrees(
         signal,
       );
   }
+}
+
+/** Marks the data paths of a stack whose pending seed no manager has any more, so that they are uploaded again. */
+export async function withLostData(
+  context: CommandContext,
+  stack: string,
+  classes: Readonly<Record<string, string>>,
+  signal: AbortSignal,
+): Promise<Readonly<Record<string, string>>> {
+  const classOf = async ([path, one]: [string, string]): Promise<[string, string]> => {
+    if (one !== 'data') return [path, one];
+    const query = { name: pathVolumeName(stack, path) };
+    const { Pending } = await callRoute(context, 'GET /shoal/seeds', { query }, signal);
+    if (Pending === '') return [path, one];
+    const body = { Hashes: [Pending] };
+    const { Hashes } = await callRoute(context, 'POST /shoal/trees/missing', { body }, signal);
+    return [path, Hashes.length > 0 ? lostData : one];
+  };
+  return Object.fromEntries(await Promise.all(Object.entries(classes).map(classOf)));
 }

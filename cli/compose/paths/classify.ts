@@ -1,6 +1,9 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ProjectDisk } from './disk.ts';
 
+/** Stands for the remembered class of data whose upload the cluster has lost before a volume got it. */
+export const lostData = 'lost data';
+
 /**
  * - `config`: shipped with every release.
  * - `data`: a volume, into which the local content is uploaded once.
@@ -39,7 +42,8 @@ const dataFile =
  * @throws ShoalError
  */
 export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
-  const { real, shown, declared, remembered } = facts;
+  const { real, shown, remembered } = facts;
+  const declared = facts.declared ?? (remembered === lostData ? 'data' : undefined);
   const kind = real === undefined ? undefined : disk.status(real)?.kind;
   if (kind === 'special') throw refusal('it is a socket, a pipe or a device');
   if (remembered === 'data' && declared !== 'config')
@@ -61,6 +65,8 @@ export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
   }
   const names = disk.list(real).filter((name) => !placeholder.test(name));
   if (names.length === 0) return { pathClass: 'empty', reason: 'it is empty here' };
+  if (remembered === lostData)
+    return { pathClass: 'data', reason: 'the cluster has lost its upload' };
   if (declared !== undefined) return { pathClass: declared, reason: 'x-shoal.mounts says so' };
   if (!facts.isWritten) return { pathClass: 'config', reason: 'it is mounted read-only' };
   return classifyContent(disk, real, names);

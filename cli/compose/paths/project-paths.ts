@@ -6,7 +6,7 @@ import type { ComposeModel, ComposeMount } from '../model.ts';
 import { Place, type Finding } from '../translate/findings.ts';
 import { literal, pathVolumeName } from '../translate/names.ts';
 import type { ProjectFacts, ProjectMount } from '../translate/scope.ts';
-import { classifyPath, type Classified, type PathClass } from './classify.ts';
+import { classifyPath, lostData, type Classified, type PathClass } from './classify.ts';
 import { isWithin, relativePath, type ProjectDisk } from './disk.ts';
 import { packTree, type PackedTree, type PackOptions } from './pack.ts';
 import { projectUses, type ProjectSource, type Use } from './uses.ts';
@@ -91,7 +91,8 @@ export function readProjectPaths(
     });
   }
 
-  const classes = { ...remembered, ...classesOf([...paths.values()]) };
+  const kept = Object.entries(remembered).filter(([, one]) => one !== lostData);
+  const classes = { ...Object.fromEntries(kept), ...classesOf([...paths.values()]) };
   return {
     paths: [...paths.values()],
     classes,

@@ -1,5 +1,6 @@
 import {
   ComposeLabel,
+  filesLabel,
   RouteLabel,
   serviceLabels,
   VolumeLabel,
@@ -119,7 +120,7 @@ export function translateService(scope: ServiceScope): ReleaseService {
 
 /** Adds the labels that depend on the service as a whole. `own` has the user's labels. */
 function addLabels(
-  { service, labels }: ServiceScope,
+  { service, labels, containerLabels }: ServiceScope,
   own: ReadonlyMap<string, string>,
   mode: Mode,
   { hasHome, hasData }: Omit<Mounts, 'mounts'>,
@@ -127,6 +128,9 @@ function addLabels(
   if (mode.replicas === undefined) labels.delete(ComposeLabel.sticky);
   if (hasHome && mode.replicas !== undefined)
     labels.set(VolumeLabel.policy, hasData && mode.replicas <= 1 ? 'exclusive' : 'shared');
+  // By default, the first replica would get a home for its writable copy.
+  else if (mode.replicas !== undefined && /(?:^|,)rw:/.test(containerLabels.get(filesLabel) ?? ''))
+    labels.set(VolumeLabel.policy, 'per-node');
   if (mode.replicas === undefined) labels.delete(VolumeLabel.paths);
   if (service.container_name !== undefined)
     labels.set(ComposeLabel.containerName, service.container_name);

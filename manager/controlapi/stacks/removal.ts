@@ -5,6 +5,7 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackRemoval } from '../../../proto/http/stacks.ts';
 import { copiesOf, isDown } from '../../homes/copies.ts';
+import { pendingSeed } from '../../homes/file-trees.ts';
 import { volumeRow } from '../../homes/users.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';
 import { putReleases, servicesOfStack, shortName, stackOf } from '../../releases/stack.ts';
@@ -14,6 +15,7 @@ import { isOver } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../services/service.ts';
 import { submitAnyway } from '../submit.ts';
+import { endSeedChange } from '../trees/tree-changes.ts';
 import { objectsOfStack } from './cleanup.ts';
 import { errorText } from './draft.ts';
 import { putMemory, StackLock, stagingChange, type StagingParts } from './staging.ts';
@@ -55,6 +57,9 @@ export async function removeStack(
     for (const { kind, spec, removal } of objectsOfStack(view, stack))
       await remove(`the ${kind} ${spec.name}`, lock.write(removal));
     if (withVolumes && volumes.length > 0) await awaitTasks(parts, stack, caller.context.signal);
+    for (const name of withVolumes ? volumes : []) {
+      if (pendingSeed(view, name)) await lock.write((now) => endSeedChange(now, name));
+    }
     const existing = volumes.filter((name) => isStored(view, name));
     const RemovedVolumes: string[] = [];
     for (const name of withVolumes ? existing : []) {

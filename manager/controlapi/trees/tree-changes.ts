@@ -117,7 +117,7 @@ export function endSeedChange(view: StoreView, volume: string): Change<void> {
   const without = (row: TreeRow): Write =>
     rewrite(row, { seeds: row.spec.seeds.filter((seed) => seed.volume !== volume) });
   return changeOf(
-    `volume seeded ${volume}`,
+    `volume seed end ${volume}`,
     view.rowsBy(Table.fileTrees, seedKey(volume)).map(without),
   );
 }

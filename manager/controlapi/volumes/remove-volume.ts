@@ -15,6 +15,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitAnyway, type Change } from '../submit.ts';
+import { endSeedChange } from '../trees/tree-changes.ts';
 import { checkAnswered, checkToken, checkUnchanged, refused } from './checks.ts';
 import { isLeftover, listedCopies, removeLeftovers, removeNamed } from './remove-copies.ts';
 import { surveyVolume, type Survey, type VolumeParts } from './survey.ts';
@@ -115,15 +116,17 @@ function forgetChange(view: StoreView, { id, home }: VolumeRow): Change<void> {
     throw new ShoalError('conflict', `${describeVolume(id)} got another home during its removal`);
   checkNoOperation(view, id);
   checkUnused(view, id, home.nodeId);
+  const seed = endSeedChange(view, id);
   const buckets = [servicesBucket, nodeBucket(home.nodeId)];
   return {
     reason: reasonWith('volume remove', id),
     reads: [
       ...readVolume(view, id),
+      ...seed.reads,
       ...buckets.map((bucket) => readBucket(bucket, view.bucketVersion(bucket))),
     ],
     claims: [],
-    ops: now === undefined ? [] : [deleteOp(Table.volumes, id)],
+    ops: [...seed.ops, ...(now === undefined ? [] : [deleteOp(Table.volumes, id)])],
     result: undefined,
     needsFreshView: true,
   };

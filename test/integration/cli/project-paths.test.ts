@@ -3,6 +3,7 @@ import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { lostData } from '../../../cli/compose/paths/classify.ts';
 import { readProjectPaths } from '../../../cli/compose/paths/project-paths.ts';
 import { projectDisk } from '../../../cli/project-disk.ts';
 import { decodeTree, maxTreeBytes } from '../../../common/pure/file-tree.ts';
@@ -98,6 +99,14 @@ test('remembered data is never read again, and keeps its volume', () => {
   expect([first.paths[0].tree.files, second.paths[0].tree]).toEqual([1, undefined]);
   expect(second.mounts).toEqual(first.mounts);
   expect(first.mounts[0].mount.Source).toMatchInlineSnapshot(`"shop_data-4342514f"`);
+});
+
+test('data whose upload the cluster has lost is packed again', () => {
+  const { read } = project({ 'data/site.conf': 's' });
+  const { lines, classes, paths } = read(['data'], {
+    remembered: { './data': lostData, './old': lostData },
+  });
+  expect([lines, classes, paths[0].tree.files]).toEqual([['./data data'], { './data': 'data' }, 1]);
 });
 
 test('a directory inside data is a part of the same volume', () => {

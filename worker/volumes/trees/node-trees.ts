@@ -3,6 +3,7 @@ import type { MountBody } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { HostVolume, VolumeHost } from '../../../common/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import type { TreeEntry } from '../../../common/pure/file-tree.ts';
 import { cleanTarget, conflictNotice, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
@@ -10,17 +11,22 @@ import type { TreeMount } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { mounts as usesVolume } from '../users.ts';
 import { pointsBelow, withMountPoints, type MountPoint } from './mount-points.ts';
-import type { TreeHost } from './port.ts';
+import type { CopyUpdate, TreeHost } from './port.ts';
+import { settledCopies, versionOf, type NodeTask } from './settled-copies.ts';
 import { TreeClient, type TreeManager } from './tree-client.ts';
 
 /** How long a cached tree stays after the last task has asked for it, if no container mounts it. */
 const idleMs = 600_000;
+const restoreMs = 2000;
+const maxKnownVersions = 4096;
 const conflictsShown = 5;
 
 export interface NodeTreesParts {
   readonly host: TreeHost;
   readonly volumes: Pick<VolumeHost, 'create' | 'users'>;
   readonly cluster: TreeManager;
+  /** The node's tasks that have file trees. */
+  readonly tasks: () => readonly NodeTask[];
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -36,6 +42,8 @@ export class NodeTrees {
   readonly #parts: NodeTreesParts;
   readonly #client: TreeClient;
   readonly #busyVolumes = new Set<string>();
+  /** The version that each writable copy was last brought to. */
+  readonly #versions = new Map<string, string>();
   readonly #released = new Wakeup();
 
   constructor(parts: NodeTreesParts) {
@@ -68,22 +76,55 @@ export class NodeTrees {
     }
   }
 
-  /** Removes unused trees from the cache until `signal` aborts. */
+  /** Restores writable copies and removes unused trees from the cache, until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     const { host, volumes, clock, log } = this.#parts;
     const mounted = async (): Promise<readonly string[]> =>
       (await volumes.users(signal)).flatMap(({ mounts }) => mounts);
+    let trouble = '';
+    const note = (error: unknown): void => {
+      if (!isShoalError(error) || signal.aborted) throw error;
+      if (error.message !== trouble) log.at('warn', 'cannot maintain file trees', { error });
+      trouble = error.message;
+    };
     try {
-      for (;;) {
-        await clock.sleep(idleMs, signal);
-        await host.sweep(mounted, idleMs, signal).catch((error: unknown) => {
-          if (!isShoalError(error)) throw error;
-          log.at('warn', 'cannot remove unused file trees', { error });
-        });
+      for (let round = 1; ; round += 1) {
+        await clock.sleep(restoreMs, signal);
+        for (const name of settledCopies(this.#parts.tasks()).keys())
+          await this.restoreCopy(name, signal).catch(note);
+        if (round % (idleMs / restoreMs) === 0)
+          await host.sweep(mounted, idleMs, signal).catch(note);
       }
     } catch (error) {
       if (!signal.aborted) throw error;
     }
+  }
+
+  /**
+   * Gives a writable copy the version of the tasks that run on it. A rollback keeps the old task
+   * and starts none, although its failed successor has already updated the copy.
+   */
+  async restoreCopy(name: string, signal: AbortSignal): Promise<void> {
+    const outdated = (): TreeMount | undefined => {
+      const tree = settledCopies(this.#parts.tasks()).get(name);
+      return tree && versionOf(tree) !== this.#versions.get(name) ? tree : undefined;
+    };
+    if (outdated() === undefined) return;
+    await this.#onVolume({ Source: name }, signal, async (volume) => {
+      const tree = outdated();
+      if (tree !== undefined) await this.#update(volume, tree, signal);
+    });
+  }
+
+  async #update(volume: HostVolume, tree: TreeMount, signal: AbortSignal): Promise<CopyUpdate> {
+    const load = (): Promise<readonly TreeEntry[]> =>
+      this.#client.entries(tree.hash, tree.keepsSetId, signal);
+    const version = versionOf(tree);
+    this.#versions.delete(volume.name);
+    const update = await this.#parts.host.updateCopy(volume, { version, load }, signal);
+    if (this.#versions.size >= maxKnownVersions) this.#versions.clear();
+    this.#versions.set(volume.name, version);
+    return update;
   }
 
   async #prepareVolume(
@@ -131,16 +172,12 @@ export class NodeTrees {
     const conflicts: string[] = [];
     for (const [index, tree] of trees.entries()) {
       if (!tree.writable) continue;
-      const { hash, keepsSetId, target } = tree;
+      const { target } = tree;
       const mount = given.find(({ Target }) => cleanTarget(Target) === target);
       if (mount?.Type !== 'volume')
         throw new ShoalError('invalidArgument', `no volume is mounted at ${target}`);
-      const source = {
-        version: versionOf(tree),
-        load: () => this.#client.entries(hash, keepsSetId, signal),
-      };
       const { file, ...update } = await this.#onVolume(mount, signal, (volume) =>
-        this.#parts.host.updateCopy(volume, source, signal),
+        this.#update(volume, tree, signal),
       );
       conflicts.push(...update.conflicts.map((path) => (file ? target : `${target}/${path}`)));
       if (file === undefined) continue;
@@ -191,7 +228,7 @@ export class NodeTrees {
 
   /** Creates the mount's volume if it is missing. Tasks that start together take turns. */
   async #onVolume<T>(
-    { Source: name = '', VolumeOptions: options }: MountBody,
+    { Source: name = '', VolumeOptions: options }: Pick<MountBody, 'Source' | 'VolumeOptions'>,
     signal: AbortSignal,
     work: (volume: HostVolume) => Promise<T>,
   ): Promise<T> {
@@ -212,10 +249,6 @@ export class NodeTrees {
       this.#released.notify();
     }
   }
-}
-
-function versionOf({ hash, keepsSetId }: TreeMount): string {
-  return keepsSetId ? `${hash}+setid` : hash;
 }
 
 function noticeOf(conflicts: readonly string[]): string {

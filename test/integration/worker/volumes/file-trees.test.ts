@@ -7,6 +7,7 @@ import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
+import { TaskState } from '../../../../proto/gen/objects.ts';
 import { newTreeMount } from '../../../../proto/gen/specs.ts';
 import { EngineTreeHost } from '../../../../worker/volumes/platform/trees/engine-tree-host.ts';
 import { NodeTrees } from '../../../../worker/volumes/trees/node-trees.ts';
@@ -29,7 +30,7 @@ afterEach(() => {
 
 function newNode() {
   const manager = { archives: new Map(), seed: '', isDown: false, failsToEnd: false };
-  const users = [];
+  const [users, tasks] = [[], []];
   const openStream = async ({ request }) => {
     if (manager.isDown) throw new ShoalError('timeout', 'no answer');
     const pieces = [manager.archives.get(Buffer.from(request).toString())];
@@ -54,6 +55,7 @@ function newNode() {
   });
   const cluster = { openStream, manager: () => ({ unary }) };
   const trees = new NodeTrees({
+    tasks: () => tasks,
     host,
     cluster,
     volumes: { create, users: async () => users },
@@ -70,7 +72,7 @@ function newNode() {
       mounts,
       signal,
     );
-  return { manager, users, host, upload, start };
+  return { manager, users, tasks, trees, host, upload, start };
 }
 
 const volume = { Type: 'volume', Source: 'v', Target: '/conf' };
@@ -168,6 +170,22 @@ describe('a writable copy', () => {
     expect(fs.existsSync(join(data, 'old'))).toBe(false);
     expect((await ship(first)).notice).toBe('');
     expect(filesIn(data)).toEqual({ ...first, ...own });
+  });
+
+  test("gets the running task's version back once its failed successor is gone", async () => {
+    const taskOf = (files, state) => {
+      const trees = [{ hash: node.upload(files), target: '/conf', writable: true }];
+      const container = { trees, mounts: [{ source: 'v', target: '/conf' }] };
+      return { assignment: { desiredState: TaskState.running, spec: { container } }, state };
+    };
+    await ship(first);
+    node.tasks.push(taskOf(first, TaskState.running), taskOf(second, TaskState.starting));
+    await ship(second);
+    await node.trees.restoreCopy('v', signal);
+    expect(filesIn(data)).toEqual(second);
+    node.tasks[1].state = TaskState.failed;
+    await node.trees.restoreCopy('v', signal);
+    expect(filesIn(data)).toEqual(first);
   });
 
   test('knows what was shipped after only its data has moved', async () => {

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { objectName } from '../../../../cli/compose/translate/names.ts';
 import { translateProject } from '../../../../cli/compose/translate/translate.ts';
+import { VolumeLabel } from '../../../../common/pure/labels.ts';
 import { SpecTemplates } from '../../../../common/pure/template/spec-templates.ts';
 import { checkServiceSpec } from '../../../../manager/controlapi/validate/service-spec.ts';
 import { readServiceSpec } from '../../../../node/httpapi/shapes/service-spec-reader.ts';
@@ -14,10 +15,10 @@ const facts = {
 };
 
 /** Translates a project with the service `app`. Its spec is read as the API reads it. */
-function translate(app, rest = {}) {
+function translate(app, rest = {}, given = facts) {
   const { request, findings, builds } = translateProject(
     { name: 'shop', ...rest, services: { app: { image: 'app:1', ...app }, ...rest.services } },
-    facts,
+    given,
   );
   const spec = readServiceSpec(
     new JsonFields(JSON.parse(JSON.stringify(request.Services[0].Spec))),
@@ -265,4 +266,16 @@ test('no key is dropped silently', () => {
 test('a build without an image name gets the tag that Compose gives it', () => {
   const { builds, container } = translate({ image: undefined, build: { context: '/p' } });
   expect([builds[0].tag, container.image]).toEqual(['shop-app', 'shop-app']);
+});
+
+test('a writable copy ties no replica to a node', () => {
+  const mount = { Type: 'volume', Source: 'shop_conf', Target: '/conf' };
+  const labels = { 'shoal.files': `rw:${'1'.repeat(64)}:/conf` };
+  const given = {
+    ...facts,
+    projectMount: () => ({ mount, labels, hasHome: false, hasData: false }),
+  };
+  const volumes = [{ type: 'bind', source: '/p/conf', target: '/conf' }];
+  const { spec } = translate({ volumes, deploy: { replicas: 3 } }, {}, given);
+  expect(spec.labels.get(VolumeLabel.policy)).toBe('per-node');
 });

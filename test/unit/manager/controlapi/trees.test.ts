@@ -144,16 +144,16 @@ describe('a seed', () => {
     upload(one);
     upload(two);
     apply(seedChange(rig.view, one, seed));
+    rig.create('db');
+    rig.copy(rig.live('db').nodeId, 'data', { empty: true });
     apply(seedChange(rig.view, two, seed));
     expect(rig.view.rows(Table.fileTrees).map(({ spec }) => spec.seeds.length)).toEqual([0, 1]);
-    rig.create('db');
     expect(neededCapabilities(rig.view, rig.serviceNamed('db').current.spec)).toContain(
       'file-trees',
     );
     expect(assignmentOf(rig.view, rig.live('db')).volumesToSeed).toEqual(['data']);
     apply(endSeedChange(rig.view, 'data'));
     expect(assignmentOf(rig.view, rig.live('db')).volumesToSeed).toEqual([]);
-    rig.copy(rig.live('db').nodeId, 'data', { empty: true });
     expect(() => seedChange(rig.view, one, seed)).toThrow('volume data is in use by a task on');
   });
 

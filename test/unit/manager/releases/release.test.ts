@@ -13,6 +13,7 @@ import { releaseFindings } from '../../../../manager/problems/releases.ts';
 import { steadyMs } from '../../../../manager/releases/condition.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import {
+  newSeed,
   newImageVersion,
   newPushedImage,
   newPushedImageSpec,
@@ -22,6 +23,8 @@ import {
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
+import { seedChange, uploadChange } from '../../../../manager/controlapi/trees/tree-changes.ts';
+import { pendingSeed } from '../../../../manager/homes/file-trees.ts';
 
 const healthcheck = { test: ['CMD', 'true'] };
 const on = (condition, more = {}) => ({ condition: `service_${condition}`, ...more });
@@ -501,6 +504,21 @@ describe('history and removal', () => {
     );
     expect([Number, State, Plan.Services[0].Node]).toEqual([1, 'rolled-back', home.nodeId]);
     expect([rig.named('db').id, rig.running()]).toEqual([id, ['db db:1']]);
+  });
+
+  it('drops pending seeds only together with the volumes', async () => {
+    const rig = new ReleasesRig();
+    const hash = '1'.repeat(64);
+    rig.fixture.change(uploadChange(rig.view, { hash, nodeId: 'n1', wantedAtMs: 1 }));
+    rig.fixture.change(seedChange(rig.view, hash, newSeed({ volume: 'shop_data' })));
+    await rig.deploy(
+      { db: { ...data.service, deploy: { replicas: 0 } } },
+      { volumes: data.volumes },
+    );
+    await rig.api.stacks.remove(rig.caller, 'shop', false);
+    expect(pendingSeed(rig.view, 'shop_data')?.id).toBe(hash);
+    await rig.api.stacks.remove(rig.caller, 'shop', true);
+    expect(pendingSeed(rig.view, 'shop_data')).toBeUndefined();
   });
 
   it('removes a stack in mid-release, and remembers its volumes and path classes', async () => {
