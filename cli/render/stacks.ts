@@ -51,7 +51,8 @@ export function noteText({ Service, Message }: PlanNote): string {
 function serviceText(service: PlannedService): string {
   const { Action, Job, Changes, Node, SharesNodeWith, Downtime } = service;
   if (Action === 'orphan') return 'not in the project; it stays without --prune';
-  if (Action === 'remove') return 'remove; its volumes stay';
+  if (Action === 'remove')
+    return `${['remove', ...Changes].join(' ')}${Downtime === 'none' ? '' : `; ${downtimes[Downtime]}`}; its volumes stay`;
   const restarts = !Job && Action !== 'create' && Action !== 'unchanged';
   return [
     `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(', ')}` : ''}`,

@@ -3,6 +3,7 @@ import { PartAction, type Release } from '../../proto/gen/objects.ts';
 import { adoptionOf } from '../homes/adoption.ts';
 import { readVolume, setHome } from '../homes/changes.ts';
 import { nodeName } from '../homes/copies.ts';
+import { isHostPath } from '../homes/policy.ts';
 import { volumeRow } from '../homes/users.ts';
 import type { Draft } from '../store/decider.ts';
 import type { StoreView } from '../store/view.ts';
@@ -13,7 +14,8 @@ import { trySchedule } from './trial.ts';
 /**
  * Gives the new volumes that several services share one home, before the release writes its first
  * spec. The scheduler sees one task at a time: it could put two volumes on two nodes although a
- * later service mounts both, or choose a node on which that service does not fit.
+ * later service mounts both, or choose a node on which that service does not fit. A host path whose
+ * node is known gets its home here too, because no node reports it.
  */
 export function nextSharedHomes(
   view: StoreView,
@@ -25,14 +27,15 @@ export function nextSharedHomes(
   const services = parts.flatMap(({ spec: { name, serviceId: id, service: spec, action } }) =>
     spec ? { name, id, spec, isChanged: action !== PartAction.partUnchanged } : [],
   );
-  const changed = parts.filter(({ before }) => before !== undefined);
+  const changed = partsOf(view, release).filter(({ before }) => before !== undefined);
   const replacedIds = new Set(changed.flatMap((part) => serviceOfPart(view, part)?.id ?? []));
-  for (const { sharesNodeWith, volumes, home } of trySchedule(
+  for (const { sharesNodeWith, volumes, home, node } of trySchedule(
     view,
     services,
     replacedIds,
   ).values()) {
-    if (home === undefined || sharesNodeWith.length === 0) continue;
+    const isKnownPath = node !== undefined && volumes.some(isHostPath);
+    if (home === undefined || (sharesNodeWith.length === 0 && !isKnownPath)) continue;
     const homeless = volumes.filter((name) => volumeRow(view, name) === undefined);
     const kinds = homeless.map((name) => adoptionOf(view, name).kind);
     // A volume that has data somewhere is left to adoption, and so is a group whose node a person must choose.

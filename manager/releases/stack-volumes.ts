@@ -17,10 +17,18 @@ export function volumesOfStack(
   const names = new Set(view.row(Table.stacks, stack)?.memory.volumes);
   const specs = [...servicesOfStack(view, stack).map(({ current }) => current.spec), ...added];
   const mounts = specs.flatMap(({ task }) => task?.container?.mounts ?? []);
+  const external = new Set<string>();
   for (const { type, source, volumeLabels } of mounts) {
     if (type !== MountType.volume || source === '' || source.includes('{{')) continue;
     if (stackOf({ labels: volumeLabels }) === stack) names.add(source);
-    else names.delete(source);
+    else external.add(source);
   }
-  return [...names].toSorted(compareText);
+  return [...names.difference(external)].toSorted(compareText);
+}
+
+/** Another stack that remembers a volume as its own: two projects can give a volume the same name. */
+export function otherOwnerOf(view: StoreView, stack: string, volume: string): string | undefined {
+  return view
+    .rows(Table.stacks)
+    .find(({ id, memory }) => id !== stack && memory.volumes.includes(volume))?.id;
 }

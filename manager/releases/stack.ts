@@ -49,6 +49,15 @@ export function isMember({ spec: { action } }: PartRow): boolean {
   return action !== PartAction.partRemove && action !== PartAction.partOrphan;
 }
 
+/** The pruned services that must go before `part` is written, because it takes over their port, route or data. */
+export function predecessorsOf(parts: readonly PartRow[], part: PartRow): readonly PartRow[] {
+  return parts.filter(
+    ({ spec }) =>
+      spec.action === PartAction.partRemove &&
+      spec.dependsOn.some(({ name }) => name === part.spec.name),
+  );
+}
+
 /** Finds a part's service by name, because a change of the mode gives it another id. */
 export function serviceOfPart(view: StoreView, { spec }: PartRow): ServiceRow | undefined {
   const id = view.claimOwner('service-name', spec.service?.name.toLowerCase() ?? '');

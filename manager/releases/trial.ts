@@ -1,4 +1,5 @@
 // The scheduling trial of a plan. It packs the tasks greedily, and the scheduler may choose other nodes.
+import { asId } from '../../common/pure/ids.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { adoptionOf } from '../homes/adoption.ts';
 import { isReporting, nodeName } from '../homes/copies.ts';
@@ -12,9 +13,10 @@ import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
 import { demandOf } from '../scheduler/place-group.ts';
 import { nodeMatcher } from '../specs/constraint.ts';
 import { isJobSpec } from '../store/job.ts';
-import type { NodeRow } from '../store/rows.ts';
-import { isPlaced, isTerminal } from '../store/task-state.ts';
+import type { NodeRow, TaskRow } from '../store/rows.ts';
+import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { homesAround, writingNodes } from './host-paths.ts';
 
 /** Replicas of one service that the trial places. */
 const replicasMax = 1000;
@@ -59,13 +61,19 @@ export function trySchedule(
 ): ReadonlyMap<string, TrialOutcome> {
   let loads: Loads = new Map(view.nodes().map((node) => [node, loadOf(view, node, replacedIds)]));
   const outcomes = new Map<string, TrialOutcome>();
-  const groups = groupsOf(view, services).map((group) => ({ ...group, ...dataOf(view, group) }));
+  const replaced = [...replacedIds]
+    .flatMap((id) => view.tasksOfService(asId<'service'>(id)))
+    .filter(isLive);
+  const groups = groupsOf(view, services).map((group) => ({
+    ...group,
+    ...dataOf(view, group, replaced),
+  }));
   const freedom = ({ node, members }: (typeof groups)[number]): number =>
     node ? 0 : members.some(({ spec }) => spec.task?.placement?.constraints.length) ? 1 : 2;
   const ordered = groups.toSorted(
     (left, right) => freedom(left) - freedom(right) || memoryOf(right) - memoryOf(left),
   );
-  for (const { members, volumes, node, warnings } of ordered) {
+  for (const { members, volumes, node, warnings, error } of ordered) {
     const moves = node !== undefined && mustMove(node, { members, volumes });
     const stays = moves ? undefined : node;
     const choices = volumes.length === 0 ? [undefined] : stays ? [stays] : leastBusyFirst(loads);
@@ -75,14 +83,14 @@ export function trySchedule(
     const where = stays
       ? `its data is on ${nodeName(stays)}, where it does not fit`
       : 'it fits no node';
-    for (const { name } of members) {
+    for (const { name, isChanged } of members) {
       const why = best.errors.get(name);
       outcomes.set(name, {
         node: stays && nodeName(stays),
         volumes,
         home: best.errors.size === 0 ? best.home : undefined,
         sharesNodeWith: members.map((other) => other.name).filter((other) => other !== name),
-        error: why === undefined ? undefined : `${where}: ${why}`,
+        error: (isChanged ? error : undefined) ?? (why && `${where}: ${why}`),
         warnings: name === members[0]?.name ? [...warnings, ...move] : [],
       });
     }
@@ -92,9 +100,11 @@ export function trySchedule(
 
 /** New constraints move volumes off their home, but never a host path. */
 function mustMove(node: NodeRow, { members, volumes }: Group): boolean {
-  const excludes = ({ spec }: TrialService): boolean =>
-    !nodeMatcher(spec.task?.placement?.constraints ?? [])(node);
-  return isReporting(node) && !volumes.some(isHostPath) && members.some(excludes);
+  return isReporting(node) && !volumes.some(isHostPath) && !suits(node, members);
+}
+
+function suits(node: NodeRow, members: Group['members']): boolean {
+  return members.every(({ spec }) => nodeMatcher(spec.task?.placement?.constraints ?? [])(node));
 }
 
 function leastBusyFirst(loads: Loads): readonly NodeRow[] {
@@ -141,14 +151,25 @@ function groupsOf(view: StoreView, services: readonly TrialService[]): readonly 
 /** Finds the node that has the group's data, and what would keep a task from using it. */
 function dataOf(
   view: StoreView,
-  { volumes }: Group,
-): { readonly node: NodeRow | undefined; readonly warnings: readonly string[] } {
+  { members, volumes }: Group,
+  replaced: readonly TaskRow[],
+): Pick<TrialOutcome, 'warnings' | 'error'> & { readonly node: NodeRow | undefined } {
   const warnings: string[] = [];
+  let error: string | undefined;
   const nodes = volumes.flatMap((name) => {
     const home = volumeRow(view, name)?.home;
     if (home !== undefined) return view.nodes().filter(({ id }) => id === home.nodeId);
-    const adoption = adoptionOf(view, name);
     const subject = describeVolume(name);
+    const holders = holdersOf(view, name, members, replaced);
+    if (holders.length > 1) {
+      const choose = isHostPath(name)
+        ? 'add a constraint that names a node'
+        : `scale the service to 0 and run "shoal volume adopt ${name} NODE"`;
+      error = `${subject} has separate data on ${holders.map(nodeName).toSorted().join(' and ')}: to keep it so, set x-shoal.volumes to per-node; to use one copy, ${choose}`;
+      return [];
+    }
+    if (holders.length === 1 && isHostPath(name)) return holders;
+    const adoption = adoptionOf(view, name);
     if (adoption.kind === 'choose')
       warnings.push(`${subject} ${adoption.why}: choose a copy with "shoal volume adopt"`);
     if (adoption.kind === 'busy')
@@ -160,7 +181,21 @@ function dataOf(
   const names = [...new Set(nodes.map(nodeName))];
   if (names.length > 1)
     warnings.push(`its volumes are on ${names.join(' and ')}: join them with "shoal volume move"`);
-  return { node: nodes[0], warnings };
+  return { node: nodes[0], warnings, error };
+}
+
+/** The nodes that are known to have data under a name without a home. Constraints choose among those of a host path. */
+function holdersOf(
+  view: StoreView,
+  name: string,
+  members: Group['members'],
+  replaced: readonly TaskRow[],
+): readonly NodeRow[] {
+  const writing = writingNodes(view, name, replaced);
+  if (!isHostPath(name) || writing.length === 1) return writing;
+  const all = writing.length > 0 ? writing : homesAround(view, name);
+  const suitable = all.filter((node) => suits(node, members));
+  return suitable.length > 0 ? suitable : writing;
 }
 
 interface Attempt {

@@ -281,7 +281,7 @@ export const PartAction = {
   partUpdate: 2,
   /** Removes the service and creates it again. */
   partReplace: 3,
-  /** Removes the service when the release succeeds. */
+  /** Removes the service when the release succeeds, or before it writes a service that `depends_on` names. */
   partRemove: 4,
   /** The service is in the stack, but the release ignores it. */
   partOrphan: 5,

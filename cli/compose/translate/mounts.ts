@@ -10,6 +10,8 @@ import type { ServiceScope } from './scope.ts';
 /** Paths that every node has, and that hold no data of the service. */
 const systemPath =
   /^\/(?:$|(?:proc|sys|run|var\/run|(?:usr\/)?lib\/modules|var\/lib\/docker)(?:\/|$)|dev\/(?:null|zero|u?random|shm|log|kmsg|net\/tun|fuse)$|dev$|etc\/(?:localtime|timezone)$)|\.sock$/;
+/** Removable disks and single volumes of the engine, which lie below such paths. */
+const dataPath = /^\/(?:run\/media|var\/lib\/docker\/volumes)\/./;
 /** Paths that are the system's if a service only reads them. */
 const readSystemPath =
   /^\/(?:(?:usr|bin|sbin|lib|lib64|var\/log|etc\/ssl\/certs)(?:\/|$)|etc(?:\/(?:hosts|hostname|passwd|group|machine-id|os-release|resolv\.conf))?$)/;
@@ -102,20 +104,43 @@ function bindMount(
       append(scope.containerLabels, label, value);
     return own;
   }
-  const path = (mount.source ?? '').replace(/(?<=.)\/+$/, '');
-  const isSystem = systemPath.test(path) || (mount.read_only === true && readSystemPath.test(path));
-  // A path below one that has a home belongs to that one.
-  const homed = scope.labels.get(VolumeLabel.paths)?.split(',') ?? [];
-  const isNested = homed.some((outer) => path.startsWith(`${outer}/`));
+  const path = pathOf(mount);
+  const isSystem = isSystemMount(mount);
   if (path.endsWith('/docker.sock'))
     place.changed("the socket is that of the task's node, and shows only that node's containers");
   if (!isSystem && /,|\{\{/.test(path)) place.refused('a host path cannot contain a comma or {{');
-  else if (!isSystem && !isNested) append(scope.labels, VolumeLabel.paths, path);
+  else if (!isSystem) append(scope.labels, VolumeLabel.paths, outermostPath(scope, path));
   const BindOptions = {
     Propagation: mount.bind?.propagation,
     CreateMountpoint: mount.bind?.create_host_path !== false && !path.endsWith('.sock'),
   };
   return { mount: { ...base, Source: literal(path), BindOptions }, hasHome: !isSystem };
+}
+
+function pathOf({ source = '' }: ComposeMount): string {
+  return source.replace(/(?<=.)\/+$/, '');
+}
+
+function isSystemMount(mount: ComposeMount): boolean {
+  const path = pathOf(mount);
+  if (dataPath.test(path)) return false;
+  return systemPath.test(path) || (mount.read_only === true && readSystemPath.test(path));
+}
+
+/** A path inside one that any service mounts shares its home, so that both services see the same files. */
+function outermostPath({ model, facts }: ServiceScope, path: string): string {
+  const around = Object.entries(model.services)
+    .filter(([, { deploy }]) => deploy?.mode?.startsWith('global') !== true)
+    .flatMap(([name, { volumes = [] }]) =>
+      volumes.filter(
+        (mount) =>
+          mount.type === 'bind' &&
+          path.startsWith(`${pathOf(mount)}/`) &&
+          !isSystemMount(mount) &&
+          facts.projectMount(name, mount) === undefined,
+      ),
+    );
+  return around.map(pathOf).toSorted()[0] ?? path;
 }
 
 function append(labels: Map<string, string>, name: string, item: string): void {

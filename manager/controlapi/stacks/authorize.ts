@@ -8,7 +8,7 @@ import type { PlanNote } from '../../../proto/http/stacks.ts';
 import { networkWithId } from '../../allocator/predefined-networks.ts';
 import { partsOf } from '../../releases/stack.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { ServicePlan } from './plan-service.ts';
+import { isRestorable, type ServicePlan } from './plan-service.ts';
 
 /** Checks each new spec, each spec that a failure would restore, and each removal. Returns the refusals. */
 export async function authorizePlan(
@@ -16,12 +16,12 @@ export async function authorizePlan(
   caller: ReleaseCaller,
   services: readonly ServicePlan[],
 ): Promise<readonly PlanNote[]> {
-  const check = async ({ name, action, spec, before }: ServicePlan): Promise<PlanNote[]> => {
+  const check = async (service: ServicePlan): Promise<PlanNote[]> => {
+    const { name, action, spec, before } = service;
     try {
       if (action === 'remove') await caller.authorizeRemoval(before?.id ?? '');
-      if (action === 'remove' || action === 'orphan') return [];
-      await caller.authorizeSpec(withoutNewNetworks(view, spec));
-      if (before && action !== 'unchanged') await caller.authorizeSpec(before.current.spec);
+      else if (action !== 'orphan') await caller.authorizeSpec(withoutNewNetworks(view, spec));
+      if (before && isRestorable(service)) await caller.authorizeSpec(before.current.spec);
       return [];
     } catch (error) {
       if (!isShoalError(error, 'permissionDenied')) throw error;

@@ -36,6 +36,11 @@ export interface ServicePlan extends Pick<ProjectService, 'name' | 'spec' | 'dep
   readonly downtime: PlannedService['Downtime'];
 }
 
+/** True if a failed release gives the service its old spec again. The `dependsOn` of a pruned service are its successors. */
+export function isRestorable({ action, dependsOn }: ServicePlan): boolean {
+  return action === 'remove' ? dependsOn.length > 0 : action !== 'unchanged' && action !== 'orphan';
+}
+
 export interface ServiceContext {
   readonly draft: PlanDraft;
   readonly admission: AdmissionParts;

@@ -12,8 +12,10 @@ import { trySchedule, type TrialOutcome } from '../../releases/trial.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { attempt, errorText, type PlanDraft } from './draft.ts';
+import { errorText, type PlanDraft } from './draft.ts';
+import { Handovers } from './handovers.ts';
 import { inDependencyOrder } from './order.ts';
+import { checkData } from './plan-data.ts';
 import type { ImageChoice } from './plan-images.ts';
 import {
   hashOfText,
@@ -24,7 +26,7 @@ import {
   type StoredFiles,
 } from './plan-objects.ts';
 import {
-  planService,
+  isRestorable,
   type ServiceContext,
   type ServicePlan,
   type WantedService,
@@ -100,21 +102,24 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { draft, stored } = context;
   const wanted = inDependencyOrder(goal.services, draft.errors);
   const names = new Set(wanted.map(({ spec }) => spec.name.toLowerCase()));
-  const others = servicesOfStack(stored, draft.stack)
+  const absent = servicesOfStack(stored, draft.stack)
     .filter(({ current }) => !names.has(current.spec.name.toLowerCase()))
     .map((row) => planOther(draft.stack, row, goal));
-  const members = planMembers(context, wanted, others);
+  const handovers = new Handovers(stored, absent);
+  const members = planMembers(context, wanted, handovers);
+  const { others } = handovers;
+  const services = [...members, ...others];
+  checkData(draft, stored, services);
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const outcomes = trySchedule(
     draft.view,
     members.map((member) => ({ ...member, isChanged: changed.includes(member) })),
-    new Set(changed.flatMap(({ before }) => before?.id ?? [])),
+    new Set(services.filter(isRestorable).flatMap(({ before }) => before?.id ?? [])),
   );
   for (const [Service, { error, warnings }] of outcomes) {
     if (error !== undefined) draft.errors.push({ Service, Message: error });
     draft.warnings.push(...warnings.map((Message) => ({ Service, Message })));
   }
-  const services = [...members, ...others];
   const isWorking = checkUnchanged(context, members);
   const plan = {
     Stack: draft.stack,
@@ -154,11 +159,11 @@ function planOther(stack: string, before: ServiceRow, { prune, spared }: Goal): 
 function planMembers(
   context: PlanContext,
   wanted: readonly WantedService[],
-  others: readonly ServicePlan[],
+  handovers: Handovers,
 ): readonly ServicePlan[] {
   const planned = new Map<string, ServicePlan>();
   const tryOne = (service: WantedService): ShoalError | undefined => {
-    const plan = attempt(() => planService({ ...context, planned }, service));
+    const plan = handovers.plan({ ...context, planned }, service);
     if (isShoalError(plan)) return plan;
     planned.set(service.name, plan);
     return undefined;
@@ -172,7 +177,8 @@ function planMembers(
   for (const service of wanted.filter(({ name }) => !planned.has(name))) {
     const error = tryOne(service);
     if (error === undefined) continue;
-    const Message = errorText(error) + adviceFor(error, service, { wanted, others });
+    const Message =
+      errorText(error) + adviceFor(error, service, { wanted, others: handovers.others });
     context.draft.errors.push({ Service: service.name, Message });
   }
   return wanted.flatMap(({ name }) => planned.get(name) ?? []);
@@ -188,8 +194,7 @@ function adviceFor(
   if (code !== 'portConflict' && routedPort === undefined) return '';
   const holds = (service: { readonly spec: ServiceSpec }): boolean =>
     service.spec.name === fields['service'];
-  if (stack.others.some(holds))
-    return `, which --prune removes only after the release has succeeded: first run "shoal service rm ${fields['service']}"`;
+  if (stack.others.some(holds)) return ', which is not in the project: pass --prune';
   if (stack.wanted.some(holds) || fields['protocol'] === 'udp') return '';
   const published = Number(routedPort ?? fields['port']);
   const port = spec.endpoint?.ports.find(({ publishedPort }) => publishedPort === published);

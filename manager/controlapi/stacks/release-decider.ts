@@ -22,6 +22,7 @@ import { nextSharedHomes } from '../../releases/shared-homes.ts';
 import {
   activeRelease,
   partsOf,
+  predecessorsOf,
   putReleases,
   readReleases,
   readStep,
@@ -186,6 +187,10 @@ function succeed({ view, stack, release, nowMs }: Scope): Draft {
 /** Restores the changed services in the order of their dependencies. The added ones go last, because new tasks may still use them. */
 function rollBack(scope: Scope): Next {
   const { view, stack, release, nowMs } = scope;
+  const parts = partsOf(view, release);
+  // A renamed service gives back what it took over before its predecessor returns.
+  const handBack = nextRemoval(scope, (part) => predecessorsOf(parts, part).length > 0);
+  if (handBack !== undefined) return handBack;
   const timeoutMs = Math.max(release.timeoutMs, rollbackMsMin);
   const deadlineMs = release.failedAtMs + timeoutMs;
   const isLate = nowMs >= deadlineMs;
@@ -216,10 +221,10 @@ function rollBack(scope: Scope): Next {
 }
 
 /** Removes the next service that the release has added, dependents first. */
-function nextRemoval(scope: Scope): Next {
+function nextRemoval(scope: Scope, isDue: (part: PartRow) => boolean = () => true): Next {
   const { view, release, nowMs } = scope;
   const part = partsOf(view, release).findLast(
-    ({ before, step }) => before === undefined && step?.state === StepState.stepWritten,
+    (one) => one.before === undefined && one.step?.state === StepState.stepWritten && isDue(one),
   );
   if (part === undefined) return undefined;
   const atMs = part.spec.name === release.failure?.service ? release.failedAtMs + logGraceMs : 0;

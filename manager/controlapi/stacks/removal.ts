@@ -7,7 +7,7 @@ import type { StackRemoval } from '../../../proto/http/stacks.ts';
 import { copiesOf, isDown } from '../../homes/copies.ts';
 import { pendingSeed } from '../../homes/file-trees.ts';
 import { volumeRow } from '../../homes/users.ts';
-import { volumesOfStack } from '../../releases/stack-volumes.ts';
+import { otherOwnerOf, volumesOfStack } from '../../releases/stack-volumes.ts';
 import { putReleases, servicesOfStack, shortName, stackOf } from '../../releases/stack.ts';
 import { homeOf, putOp } from '../../store/ops.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
@@ -63,7 +63,12 @@ export async function removeStack(
     const existing = volumes.filter((name) => isStored(view, name));
     const RemovedVolumes: string[] = [];
     for (const name of withVolumes ? existing : []) {
-      if (await remove(`the volume ${name}`, removeVolume(parts, caller, name)))
+      const owner = otherOwnerOf(view, stack, name);
+      if (owner !== undefined)
+        Warnings.push(
+          `the volume ${name} stays: it also belongs to the stack ${owner}; "shoal volume rm" deletes it`,
+        );
+      else if (await remove(`the volume ${name}`, removeVolume(parts, caller, name)))
         RemovedVolumes.push(name);
     }
     const KeptVolumes = existing.filter((name) => !RemovedVolumes.includes(name));

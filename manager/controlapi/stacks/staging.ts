@@ -38,7 +38,7 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
 import type { Naming } from './plan-objects.ts';
-import type { ServicePlan } from './plan-service.ts';
+import { isRestorable, type ServicePlan } from './plan-service.ts';
 import { basisOf, type Planned } from './plan.ts';
 
 /** The leader takes a lock away after this time. A request that holds one ends sooner. */
@@ -230,7 +230,7 @@ async function stagePart(
   await lock.write(() =>
     stagingChange([createOp({ kind: 'releasePart', value: newReleasePart({ id, spec }) })]),
   );
-  if (before === undefined || !isMember || action === 'unchanged') return;
+  if (before === undefined || !isRestorable(service)) return;
   // Two specs of the largest size do not fit one change set.
   const value = { kind: 'releaseBefore', value: before.current.spec } as const;
   await lock.write(() => stagingChange([putOp({ ...homeOf.releaseBefore, key: id }, value)]));

@@ -7,7 +7,14 @@ import type { Op } from '../../../proto/gen/changeset.ts';
 import { newServiceJob, PartAction, StepState, type Release } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { putJob, withRunsReplaced } from '../../orchestrator/job/runs.ts';
-import { putStep, readReleases, readStep, serviceOfPart } from '../../releases/stack.ts';
+import {
+  partsOf,
+  predecessorsOf,
+  putStep,
+  readReleases,
+  readStep,
+  serviceOfPart,
+} from '../../releases/stack.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { placeholderId, type Draft } from '../../store/decider.ts';
 import { createOp } from '../../store/ops.ts';
@@ -34,6 +41,12 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   const { view, release } = scope;
   const { action, service: spec, serviceId } = part.spec;
   if (spec === undefined) throw new ShoalError('corrupt', 'the release has no spec for it');
+  for (const old of predecessorsOf(partsOf(view, release), part)) {
+    const leaving = old.step === undefined ? serviceOfPart(view, old) : undefined;
+    if (leaving === undefined || old.before === undefined) continue;
+    const removal = removeServiceChange(view, untouched(leaving, old.before).id);
+    return stepOf(scope, old, removal, StepState.stepRemoved);
+  }
   const row = serviceOfPart(view, part);
   const isNew = part.before === undefined || part.step?.state === StepState.stepRemoved;
   const present = isNew ? undefined : untouched(row, part.before);

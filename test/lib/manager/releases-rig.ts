@@ -63,6 +63,8 @@ export class ReleasesRig extends DeciderRig {
   registryGeneration = 0;
   /** If set, the leader changes after every change set of the release decider. */
   losesLeaders = false;
+  /** Is called whenever a container has started. */
+  onReport = () => undefined;
   readonly api;
   #deciders = [];
   #timers = [];
@@ -244,6 +246,7 @@ export class ReleasesRig extends DeciderRig {
       const fallback = { state: isJob ? TaskState.complete : TaskState.running };
       const value = newTaskStatus(outcomes[labelOf(task).split(':')[1]] ?? fallback);
       this.fixture.change({ ops: [putValue(task.id, { kind: 'taskStatus', value })] });
+      this.onReport();
     }
     return this.view.revision !== revision;
   }

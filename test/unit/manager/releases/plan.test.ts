@@ -94,7 +94,7 @@ describe('a plan', () => {
         "egg: its dependencies form a cycle: hen -> egg -> hen",
         "a: port 8080 is taken by the service other_proxy. To share an HTTP port, publish none and set the labels shoal.http.host=NAME and shoal.http.port=3000",
         "b: port 80 cannot be published: label shoal.http.host of service other_site needs it on every node; publish another port, or change the port with "shoal route config". To share an HTTP port, publish none and set the labels shoal.http.host=NAME and shoal.http.port=80",
-        "c: port 9000 is taken by the service shop_old, which --prune removes only after the release has succeeded: first run "shoal service rm shop_old"",
+        "c: port 9000 is taken by the service shop_old, which is not in the project: pass --prune",
         "foreign: the service shop_foreign exists outside this stack: remove it, or choose another name",
         "huge: it fits no node: insufficient resources on 2 nodes",
       ]
