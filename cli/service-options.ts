@@ -187,3 +187,18 @@ function addReplacementOptions(
     .option(`--${name}-monitor <duration>`, 'time a new task is watched for failure (default 5s)')
     .option(`--${name}-max-failure-ratio <ratio>`, `share of tasks that may fail in ${name}s`);
 }
+
+/** Adds the options of `service logs` and `stack logs`. */
+export function addLogOptions(command: Command): Command {
+  return command
+    .option('-f, --follow', 'follow the logs until interrupted')
+    .option('--since <time>', 'only lines after this time, such as 2026-11-24T12:00:00Z or 42m')
+    .option('-n, --tail <count>', 'number of lines from the end (default all)')
+    .option('-t, --timestamps', 'print the time of each line')
+    .option('--details', 'print the extra details of the log driver')
+    .option('--no-resolve', 'print ids instead of names')
+    .option('--no-task-ids', 'print no ids of tasks')
+    .option('--no-trunc', 'print ids whole')
+    .option('--raw', 'print the raw output, without prefixes')
+    .addOption(jsonOption('print a line of JSON for each line'));
+}

@@ -7,7 +7,12 @@ import type { ListFlags } from './commands/service-ls.ts';
 import type { ServicePsFlags } from './commands/service-ps.ts';
 import type { ServiceUpdateFlags } from './commands/service-update.ts';
 import type { WaitFlags } from './commands/wait.ts';
-import { addCreateOptions, addUpdateOptions, addWaitOptions } from './service-options.ts';
+import {
+  addCreateOptions,
+  addLogOptions,
+  addUpdateOptions,
+  addWaitOptions,
+} from './service-options.ts';
 import {
   addRemoveVerb,
   collect,
@@ -93,20 +98,9 @@ function addInspect(service: Command, run: RunBody): void {
 }
 
 function addLogs(service: Command, run: RunBody): void {
-  service
-    .command('logs')
+  addLogOptions(service.command('logs'))
     .description('show the logs of a service or task')
     .argument('<service|task>', 'name or id')
-    .option('-f, --follow', 'follow the logs until interrupted')
-    .option('--since <time>', 'only lines after this time, such as 2026-11-24T12:00:00Z or 42m')
-    .option('-n, --tail <count>', 'number of lines from the end (default all)')
-    .option('-t, --timestamps', 'print the time of each line')
-    .option('--details', 'print the extra details of the log driver')
-    .option('--no-resolve', 'print ids instead of names')
-    .option('--no-task-ids', 'print no ids of tasks')
-    .option('--no-trunc', 'print ids whole')
-    .option('--raw', 'print the raw output, without prefixes')
-    .addOption(jsonOption('print a line of JSON for each line'))
     .action(async (target: string, flags: ServiceLogsFlags) => {
       const { runServiceLogs } = await import('./commands/service-logs.ts');
       await run((context, signal) => runServiceLogs(context, { target, flags }, signal));

@@ -1,11 +1,13 @@
 import type { Command } from 'commander';
 
 import type { OutputFlags } from './commands/context.ts';
+import type { ServiceLogsFlags } from './commands/service-logs.ts';
 import type { ServicePsFlags } from './commands/service-ps.ts';
 import type { DeployFlags } from './commands/stack/deploy.ts';
 import type { ReleaseFlags } from './commands/stack/plan.ts';
 import type { StackRmFlags } from './commands/stack/stacks.ts';
 import { addComposeOptions } from './compose-verbs.ts';
+import { addLogOptions } from './service-options.ts';
 import {
   collect,
   jsonOption,
@@ -78,6 +80,14 @@ function addReadVerbs(stack: Command, run: RunBody): void {
     .action(async (name: string, flags: ServicePsFlags) => {
       const { runStackPs } = await import('./commands/stack/stacks.ts');
       await run((context, signal) => runStackPs(context, { name, flags }, signal));
+    });
+  addLogOptions(stack.command('logs'))
+    .description("show the logs of a stack's services, merged by time")
+    .argument('<stack>', 'name of the stack')
+    .argument('[service...]', 'names of its services; else all')
+    .action(async (name: string, services: string[], flags: ServiceLogsFlags) => {
+      const { runStackLogs } = await import('./commands/service-logs.ts');
+      await run((context, signal) => runStackLogs(context, { name, services, flags }, signal));
     });
   stack
     .command('history')

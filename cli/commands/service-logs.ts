@@ -44,9 +44,36 @@ export async function runServiceLogs(
   { target, flags }: ServiceLogsArgs,
   signal: AbortSignal,
 ): Promise<void> {
-  const query = logsQuery(flags, context.clock.wallMs());
+  await printLogs(context, () => findTarget(context, target, signal), flags, signal);
+}
+
+export interface StackLogsArgs {
+  readonly name: string;
+  readonly services: readonly string[];
+  readonly flags: ServiceLogsFlags;
+}
+
+/** `stack logs`: like `service logs`. The manager also sends the output of a terminal as lines. */
+export async function runStackLogs(
+  context: CommandContext,
+  { name, services, flags }: StackLogsArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  const path = `/shoal${apiPath('stacks', name)}`;
+  const target = { path, hasTerminal: false, query: { services: services.join(',') } };
+  await printLogs(context, () => Promise.resolve(target), flags, signal);
+}
+
+async function printLogs(
+  context: CommandContext,
+  find: () => Promise<LogTarget>,
+  flags: ServiceLogsFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const options = logsQuery(flags, context.clock.wallMs());
   try {
-    const found = await findTarget(context, target, signal);
+    const found = await find();
+    const query = { ...options, ...found.query };
     if (found.hasTerminal && flags.raw !== true) {
       throw new CliError('logs of services with a terminal have no lines: use --raw');
     }
@@ -81,6 +108,7 @@ function tailText(text: string): string {
 interface LogTarget {
   readonly path: string;
   readonly hasTerminal: boolean;
+  readonly query?: Readonly<Record<string, string>>;
 }
 
 async function findTarget(
@@ -177,9 +205,10 @@ class LogPrinter {
   }
 
   #printJson(frame: LogFrame, line: LogLine): Promise<void> {
-    const { taskId, nodeId } = sourceOf(line);
+    const { taskId, nodeId, serviceId } = sourceOf(line);
     const object = {
       Time: line.time,
+      ServiceID: serviceId,
       TaskID: taskId,
       NodeID: nodeId,
       Stream: frame.source,

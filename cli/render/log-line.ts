@@ -50,9 +50,12 @@ function unescapeQuery(text: string): string {
   }
 }
 
-/** The ids of the task and node that a log line came from; empty if the daemon omitted them. */
-export function sourceOf(line: LogLine): { readonly taskId: string; readonly nodeId: string } {
+/** The ids of the service, task and node that a log line came from; empty if the daemon omitted them. */
+export function sourceOf(
+  line: LogLine,
+): Readonly<Record<'serviceId' | 'taskId' | 'nodeId', string>> {
   return {
+    serviceId: line.details.get(idKeys.service) ?? '',
     taskId: line.details.get(idKeys.task) ?? '',
     nodeId: line.details.get(idKeys.node) ?? '',
   };

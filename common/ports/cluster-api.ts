@@ -154,11 +154,10 @@ export interface TimelineQuery {
   readonly limit?: number | undefined;
 }
 
-/** Selects the logs to read: those of all tasks of a service, or of one task. */
-export interface LogSelector {
-  readonly kind: 'service' | 'task';
-  readonly ref: string;
-}
+/** Selects the logs to read: those of all tasks of one or several services, or of one task. */
+export type LogSelector =
+  | { readonly kind: 'service' | 'task'; readonly ref: string }
+  | { readonly kind: 'services'; readonly refs: readonly string[] };
 
 export interface LogOptions {
   readonly stdout: boolean;

@@ -391,7 +391,8 @@ export class ControlApi implements ClusterApi {
   }
 }
 
-function logTarget(view: StoreView, { kind, ref }: LogSelector): LogTarget {
-  if (kind === 'service') return { kind, id: findService(view, ref).id };
-  return { kind, id: findTask(view, ref).id };
+function logTarget(view: StoreView, selector: LogSelector): LogTarget {
+  if (selector.kind === 'task') return { kind: 'task', id: findTask(view, selector.ref).id };
+  const refs = selector.kind === 'services' ? selector.refs : [selector.ref];
+  return { kind: 'services', ids: refs.map((ref) => findService(view, ref).id) };
 }

@@ -186,6 +186,8 @@ export class LogBroker implements LogBrokerServer, Disposable {
         clock,
         newReadId,
         isListening: (nodeId) => this.#nodes.has(nodeId) || remote.isListening(nodeId),
+        isConnected: (nodeId) =>
+          this.#nodes.has(nodeId) || managers.managerOf(nodeId) !== undefined,
         begin: (read) => {
           this.#begin({ read, sink: reader, remote });
         },

@@ -2,28 +2,36 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { LogMessage, LogOptions } from '../../common/ports/cluster-api.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import { LogSource, LogVerdict, newLogRead } from '../../proto/gen/logs.ts';
+import { LogVerdict, newLogRead } from '../../proto/gen/logs.ts';
 import type { PublishLogsRequest } from '../../proto/gen/logs.ts';
 import { NodeState, Table, TaskState } from '../../proto/gen/objects.ts';
 import { taskOf, type StoreEvent } from '../store/events.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { LineQueue } from './line-queue.ts';
-import type { LineBatch } from './line-queue.ts';
+import { LineMerge } from './line-merge.ts';
+import { awaitRoom } from './line-queue.ts';
 import type { LogSink } from './log-sink.ts';
 import { TaskRead } from './task-read.ts';
-import { maxLogReads } from './limits.ts';
+import { logNodeMs, maxLogReads } from './limits.ts';
 
-/** How long a node may be unavailable before clients that read its logs are notified. */
-export const logNodeMs = 5000;
+/** While this many bytes wait to be merged, a reader opens no further task's history. */
+const maxMergeBytes = 8_388_608;
 
-/** The service or task whose logs are read. */
+/** The services or the task whose logs are read. */
 export type LogTarget =
-  | { readonly kind: 'service'; readonly id: ServiceId }
+  | { readonly kind: 'services'; readonly ids: readonly ServiceId[] }
   | { readonly kind: 'task'; readonly id: TaskId };
+
+/** A read of a task's last line. It precedes a followed log, which does not mark the end of its history. */
+interface Probe {
+  readonly next: TaskRead;
+  /** The time of that line; empty until one arrives. */
+  time: string;
+}
 
 export interface LogReaderParts {
   readonly view: () => StoreView;
@@ -31,6 +39,8 @@ export interface LogReaderParts {
   readonly newReadId: () => string;
   /** True while the node has a log subscription stream open to some manager. */
   readonly isListening: (nodeId: NodeId) => boolean;
+  /** True while the node has a session with some manager, so that its lines can be expected. */
+  readonly isConnected: (nodeId: NodeId) => boolean;
   /** Subscribes to a task's log on its node. */
   readonly begin: (read: TaskRead) => void;
   /** Cancels a log subscription on its node. */
@@ -40,11 +50,11 @@ export interface LogReaderParts {
 }
 
 /**
- * Serves one client's request for the logs of a service or task. It picks the tasks to read, queues
- * their lines, and reports logs that are unavailable.
+ * Serves one client's request for the logs of services or a task. It picks the tasks to read, merges
+ * their lines by time, and reports logs that are unavailable.
  *
- * `messages` may be iterated once. While the client does not consume, reading stops once the queue
- * is full.
+ * `messages` may be iterated once. While the client does not consume, reading stops once the buffers
+ * are full.
  */
 export class LogReader implements LogSink {
   readonly #parts: LogReaderParts;
@@ -62,7 +72,9 @@ export class LogReader implements LogSink {
   /** Nodes already reported to the client as unavailable. */
   readonly #missed = new Set<NodeId>();
   readonly #notices: LogMessage[] = [];
-  readonly #lines = new LineQueue();
+  readonly #probes = new WeakMap<TaskRead, Probe>();
+  readonly #lines: LineMerge;
+  readonly #released = new Wakeup();
   readonly #changed = new Wakeup();
   #group: TaskGroup | undefined;
   #hasToldOfLimit = false;
@@ -72,6 +84,7 @@ export class LogReader implements LogSink {
     this.#parts = parts;
     this.#target = target;
     this.#options = options;
+    this.#lines = new LineMerge(parts.isConnected);
   }
 
   /** Yields log lines and notices until no more can come or `signal` aborts. */
@@ -81,16 +94,16 @@ export class LogReader implements LogSink {
     try {
       this.#begin();
       while (!group.signal.aborted) {
-        const batch = this.#lines.take();
+        const waitMs = this.#waitMs();
         if (this.#notices.length > 0) yield this.#notices.splice(0);
-        if (batch !== undefined) yield messagesOf(batch);
+        else if (waitMs === 0) yield this.#take();
         else if (this.#isOver()) return;
-        else await this.#changed.wait(group.signal);
+        else await this.#awaitChange(waitMs, group.signal);
       }
     } finally {
       for (const read of this.#reads.values()) this.#parts.cancel(read);
       this.#reads.clear();
-      this.#lines.release();
+      this.#released.notify();
     }
   }
 
@@ -100,13 +113,18 @@ export class LogReader implements LogSink {
     signal: AbortSignal,
   ): Promise<LogVerdict> {
     const { lines, sequence, end, error } = request;
-    if (lines.length === 0 && !end) return await this.#lines.awaitRoom(this.#parts.clock, signal);
+    const { clock } = this.#parts;
+    const isFull = (): boolean => this.#reads.has(read.taskId) && this.#lines.isFull(read.taskId);
+    if (lines.length === 0 && !end) return await awaitRoom(clock, this.#released, isFull, signal);
+    const probe = this.#probes.get(read);
     if (!read.hasTaken(sequence)) {
-      if (lines.length > 0 && this.#lines.isFull) return LogVerdict.later;
-      if (lines.length > 0) this.#lines.push({ read, lines });
+      if (lines.length > 0 && isFull()) return LogVerdict.later;
+      if (probe === undefined) this.#lines.push(read.taskId, lines, clock.nowMs());
+      else probe.time = lines.at(-1)?.timestamp ?? probe.time;
       read.take(sequence, lines);
     }
-    if (end) this.#end(read, error);
+    if (end && probe !== undefined) this.#endProbe(read, probe);
+    else if (end) this.#end(read, error);
     this.#changed.notify();
     return LogVerdict.accepted;
   }
@@ -120,7 +138,7 @@ export class LogReader implements LogSink {
       else this.#consider(task);
     } else if (event.table === Table.nodes && event.after === undefined)
       this.#endLost(this.#reads.values());
-    else if (event.table !== Table.services || event.key !== this.#target.id) return;
+    else if (event.table !== Table.services || !this.#isTarget(event.key)) return;
     this.#changed.notify();
   }
 
@@ -141,6 +159,7 @@ export class LogReader implements LogSink {
 
   /** Called when the node disconnects. It is reported unavailable after `logNodeMs`. */
   nodeWent(nodeId: NodeId): void {
+    this.#changed.notify();
     if (this.#awaited.has(nodeId) || !this.#isReading(nodeId)) return;
     const status = this.#parts.view().node(nodeId)?.status;
     if (status === undefined || status.state === NodeState.nodeDown) {
@@ -155,6 +174,25 @@ export class LogReader implements LogSink {
     });
   }
 
+  #waitMs(): number {
+    // Tasks beyond the limit on concurrent reads may have older lines, and get a slot when a short log ends.
+    const awaitsSlots = !this.#options.follow && this.#waiting.size > 0;
+    return this.#lines.waitMs(this.#parts.clock.nowMs(), awaitsSlots);
+  }
+
+  #take(): readonly LogMessage[] {
+    const messages = this.#lines.take(this.#parts.clock.nowMs());
+    this.#released.notify();
+    this.#fill();
+    return messages;
+  }
+
+  async #awaitChange(durationMs: number, signal: AbortSignal): Promise<void> {
+    if (durationMs === Infinity) return await this.#changed.wait(signal);
+    const deadline = { clock: this.#parts.clock, durationMs, signal };
+    await withDeadline(deadline, (inner) => this.#changed.wait(inner));
+  }
+
   #begin(): void {
     for (const task of this.#tasks()) {
       if (!hasStarted(task)) continue;
@@ -166,14 +204,19 @@ export class LogReader implements LogSink {
 
   #tasks(): readonly TaskRow[] {
     const view = this.#parts.view();
-    if (this.#target.kind === 'service') return view.tasksOfService(this.#target.id);
+    if (this.#target.kind === 'services')
+      return this.#target.ids.flatMap((id) => view.tasksOfService(id));
     const task = view.task(this.#target.id);
     return task === undefined ? [] : [task];
   }
 
   #concerns(task: TaskRow): boolean {
-    const { kind, id } = this.#target;
-    return kind === 'service' ? task.serviceId === id : task.id === id;
+    const target = this.#target;
+    return target.kind === 'task' ? task.id === target.id : this.#isTarget(task.serviceId);
+  }
+
+  #isTarget(serviceId: string): boolean {
+    return this.#target.kind === 'services' && this.#target.ids.some((id) => id === serviceId);
   }
 
   #consider(task: TaskRow): void {
@@ -201,6 +244,7 @@ export class LogReader implements LogSink {
         this.#tellOfLimit(task);
         break;
       }
+      if (!this.#options.follow && this.#lines.bytes >= maxMergeBytes) break;
       this.#waiting.delete(taskId);
       if (task !== undefined) this.#read(task);
     }
@@ -209,7 +253,8 @@ export class LogReader implements LogSink {
 
   #read(task: TaskRow): void {
     const { id: taskId, serviceId, nodeId } = task;
-    const tail = this.#first.has(taskId) ? this.#options.tail : undefined;
+    const isFirst = this.#first.has(taskId);
+    const tail = isFirst ? this.#options.tail : undefined;
     const tty = task.revision.spec.task?.container?.tty === true;
     const { stdout, stderr, follow, since } = this.#options;
     const order = newLogRead({
@@ -223,9 +268,31 @@ export class LogReader implements LogSink {
       sequence: 1,
     });
     const read = new TaskRead({ id: this.#parts.newReadId(), serviceId, nodeId, order });
-    this.#reads.set(taskId, read);
+    this.#lines.open(read, this.#parts.clock.nowMs());
+    if (follow && isFirst && this.#first.size > 1 && tail !== 0) {
+      const last = { ...order, follow: false, tail: 1 };
+      const probe = new TaskRead({ id: this.#parts.newReadId(), serviceId, nodeId, order: last });
+      this.#probes.set(probe, { next: read, time: '' });
+      this.#subscribe(probe);
+      return;
+    }
+    if (follow) this.#lines.endHistory(taskId, '');
+    this.#subscribe(read);
+  }
+
+  #subscribe(read: TaskRead): void {
+    this.#reads.set(read.taskId, read);
     this.#parts.begin(read);
-    if (!this.#parts.isListening(nodeId)) this.nodeWent(nodeId);
+    if (!this.#parts.isListening(read.nodeId)) this.nodeWent(read.nodeId);
+  }
+
+  /** Follows the log that was probed. If the probe has failed, that read reports the error. */
+  #endProbe(read: TaskRead, { next, time }: Probe): void {
+    if (this.#reads.get(read.taskId) !== read) return;
+    this.#lines.endHistory(read.taskId, time);
+    // The next read begins first, so that a stream from another manager keeps track of the node.
+    this.#subscribe(next);
+    this.#parts.forget(read);
   }
 
   /**
@@ -244,6 +311,8 @@ export class LogReader implements LogSink {
     this.#parts.forget(read);
     this.#reads.delete(read.taskId);
     this.#done.add(read.taskId);
+    this.#lines.close(read.taskId);
+    this.#changed.notify();
     const { serviceId, taskId, nodeId } = read;
     if (error !== '')
       this.#notice({ kind: 'taskMissing', serviceId, taskId, nodeId, reason: error });
@@ -283,7 +352,8 @@ export class LogReader implements LogSink {
     const [first] = reads;
     if (first === undefined) return;
     // The logs of a removed node's tasks are gone for good, so the service's logs are complete without them.
-    const isGone = this.#target.kind === 'service' && this.#parts.view().node(nodeId) === undefined;
+    const isGone =
+      this.#target.kind === 'services' && this.#parts.view().node(nodeId) === undefined;
     if (!isGone && !this.#missed.has(nodeId)) {
       this.#missed.add(nodeId);
       const { serviceId, taskId } = first;
@@ -299,10 +369,10 @@ export class LogReader implements LogSink {
 
   /** True if no log is being read and no further task can start. */
   #isOver(): boolean {
-    if (this.#reads.size > 0 || this.#waiting.size > 0) return false;
+    if (this.#reads.size > 0 || this.#waiting.size > 0 || this.#lines.bytes > 0) return false;
     if (!this.#options.follow) return true;
-    const { kind, id } = this.#target;
-    const isThere = kind === 'service' && this.#parts.view().service(id) !== undefined;
+    const [target, view] = [this.#target, this.#parts.view()];
+    const isThere = target.kind === 'services' && target.ids.some((id) => view.service(id));
     return !isThere && this.#tasks().every(isTerminal);
   }
 }
@@ -310,18 +380,4 @@ export class LogReader implements LogSink {
 /** True if the task has reached the `starting` state. Before that it has no output. */
 function hasStarted(task: TaskRow): boolean {
   return isPlaced(task) && task.reportedState >= TaskState.starting;
-}
-
-function messagesOf({ read, lines }: LineBatch): readonly LogMessage[] {
-  const { serviceId, taskId, nodeId } = read;
-  return lines.map(({ source, timestamp, details, text }) => ({
-    kind: 'line',
-    serviceId,
-    taskId,
-    nodeId,
-    source: source === LogSource.stderr ? 'stderr' : 'stdout',
-    timestamp,
-    details,
-    text,
-  }));
 }

@@ -6,9 +6,8 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { LogVerdict, newPublishLogsRequest } from '../../proto/gen/logs.ts';
 import type { LogRead, PublishLogsRequest } from '../../proto/gen/logs.ts';
 import { newLogBatch } from '../../proto/gen/managers.ts';
-import type { LogBatch, NodeLogOrder } from '../../proto/gen/managers.ts';
-import { LineQueue } from './line-queue.ts';
-import type { LineBatch } from './line-queue.ts';
+import type { LogBatch, NodeLogOrder, OrderLogsRequest } from '../../proto/gen/managers.ts';
+import { awaitRoom, LineQueue } from './line-queue.ts';
 import type { LogSink } from './log-sink.ts';
 import { TaskRead } from './task-read.ts';
 import { maxLogReads } from './limits.ts';
@@ -26,10 +25,6 @@ export interface LogRelayParts {
   readonly forget: (read: TaskRead) => void;
 }
 
-interface RelayBatch extends LineBatch {
-  readonly published: PublishLogsRequest;
-}
-
 /**
  * Relays logs from this manager's nodes to one reader on another manager. That manager chooses the
  * tasks and reports unavailable logs; the relay only passes on subscriptions and lines.
@@ -41,8 +36,12 @@ export class LogRelay implements LogSink {
   readonly #names = new Map<TaskRead, string>();
   /** Node connects and disconnects not yet reported to the other manager. */
   readonly #notices = new Map<NodeId, 'nodeCame' | 'nodeWent'>();
-  readonly #lines = new LineQueue<RelayBatch>();
+  readonly #lines = new LineQueue();
+  /** The subscriptions whose last batch the other manager has not made room after. */
+  readonly #paused = new WeakSet<TaskRead>();
+  readonly #released = new Wakeup();
   readonly #changed = new Wakeup();
+  #isPaced = false;
 
   constructor(parts: LogRelayParts) {
     this.#parts = parts;
@@ -57,27 +56,31 @@ export class LogRelay implements LogSink {
       yield newLogBatch({ batch: { kind: 'opened', value: name } });
       while (!signal.aborted) {
         const batch = this.#lines.take();
+        this.#released.notify();
         yield* this.#takeNotices();
         if (batch === undefined) await this.#changed.wait(signal);
-        else yield newLogBatch({ batch: { kind: 'published', value: batch.published } });
+        else yield newLogBatch({ batch: { kind: 'published', value: batch } });
       }
     } finally {
       for (const read of this.#names.keys()) this.#parts.cancel(read);
       this.#reads.clear();
       this.#names.clear();
-      this.#lines.release();
+      this.#released.notify();
     }
   }
 
   /**
-   * Starts or stops a relayed log subscription.
+   * Starts, stops and resumes relayed log subscriptions.
    * @throws ShoalError `tooBusy` if it would exceed one reader's limit on concurrent reads.
    */
-  order({ nodeId, order }: NodeLogOrder): void {
-    if (order === undefined) return;
-    this.#stop(order.readId);
-    if (order.order?.kind === 'start')
-      this.#start(order.readId, asId<'node'>(nodeId), order.order.value);
+  order({ orders, paced, resumed }: OrderLogsRequest): void {
+    this.#isPaced = paced;
+    for (const readId of resumed) {
+      const read = this.#reads.get(readId);
+      if (read !== undefined) this.#paused.delete(read);
+    }
+    this.#released.notify();
+    for (const order of orders) this.#obey(order);
   }
 
   async publish(
@@ -86,13 +89,16 @@ export class LogRelay implements LogSink {
     signal: AbortSignal,
   ): Promise<LogVerdict> {
     const { lines, sequence, end, error } = request;
-    if (lines.length === 0 && !end) return await this.#lines.awaitRoom(this.#parts.clock, signal);
+    const isFull = (): boolean =>
+      this.#names.has(read) && (this.#lines.isFull || this.#paused.has(read));
+    if (lines.length === 0 && !end)
+      return await awaitRoom(this.#parts.clock, this.#released, isFull, signal);
     const readId = this.#names.get(read);
     if (readId === undefined) return LogVerdict.cancelled;
     if (!read.hasTaken(sequence)) {
-      if (lines.length > 0 && this.#lines.isFull) return LogVerdict.later;
-      const published = newPublishLogsRequest({ readId, sequence, lines, end, error });
-      this.#lines.push({ read, lines, published });
+      if (lines.length > 0 && isFull()) return LogVerdict.later;
+      this.#lines.push(newPublishLogsRequest({ readId, sequence, lines, end, error }));
+      if (this.#isPaced) this.#paused.add(read);
       read.take(sequence, lines);
     }
     if (end) {
@@ -109,6 +115,13 @@ export class LogRelay implements LogSink {
 
   nodeWent(nodeId: NodeId): void {
     this.#report(nodeId, 'nodeWent');
+  }
+
+  #obey({ nodeId, order }: NodeLogOrder): void {
+    if (order === undefined) return;
+    this.#stop(order.readId);
+    if (order.order?.kind === 'start')
+      this.#start(order.readId, asId<'node'>(nodeId), order.order.value);
   }
 
   #start(readId: string, nodeId: NodeId, order: LogRead): void {

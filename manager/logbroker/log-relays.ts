@@ -38,10 +38,10 @@ export class LogRelays {
   }
 
   /** Handles the `Managers.OrderLogs` RPC. @throws ShoalError `notFound`, `tooBusy` */
-  order({ reader, orders }: OrderLogsRequest, { nodeId }: ServerCall['peer']): void {
-    const open = this.#open.get(reader);
+  order(request: OrderLogsRequest, { nodeId }: ServerCall['peer']): void {
+    const open = this.#open.get(request.reader);
     if (open?.managerId !== nodeId) throw new ShoalError('notFound', 'unknown log reader');
-    for (const order of orders) open.relay.order(order);
+    open.relay.order(request);
   }
 
   nodeCame(nodeId: NodeId): void {

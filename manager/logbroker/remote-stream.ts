@@ -93,6 +93,8 @@ export class RemoteStream {
         if (batch?.kind === 'opened')
           group.spawn('orders', (both) => this.#order(client, batch.value, both));
         else await this.#take(batch, inner);
+        if (batch?.kind === 'published' && batch.value.lines.length > 0 && !batch.value.end)
+          group.spawn('resuming', (both) => this.#resume(batch.value.readId, both));
       }
       throw new ShoalError('unavailable', 'the other manager closed the log stream');
     });
@@ -101,13 +103,13 @@ export class RemoteStream {
 
   async #order(client: ManagersClient, reader: string, signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
-      const { starts, stops } = this.#changes.take();
+      const { starts, stops, resumed } = this.#changes.take();
       const orders = [
         ...stops.map((name) => newNodeLogOrder({ order: stopOrder(name) })),
         ...starts.flatMap((name) => this.#startOrder(name)),
       ];
-      if (orders.length > 0)
-        await client.orderLogs(newOrderLogsRequest({ reader, orders }), { signal });
+      const request = newOrderLogsRequest({ reader, orders, paced: true, resumed: [...resumed] });
+      if (orders.length + resumed.length > 0) await client.orderLogs(request, { signal });
       await this.#changes.wait(signal);
     }
   }
@@ -135,7 +137,15 @@ export class RemoteStream {
     }
   }
 
-  /** Passes lines to the reader. While its queue is full the stream is not read (backpressure). */
+  /** Asks for the subscription's next batch once the reader has room for it. */
+  async #resume(name: string, signal: AbortSignal): Promise<void> {
+    for (let read = this.#reads.get(name); read && !signal.aborted; read = this.#reads.get(name)) {
+      const verdict = await this.#parts.sink.publish(read, newPublishLogsRequest(), signal);
+      if (verdict !== LogVerdict.later) return this.#changes.resume(name);
+    }
+  }
+
+  /** Passes lines to the reader. An older manager ignores `paced`; its stream is not read while the task's buffer is full. */
   async #publish(request: PublishLogsRequest, signal: AbortSignal): Promise<void> {
     const { sink } = this.#parts;
     const question = newPublishLogsRequest();

@@ -7,6 +7,7 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 export class SubscriptionChanges {
   readonly #starts = new Set<string>();
   readonly #stops = new Set<string>();
+  readonly #resumed = new Set<string>();
   readonly #changed = new Wakeup();
 
   start(readId: string): void {
@@ -19,17 +20,28 @@ export class SubscriptionChanges {
     this.#changed.notify();
   }
 
-  /** Returns and clears the pending subscription starts and stops. */
-  take(): { readonly starts: readonly string[]; readonly stops: readonly string[] } {
-    const taken = { starts: [...this.#starts], stops: [...this.#stops] };
+  /** Lets a subscription that another manager relays send its next batch. */
+  resume(readId: string): void {
+    this.#resumed.add(readId);
+    this.#changed.notify();
+  }
+
+  /** Returns and clears the pending changes. */
+  take(): Readonly<Record<'starts' | 'stops' | 'resumed', readonly string[]>> {
+    const taken = {
+      starts: [...this.#starts],
+      stops: [...this.#stops],
+      resumed: [...this.#resumed],
+    };
+    this.#resumed.clear();
     this.#starts.clear();
     this.#stops.clear();
     return taken;
   }
 
-  /** Resolves when a start or stop is pending, or `signal` aborts. */
+  /** Resolves when a change is pending, or `signal` aborts. */
   async wait(signal: AbortSignal): Promise<void> {
-    while (this.#starts.size + this.#stops.size === 0 && !signal.aborted) {
+    while (this.#starts.size + this.#stops.size + this.#resumed.size === 0 && !signal.aborted) {
       await this.#changed.wait(signal);
     }
   }

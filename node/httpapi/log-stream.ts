@@ -39,32 +39,29 @@ interface LineForm {
 }
 
 /**
- * Looks up the service or task of a logs request: its id, and whether its containers have a TTY.
+ * Looks up what a logs request names, and whether its lines are written for a TTY.
  */
-type Find = (context: RequestContext) => Promise<{ readonly id: string; readonly tty: boolean }>;
+type Find = (
+  context: RequestContext,
+) => Promise<{ readonly selector: LogSelector; readonly tty: boolean }>;
 
 /**
- * Serves `/services/{id}/logs` and `/tasks/{id}/logs`, streaming until the logs end or the client
+ * Serves the logs of a service, task or stack, streaming until the logs end or the client
  * disconnects.
  */
-export async function logReply(
-  parts: ApiParts,
-  call: Call,
-  kind: LogSelector['kind'],
-  find: Find,
-): Promise<Response> {
+export async function logReply(parts: ApiParts, call: Call, find: Find): Promise<Response> {
   const { clock, control } = parts;
   const { context, minor, request } = call;
   const streams = streamParameters(request.query);
   const deadline = { clock, durationMs: apiRequestMs, signal: context.signal };
-  const { id, tty } = await withDeadline(deadline, (signal) => find({ ...context, signal }));
+  const { selector, tty } = await withDeadline(deadline, (signal) => find({ ...context, signal }));
   const options = { ...streams, ...rangeParameters(request.query) };
   const form = {
     timestamps: flagParameter(request.query, 'timestamps'),
     details: flagParameter(request.query, 'details'),
     tty,
   };
-  const messages = control.cluster().logs(context, { kind, ref: id }, options);
+  const messages = control.cluster().logs(context, selector, options);
   const isFramed = minor >= multiplexedSinceMinor && !tty;
   const name = isFramed ? 'multiplexed-stream' : 'raw-stream';
   return streamReply(

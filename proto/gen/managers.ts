@@ -1328,6 +1328,12 @@ export function readLogBatch(reader: Reader): LogBatch {
 export interface OrderLogsRequest {
   readonly reader: string;
   readonly orders: readonly NodeLogOrder[];
+  /**
+   * Flow control: after a batch of lines, a subscription pauses until `resumed` names it. The reader
+   * merges by time, so one task's lines must not block those of another on the stream.
+   */
+  readonly paced: boolean;
+  readonly resumed: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1337,6 +1343,8 @@ export function newOrderLogsRequest(fields: Partial<OrderLogsRequest> = {}): Ord
   const value: OrderLogsRequest = {
     reader: fields.reader ?? '',
     orders: fields.orders ?? noItems,
+    paced: fields.paced ?? false,
+    resumed: fields.resumed ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1360,15 +1368,19 @@ export function writeOrderLogsRequest(writer: Writer, value: OrderLogsRequest): 
     writeNodeLogOrder(writer, item);
     writer.finish(mark);
   }
+  if (value.paced) writer.bool(24, value.paced);
+  for (const item of value.resumed) writer.string(34, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const orderLogsRequestFields: readonly number[] = [1, 2];
+const orderLogsRequestFields: readonly number[] = [1, 2, 3, 4];
 
 export function readOrderLogsRequest(reader: Reader): OrderLogsRequest {
   const value: Draft<OrderLogsRequest> = {
     reader: '',
     orders: noItems,
+    paced: false,
+    resumed: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1383,6 +1395,12 @@ export function readOrderLogsRequest(reader: Reader): OrderLogsRequest {
         reader.leave(outerEnd);
         break;
       }
+      case 24:
+        value.paced = reader.bool('paced');
+        break;
+      case 34:
+        value.resumed = reader.added('resumed', value.resumed, reader.string('resumed'));
+        break;
       default:
         unknown = reader.skip(tag, orderLogsRequestFields, unknown);
     }

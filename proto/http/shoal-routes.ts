@@ -37,6 +37,12 @@ type Route<Response, Input = unknown> = ShoalRoute<Response, Input>;
 type Post<Body, Response> = ShoalRoute<Response, { body: Body }>;
 type OfVolume = { query: { name: string } };
 type OfServices = { query: { services?: string | undefined } };
+type LogsQuery = Partial<
+  Record<
+    'services' | 'stdout' | 'stderr' | 'follow' | 'since' | 'tail' | 'timestamps' | 'details',
+    string
+  >
+>;
 type RestoreQuery = Partial<
   Record<'listenAddr' | 'advertiseAddr' | 'dataPathAddr' | 'availability', string>
 >;
@@ -85,6 +91,8 @@ export const shoalRoutes = {
   'GET /shoal/stacks': reader as Route<readonly stacks.StackSummary[]>,
   /** One stack with its releases. A removed stack is found for as long as its volumes were kept. */
   'GET /shoal/stacks/:name': reader as Route<stacks.Stack>,
+  /** The logs of a stack's services, or of the comma-separated `services`, merged by time. Otherwise like `/services/{id}/logs`, but always with frame headers. */
+  'GET /shoal/stacks/:name/logs': { role: 'read-only' } as Route<Uint8Array, { query: LogsQuery }>,
   /** What a release would do. It changes nothing, and the status is 200 also if the plan has errors. */
   'POST /shoal/stacks/:name/plan': operator as Post<stacks.DeployRequest, stacks.StackPlan>,
   /** Starts a release; 409 while another is in progress. The cluster completes it without the client. */

@@ -77,10 +77,10 @@ function isLegacyClient({ request, minor }: Call): boolean {
 }
 
 async function readLogs(parts: ApiParts, call: Call): Promise<Response> {
-  return await logReply(parts, call, 'service', async (context) => {
+  return await logReply(parts, call, async (context) => {
     const api = parts.control.cluster();
     const { meta, spec } = await api.getService(context, call.params['id'] ?? '');
-    return { id: meta.id, tty: spec.task?.container?.tty === true };
+    return { selector: { kind: 'service', ref: meta.id }, tty: spec.task?.container?.tty === true };
   });
 }
 

@@ -2,22 +2,25 @@ import type { Project, ReleaseCaller, StackApi } from '../../../common/ports/sta
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { StackSummary } from '../../../proto/http/stacks.ts';
 import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
 import { requireRole } from '../access/require-role.ts';
 import type { Call, Route } from '../call.ts';
 import { errorReply } from '../errors.ts';
+import { logReply } from '../log-stream.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter } from '../query.ts';
 import type { RegistryLookups } from '../registry-lookups.ts';
 import { lookUpImage } from '../release-images.ts';
 import { readProject, readReleaseOptions } from '../shapes/release-reader.ts';
-import { shoalRoute } from '../shoal-route.ts';
+import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
 
 /** A plan waits for registries, and a removal for tasks to stop. The CLI waits a little longer. */
 const slow = { deadlineMs: 55_000 };
 
 /** `/shoal/stacks`: plans, releases and their history. */
-export function stackRoutes({ control }: ApiParts, registries: RegistryLookups): readonly Route[] {
+export function stackRoutes(parts: ApiParts, registries: RegistryLookups): readonly Route[] {
+  const { control } = parts;
   const stacks = (): StackApi => control.cluster().stacks;
   const callerOf = (call: Call): ReleaseCaller => ({
     context: call.context,
@@ -37,6 +40,16 @@ export function stackRoutes({ control }: ApiParts, registries: RegistryLookups):
     shoalRoute('GET /shoal/stacks', ({ context }) => stacks().list(context)),
     shoalRoute('GET /shoal/stacks/:name', ({ context, params }) =>
       stacks().get(context, params.name),
+    ),
+    rawShoalRoute(
+      'GET /shoal/stacks/:name/logs',
+      (call) =>
+        logReply(parts, call, async (context) => {
+          const stack = await stacks().get(context, call.params.name);
+          const refs = serviceIds(stack, call.query.get('services') ?? '');
+          return { selector: { kind: 'services', refs }, tty: false };
+        }),
+      { deadlineMs: undefined },
     ),
     shoalRoute('GET /shoal/stacks/:name/releases/:number', ({ context, params }) => {
       if (!/^\d{1,15}$/.test(params.number))
@@ -80,4 +93,24 @@ export function stackRoutes({ control }: ApiParts, registries: RegistryLookups):
       slow,
     ),
   ];
+}
+
+/** The ids of the stack's services in a comma-separated list of short or full names; all for an empty list. */
+function serviceIds(
+  { Name: stack, Services: all }: StackSummary,
+  names: string,
+): readonly string[] {
+  if (all.length === 0) throw new ShoalError('notFound', `the stack ${stack} has no services`);
+  if (names === '') return all.map(({ ID }) => ID);
+  const ids = names.split(',').map((name) => {
+    const found =
+      all.find(({ Name }) => Name === name) ?? all.find(({ ServiceName }) => ServiceName === name);
+    if (found !== undefined) return found.ID;
+    const known = all.map(({ Name }) => Name).join(', ');
+    throw new ShoalError(
+      'notFound',
+      `the stack ${stack} has no service ${JSON.stringify(name)}; it has ${known}`,
+    );
+  });
+  return [...new Set(ids)];
 }

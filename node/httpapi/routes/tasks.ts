@@ -77,10 +77,10 @@ export function taskRoutes(parts: ApiParts, replies: ListReplies): readonly Rout
 }
 
 async function readLogs(parts: ApiParts, call: Call): Promise<Response> {
-  return await logReply(parts, call, 'task', async (context) => {
+  return await logReply(parts, call, async (context) => {
     const api = parts.control.cluster();
     const { meta, spec } = await api.getTask(context, call.params['id'] ?? '');
-    return { id: meta.id, tty: spec.container?.tty === true };
+    return { selector: { kind: 'task', ref: meta.id }, tty: spec.container?.tty === true };
   });
 }
 

@@ -66,6 +66,7 @@ test('options choose what is asked for and how it is shown', async () => {
   });
   expect(JSON.parse((await shoal('service logs --json web')).out)).toEqual({
     Time: time,
+    ServiceID: 's1',
     TaskID: 't1',
     NodeID: 'n1',
     Stream: 'stdout',

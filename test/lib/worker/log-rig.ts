@@ -380,7 +380,7 @@ export class LogRig implements AsyncDisposable {
    */
   async read(
     options: Partial<LogOptions> = {},
-    target: LogTarget = { kind: 'service', id: asId<'service'>('web') },
+    target: LogTarget = { kind: 'services', ids: [asId<'service'>('web')] },
     appetite = Infinity,
     at: LogManager = this.manager,
   ): Promise<LogClient> {

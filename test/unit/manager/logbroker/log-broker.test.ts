@@ -17,8 +17,8 @@ import { logBrokerClient } from '../../../../proto/rpc/logs.ts';
 import { containerOf, LogRig } from '../../../lib/worker/log-rig.ts';
 import { maxLogQueueBytes } from '../../../../manager/logbroker/line-queue.ts';
 import { maxLogReaders } from '../../../../manager/logbroker/log-broker.ts';
-import { maxLogReads } from '../../../../manager/logbroker/limits.ts';
-import { logNodeMs } from '../../../../manager/logbroker/log-reader.ts';
+import { logNodeMs, maxLogReads } from '../../../../manager/logbroker/limits.ts';
+import { liveDelayMs } from '../../../../manager/logbroker/line-merge.ts';
 
 let rig: LogRig;
 
@@ -192,10 +192,11 @@ describe('logs that are followed', () => {
     await write('two', 'b', 'b1', 'b2');
     expect(client.texts).toEqual(['a a2', 'a a3']);
     rig.setState('b', TaskState.starting);
-    await rig.clock.settle();
+    await rig.clock.advance(liveDelayMs);
     expect(client.texts).toEqual(['a a2', 'a a3', 'b b1', 'b b2']);
     rig.setState('b', TaskState.running);
     await write('two', 'b', 'b3');
+    await rig.clock.advance(liveDelayMs);
     expect(client.texts.at(-1)).toBe('b b3');
     expect(client.ended).toBeUndefined();
   });

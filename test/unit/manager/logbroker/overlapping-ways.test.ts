@@ -15,7 +15,8 @@ import {
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { logBrokerClient } from '../../../../proto/rpc/logs.ts';
 import { containerOf, LogRig, type LogManager } from '../../../lib/worker/log-rig.ts';
-import { logNodeMs } from '../../../../manager/logbroker/log-reader.ts';
+import { logNodeMs } from '../../../../manager/logbroker/limits.ts';
+import { liveDelayMs } from '../../../../manager/logbroker/line-merge.ts';
 
 let rig: LogRig;
 let second: LogManager;
@@ -149,6 +150,7 @@ describe('a manager that got a snapshot', () => {
     rig.at('two').engine.write(containerOf('c'), 'c1');
     await rig.clock.advance(1000);
     await write('b2');
+    await rig.clock.advance(liveDelayMs);
     expect(client.texts.toSorted()).toEqual(['b b1', 'b b2', 'c c1']);
   });
 

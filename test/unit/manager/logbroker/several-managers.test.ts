@@ -14,8 +14,8 @@ import {
 import { maxRpcStreamBytes } from '../../../../common/run/rpc/memory-channel.ts';
 import { maxLogQueueBytes } from '../../../../manager/logbroker/line-queue.ts';
 import { maxLogRelays } from '../../../../manager/logbroker/log-relays.ts';
-import { maxLogReads } from '../../../../manager/logbroker/limits.ts';
-import { logNodeMs } from '../../../../manager/logbroker/log-reader.ts';
+import { logNodeMs, maxLogReads } from '../../../../manager/logbroker/limits.ts';
+import { liveDelayMs } from '../../../../manager/logbroker/line-merge.ts';
 
 let rig: LogRig;
 let second: LogManager;
@@ -137,6 +137,7 @@ describe('logs that are followed', () => {
     await rig.task('c', 'two', TaskState.starting);
     await write('two', 'c', 'c1');
     await write('two', 'b', 'b3');
+    await rig.clock.advance(liveDelayMs);
     expect(client).toMatchObject({ texts: ['b b1', 'b b2', 'c c1', 'b b3'], ended: undefined });
     expect(second.relayed).toBe(1);
   });
@@ -199,6 +200,7 @@ describe('logs that are followed', () => {
     rig.at('two').connect(undefined, third);
     await rig.clock.advance(10);
     await write('two', 'b', 'b3');
+    await rig.clock.advance(liveDelayMs);
     expect(textsOf(client, 'b')).toEqual(numbered(3));
     expect(client.missing).toHaveLength(1);
   });
