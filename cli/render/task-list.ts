@@ -1,3 +1,4 @@
+import { withHealthNote } from '../../common/pure/health-note.ts';
 import { humanAgo } from './age.ts';
 import { formatListing, isPlainTable, isTableFormat, listingOf } from './format.ts';
 import { renderTable } from './table.ts';
@@ -75,7 +76,7 @@ function taskCells(task: TaskView, { name, names, options }: RowContext): readon
     names.nodes.get(task.nodeId) ?? task.nodeId,
     capitalize(task.desiredState),
     stateText(task, options.nowMs),
-    errorText(task.error, options.isWhole),
+    errorText(withHealthNote(task.error, task.message), options.isWhole),
     task.ports.map(taskPortText).join(','),
   ];
 }

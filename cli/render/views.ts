@@ -56,6 +56,7 @@ export interface TaskView {
   readonly desiredState: string;
   /** Why the task failed or waits; empty otherwise. */
   readonly error: string;
+  readonly message: string;
   readonly ports: readonly PortView[];
   /** When the task was created, in milliseconds since the Unix epoch; 0 if unknown. */
   readonly createdMs: number;
@@ -170,6 +171,7 @@ export function readTask(value: Json): TaskView {
     state: textAt(value, 'Status', 'State'),
     desiredState: textAt(value, 'DesiredState'),
     error: textAt(value, 'Status', 'Err'),
+    message: textAt(value, 'Status', 'Message'),
     ports: listAt(value, 'Status', 'PortStatus', 'Ports').map(readPort),
     createdMs: timeAt(value, 'CreatedAt'),
     changedMs: timeAt(value, 'Status', 'Timestamp'),

@@ -300,6 +300,8 @@ export interface ContainerStateDetails {
   readonly FinishedAt: string;
   /** The container's health; `none` without a health check. */
   readonly Health: HealthStatus;
+  /** The last health check, if it has failed. */
+  readonly FailedCheck?: { readonly ExitCode: number; readonly Output: string } | undefined;
 }
 
 export interface EndpointDetails {

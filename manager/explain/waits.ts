@@ -1,3 +1,4 @@
+import { withHealthNote } from '../../common/pure/health-note.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { TaskState, taskStateName } from '../../proto/gen/objects.ts';
 import type { WaitingTasks } from '../../proto/http/explanation.ts';
@@ -61,7 +62,7 @@ export function waitOf(
       return { Cause: 'predecessor', Blocked: false, Message: 'waits for the old task to stop' };
   }
   const state = taskStateName(taskState(task));
-  const remark = task.error || (startingRemarks[state] ?? '');
+  const remark = withHealthNote(task.error || (startingRemarks[state] ?? ''), task.message);
   const Message = remark === '' ? `is ${state}` : `is ${state}: ${remark}`;
   return { Cause: 'starting', Blocked: false, Message };
 }
@@ -125,7 +126,9 @@ function lastEnd(view: StoreView, slot: readonly TaskRow[]): string {
 }
 
 /** Says how a task ended, such as `failed on n1: ...`. */
-export function endOf(view: StoreView, { reportedState, nodeId, error }: TaskRow): string {
+export function endOf(view: StoreView, task: TaskRow): string {
+  const { reportedState, nodeId } = task;
+  const error = withHealthNote(task.error, task.message);
   const verbs: Partial<Record<TaskState, string>> = {
     [TaskState.complete]: 'exited with 0',
     [TaskState.failed]: 'failed',

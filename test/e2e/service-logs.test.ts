@@ -2,8 +2,11 @@
  * Reads service and task logs with the stock clients. The output is compared with Docker swarm mode
  * on the same engine, and `--follow` is tested while tasks change.
  */
+import { writeFile } from 'node:fs/promises';
+import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
+import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { findDockerClients, outputOf, runCommand, type DockerClient } from './lib/clients.ts';
@@ -193,6 +196,35 @@ describe.each(findDockerClients())('with docker $version', (client) => {
     expect(lines.at(-2)).toBe('line 400000');
   });
 });
+
+test("a stack's logs are merged with those of a terminal, and a verdict shows the check's output", async () => {
+  await loadBusyboxImage(engine.socketPath);
+  await using node = await ShoalNode.start(engine);
+  outputOf(await node.shoal('swarm', 'init'));
+  const file = join(node.directory, 'compose.yaml');
+  const service = (check: string, tty = false) => ({
+    image: busyboxImage,
+    pull_policy: 'never',
+    tty,
+    command: ['sh', '-c', 'trap exit TERM; while true; do echo tick; sleep 0.1; done'],
+    healthcheck: { test: ['CMD', 'sh', '-c', check], interval: '200ms' },
+  });
+  const deploy = async (check: string, ...flags: readonly string[]) => {
+    const services = { a: service(check), b: service('true', true) };
+    await writeFile(file, JSON.stringify({ name: 'talk', services }));
+    return await node.shoal('deploy', '-f', file, ...flags);
+  };
+  outputOf(await deploy('true'));
+  const { code, stderr } = await deploy('echo no database; exit 1', '--timeout', '12s');
+  expect({ code, stderr }).toEqual({
+    code: 3,
+    stderr: expect.stringContaining('health check output (exit code 1): no database'),
+  });
+  const lines = outputOf(await node.shoal('stack', 'logs', '-t', 'talk')).split('\n');
+  const times = lines.map((line) => line.slice(0, line.indexOf(' ')));
+  expect(times).toEqual(times.toSorted());
+  expect(lines.map((line) => /talk_(.).*\| tick/.exec(line)?.[1]).join('')).toMatch(/(a+b+){10}/);
+}, 180_000);
 
 async function say(how: 'say' | 'complain', word: string): Promise<void> {
   const url = `http://127.0.0.1:8080/${how}?${word}`;

@@ -1,4 +1,5 @@
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { withHealthNote } from '../../common/pure/health-note.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
@@ -11,6 +12,7 @@ import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
 import { ConnectionDrain, type DrainProbes } from './connection-drain.ts';
+import { HealthNotes } from './health-notes.ts';
 import { stepTask } from '../task/step.ts';
 import type { ActionFailure, StateChange } from '../task/step.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
@@ -26,6 +28,9 @@ const defaultStopGraceMs = 10_000;
  * unknown, in milliseconds. An engine event usually arrives sooner.
  */
 const engineRetryMs = 1_000;
+
+/** Delay between inspections of a task that waits to become healthy. A failed check emits no event that the agent watches. */
+const checkPollMs = 2_000;
 
 export interface TaskRunnerParts extends DrainProbes {
   readonly executor: Executor;
@@ -73,6 +78,7 @@ export class TaskRunner {
   #launch: Permit | undefined;
   readonly #drain: ConnectionDrain;
   readonly #stopRetry: StopRetry;
+  readonly #notes: HealthNotes;
   /** The engine's last error message, so that a repeated error is logged only once. */
   #trouble = '';
   /** What the executor has noticed while it prepared the task. It follows every message until the task ends. */
@@ -82,9 +88,10 @@ export class TaskRunner {
     this.#parts = parts;
     this.#assignment = assignment;
     this.#status = status ?? newTaskStatus({ state: TaskState.assigned });
-    this.#notice = noticeIn(this.#status.message);
+    this.#notice = noticeIn(withHealthNote(this.#status.message, ''));
     this.#drain = new ConnectionDrain({ ...parts, kicked: this.#kicked });
     this.#stopRetry = new StopRetry(parts.clock);
+    this.#notes = new HealthNotes(this.#status);
   }
 
   get assignment(): Assignment {
@@ -180,6 +187,7 @@ export class TaskRunner {
   async #step(signal: AbortSignal): Promise<void> {
     const container = await this.#inspect(signal);
     if (this.#isRemoved) return;
+    this.#notes.observe(this.#status, container);
     const step = stepTask({
       desired: this.#assignment.desiredState,
       state: this.#status.state,
@@ -199,7 +207,8 @@ export class TaskRunner {
     }
     if (step.action === 'remove') await this.#remove(signal);
     if (step.action === 'none' || step.action === 'remove') {
-      if (container?.health === 'unknown') await this.#lookAgainSoon(signal);
+      if (this.#status.state === TaskState.starting) await this.#watchChecks(signal);
+      else if (container?.health === 'unknown') await this.#lookAgainSoon(signal);
       return;
     }
     if (step.action === 'stop' && !(await this.#mayStop(signal))) return;
@@ -422,8 +431,15 @@ export class TaskRunner {
     await this.#lookAgainSoon(signal);
   }
 
-  async #lookAgainSoon(signal: AbortSignal): Promise<void> {
-    const deadline = { clock: this.#parts.clock, durationMs: engineRetryMs, signal };
+  /** Reports why a starting task is not healthy yet, and inspects it again later. */
+  async #watchChecks(signal: AbortSignal): Promise<void> {
+    const message = this.#notes.update(this.#status, this.#parts.clock.nowMs());
+    if (message !== undefined) this.#setStatus({ ...this.#status, message });
+    await this.#lookAgainSoon(signal, checkPollMs);
+  }
+
+  async #lookAgainSoon(signal: AbortSignal, durationMs = engineRetryMs): Promise<void> {
+    const deadline = { clock: this.#parts.clock, durationMs, signal };
     await withDeadline(deadline, (inner) => this.#kicked.wait(inner));
     this.kick();
   }
@@ -445,7 +461,9 @@ export class TaskRunner {
       newTaskStatus({
         state: change.state,
         timestampMs: this.#parts.clock.wallMs(),
-        message: message.slice(0, limits.taskTextLength),
+        message: this.#notes
+          .messageOf(this.#status, { ...change, message })
+          .slice(0, limits.taskTextLength),
         error: change.error.slice(0, limits.taskTextLength),
         containerId: container?.containerId ?? this.#status.containerId,
         pid: container?.pid ?? 0,

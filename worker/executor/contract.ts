@@ -12,6 +12,8 @@ export interface ContainerView {
    * container was paused, and an unhealthy result will not emit an event.
    */
   readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy' | 'unknown';
+  /** The `healthNote` of the last health check, if it has failed. */
+  readonly failedCheck?: string | undefined;
   readonly pid: number;
   readonly exitCode: number;
   /**

@@ -64,7 +64,8 @@ export interface TaskStep {
   readonly action: 'none' | 'prepare' | 'start' | 'stop' | 'remove';
 }
 
-const unhealthy = 'unhealthy container';
+/** The error of a task while it is being stopped as unhealthy. */
+export const unhealthy = 'unhealthy container';
 
 const wait: TaskStep = { report: undefined, action: 'none' };
 

@@ -93,6 +93,8 @@ export function readContainer(body: unknown): ContainerDetails {
 }
 
 function readState(state: unknown, healthcheck: unknown): ContainerStateDetails {
+  const check = listOf(member(state, 'Health'), 'Log').at(-1);
+  const ExitCode = numberOf(check, 'ExitCode');
   return {
     Status: readStatus(textOf(state, 'Status')),
     Pid: numberOf(state, 'Pid'),
@@ -102,6 +104,7 @@ function readState(state: unknown, healthcheck: unknown): ContainerStateDetails 
     StartedAt: textOf(state, 'StartedAt'),
     FinishedAt: textOf(state, 'FinishedAt'),
     Health: readHealth(state, healthcheck),
+    ...(ExitCode === 0 ? {} : { FailedCheck: { ExitCode, Output: textOf(check, 'Output') } }),
   };
 }
 

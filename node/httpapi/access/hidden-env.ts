@@ -1,13 +1,17 @@
-// Keeps the values of environment variables from the `monitor` role.
+// Keeps the values of environment variables, and the output of health checks, from the `monitor` role.
 import { type ApiRole, hasRole } from '../../../common/pure/api-roles.ts';
 import type { ServiceView } from '../../../common/ports/cluster-api.ts';
 import { envErrorStarts } from '../../../common/pure/env-errors.ts';
+import { healthNoteStart } from '../../../common/pure/health-note.ts';
 import type { ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import type { Response } from '../http.ts';
 import { encodeText } from '../reply.ts';
 
-/** The errors of a node or its engine that may quote a variable, each with the rest of its JSON string. */
-const quotingErrors = new RegExp(String.raw`(${envErrorStarts})(?:[^"\\]|\\.)*`, 'g');
+/** The errors of a node or its engine that may quote a variable, and a check's output, each with the rest of its JSON string. */
+const quotingErrors = new RegExp(
+  String.raw`(${envErrorStarts}|${healthNoteStart})(?:[^"\\]|\\.)*`,
+  'g',
+);
 
 export function seesEnv(role: ApiRole): boolean {
   return hasRole(role, 'read-only');

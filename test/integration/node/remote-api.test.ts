@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
@@ -134,6 +135,21 @@ describe('every route of the route table', () => {
   });
 });
 
+/** The GET routes whose response about a service and its task contains `text`. */
+async function routesShowing(text, role, name, taskId) {
+  const query = `name=x&insertDefaults=1&since=0&until=${Math.ceil(Date.now() / 1000)}`;
+  const paths = allRoutes({ clock: new VirtualClock(), doctor: {} }, {}, {})
+    .filter(({ method }) => method === 'GET')
+    .map(({ path }) =>
+      path.replaceAll(/(\*\*)?:\w+/g, /^\/(tasks|containers)/.test(path) ? taskId : name),
+    );
+  const found = paths.map(async (path) => {
+    const response = await open('GET', `${path}?${query}`, { token: tokens[role] });
+    return Buffer.concat(await response.toArray()).includes(text) ? [path] : [];
+  });
+  return (await Promise.all(found)).flat();
+}
+
 test('a monitor sees no environment value, not even in an error that quotes one', async () => {
   daemon.engine.addImage({ reference: 'web:1' });
   const failing = '{{if eq .Node.Hostname "one"}}{{index .Task.Slot 9}}{{end}}';
@@ -147,21 +163,7 @@ test('a monitor sees no environment value, not even in an error that quotes one'
     .poll(async () => (await firstTask())?.Status.Err, { timeout: 10_000 })
     .toContain('hunter2');
   const { ID } = await firstTask();
-  const query = `name=x&insertDefaults=1&since=0&until=${Math.ceil(Date.now() / 1000)}`;
-  const paths = allRoutes({ clock: new VirtualClock(), doctor: {} }, {}, {})
-    .filter(({ method }) => method === 'GET')
-    .map(({ path }) =>
-      path.replaceAll(/(\*\*)?:\w+/g, /^\/(tasks|containers)/.test(path) ? ID : 'env'),
-    );
-  const showing = async (role) => {
-    const texts = paths.map(async (path) => {
-      const response = await open('GET', `${path}?${query}`, {
-        token: tokens[role],
-      });
-      return Buffer.concat(await response.toArray()).includes('hunter') ? [path] : [];
-    });
-    return (await Promise.all(texts)).flat();
-  };
+  const showing = (role) => routesShowing('hunter', role, 'env', ID);
   expect(await showing('read-only')).toEqual(
     expect.arrayContaining(['/services', '/tasks', '/shoal/summary', '/shoal/timeline']),
   );
@@ -172,6 +174,55 @@ test('a monitor sees no environment value, not even in an error that quotes one'
   });
   await admin('DELETE', '/services/env');
 });
+
+test("a failed health check's output is shown to every role that may read logs", async () => {
+  const program = { health: { afterMs: 10, status: 'unhealthy' }, checkOutput: '"no\\" swordfish' };
+  daemon.engine.addImage({ reference: 'sick:1', hasHealthcheck: true, program });
+  const task = { RestartPolicy: { Condition: 'none' } };
+  await admin('POST', '/services/create', service('sick', { Image: 'sick:1' }, task, { Mode: {} }));
+  const first = async () => (await reader('GET', '/tasks?filters={"service":["sick"]}')).json[0];
+  await expect.poll(first, { timeout: 10_000 }).toMatchObject({ Status: { State: 'failed' } });
+  const { ID, Status } = await first();
+  expect(await routesShowing('swordfish', 'read-only', 'sick', ID)).toEqual(
+    expect.arrayContaining(['/tasks', '/shoal/problems', '/shoal/services/sick/explain']),
+  );
+  expect(await routesShowing('swordfish', 'monitor', 'sick', ID)).toEqual([]);
+  expect((await as('monitor')('GET', `/tasks/${ID}`)).json.Status.Err).toBe(Status.Err);
+  expect((await local('service ps --no-trunc sick')).out).toContain(
+    `dockerexec: unhealthy container; health check output (exit code 1): ${program.checkOutput}`,
+  );
+  await admin('DELETE', '/services/sick');
+});
+
+test('stack logs merges the chosen services, also one with a terminal, and is not for a monitor', async () => {
+  daemon.engine.addImage({ reference: 'web:1' });
+  const top = { Mode: {}, Labels: { 'com.docker.stack.namespace': 'talk' } };
+  const names = ['a', 'b'];
+  for (const name of names)
+    await admin(
+      'POST',
+      '/services/create',
+      service(`talk_${name}`, { TTY: name === 'b' }, {}, top),
+    );
+  const running = async () => (await local('stack ps talk')).out.match(/Running +Running/g);
+  await expect.poll(running, { timeout: 10_000 }).toHaveLength(2);
+  for (const [index, name] of ['b', 'a', 'b', 'a'].entries()) {
+    const { id } = daemon.engine.containers().find((each) => each.name.includes(`talk_${name}.`));
+    daemon.engine.write(id, `${index}`);
+    await sleep(5);
+  }
+  const logs = async (rest) =>
+    (await local(`stack logs --no-task-ids ${rest}`)).out.replaceAll(/@.*\|/g, '');
+  expect(await logs('talk')).toBe('talk_b.1 0\ntalk_a.1 1\ntalk_b.1 2\ntalk_a.1 3\n');
+  expect(await logs('-n 1 talk b talk_b')).toBe('talk_b.1 2\n');
+  expect(await local('stack logs talk c')).toMatchObject({
+    code: 1,
+    err: expect.stringContaining('the stack talk has no service "c"; it has a, b'),
+  });
+  expect((await as('monitor')('GET', '/shoal/stacks/talk/logs?stdout=1')).status).toBe(403);
+  for (const name of names) await admin('DELETE', `/services/talk_${name}`);
+  await expect.poll(() => daemon.engine.containers(), { timeout: 10_000 }).toEqual([]);
+}, 30_000);
 
 test('a release obeys the rules of an operator, and its verdict quotes no variable', async () => {
   daemon.engine.addImage({ reference: 'web:1' });

@@ -116,11 +116,13 @@ export class ContainerTable {
 
   /**
    * Caches an inspect result, unless the container changed after `changes` was read or its health
-   * may change without an event.
+   * or the output of its check may change without an event.
    */
   keep(taskId: string, details: ContainerDetails, changes: number): void {
     const row = this.#rows.get(taskId);
-    if (!this.#isComplete || row === undefined || details.State.Health === 'unknown') return;
+    const { Status: status, Health: health } = details.State;
+    const isChecking = status === 'running' && (health === 'starting' || health === 'unhealthy');
+    if (!this.#isComplete || row === undefined || health === 'unknown' || isChecking) return;
     if (row.containerId === details.Id && row.changes === changes) row.details = details;
   }
 

@@ -1,3 +1,4 @@
+import { healthNote } from '../../../common/pure/health-note.ts';
 import type { ContainerDetails, PortBinding } from '../../../common/ports/engine-api.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
@@ -12,6 +13,7 @@ import { taskLabels } from '../../../common/pure/task-labels.ts';
 /** Converts the engine's inspect result to the container state that the agent uses. */
 export function containerView(details: ContainerDetails): ContainerView {
   const { State: state } = details;
+  const check = state.FailedCheck;
   return {
     taskId: details.Labels[taskLabels.taskId] ?? '',
     containerId: details.Id,
@@ -19,6 +21,7 @@ export function containerView(details: ContainerDetails): ContainerView {
     // Health checks do not run while a container is paused, and unpausing emits an event, so there
     // is no need to poll.
     health: state.Status === 'paused' && state.Health === 'unknown' ? 'starting' : state.Health,
+    failedCheck: check && healthNote(check.ExitCode, check.Output),
     pid: state.Pid,
     exitCode: state.ExitCode,
     error: errorOf(details),

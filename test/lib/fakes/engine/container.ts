@@ -71,6 +71,7 @@ export function newContainer(
 }
 
 export function containerDetails(container: FakeContainer): ContainerDetails {
+  const Output = container.health === 'healthy' ? undefined : container.program.checkOutput;
   return {
     Id: container.id,
     Name: `/${container.name}`,
@@ -84,6 +85,7 @@ export function containerDetails(container: FakeContainer): ContainerDetails {
       StartedAt: formatTime(container.startedAtMs),
       FinishedAt: formatTime(container.finishedAtMs),
       Health: container.health,
+      ...(Output === undefined ? {} : { FailedCheck: { ExitCode: 1, Output } }),
     },
     Labels: container.body.Labels ?? {},
     Ports: container.ports,

@@ -226,7 +226,7 @@ async function events({ engine, query, signal }: Call): Promise<FakeHttpResponse
 }
 
 /**
- * Serves container logs as Docker's multiplexed frames, with a timestamp and details before each
+ * Serves container logs as Docker's multiplexed frames unless it has a TTY, with a timestamp and details before each
  * line.
  */
 async function logs({ engine, parts, query, signal }: Call): Promise<FakeHttpResponse> {
@@ -241,6 +241,7 @@ async function logs({ engine, parts, query, signal }: Call): Promise<FakeHttpRes
     tty: false,
   };
   const stream = await engine.containerLogs(part(parts), options, signal);
+  const hasTerminal = engine.containers().find(({ id }) => id === part(parts))?.body.Tty === true;
   async function* body(): AsyncGenerator<Uint8Array, void> {
     for await (const lines of stream) {
       for (const { source, timestamp, details, text } of lines) {
@@ -248,7 +249,7 @@ async function logs({ engine, parts, query, signal }: Call): Promise<FakeHttpRes
         const header = new Uint8Array(8);
         header[0] = source === 'stderr' ? 2 : 1;
         new DataView(header.buffer).setUint32(4, prefix.length + text.length);
-        yield concatBytes([header, prefix, text]);
+        yield concatBytes(hasTerminal ? [prefix, text] : [header, prefix, text]);
       }
     }
   }
@@ -258,10 +259,11 @@ async function logs({ engine, parts, query, signal }: Call): Promise<FakeHttpRes
 /** Converts container details to the JSON shape of `GET /containers/{id}/json`. */
 function dockerContainer(details: ContainerDetails): unknown {
   const { State: state, Labels, Ports, Networks, Image, ...rest } = details;
-  const { Health: health, ...plain } = state;
+  const { Health: health, FailedCheck: check, ...plain } = state;
+  const Health = { Status: health, ...(check && { FailingStreak: 3, Log: [check] }) };
   return {
     ...rest,
-    State: { ...plain, ...(health === 'none' ? {} : { Health: { Status: health } }) },
+    State: { ...plain, ...(health === 'none' ? {} : { Health }) },
     Config: { Labels, Image },
     NetworkSettings: { Ports, Networks },
   };

@@ -23,6 +23,8 @@ export interface FakeProgram {
    * container with a health check stays `starting`.
    */
   readonly health?: { readonly afterMs: number; readonly status: 'healthy' | 'unhealthy' };
+  /** The output of a health check that fails until the container is healthy. */
+  readonly checkOutput?: string;
 }
 
 /**

@@ -39,3 +39,17 @@ it.each([
 ])('the error of a container that %s', (_, State, error) => {
   expect(containerView(readContainer({ State })).error).toBe(error);
 });
+
+it.each([
+  [1, 'refused\r\n\u001b[2J  twice\n', 'health check output (exit code 1): refused [2J twice'],
+  [-1, '', 'health check output (exit code -1): (none)'],
+  [7, `${'x'.repeat(4000)} end`, `health check output (exit code 7): …${'x'.repeat(496)} end`],
+  [0, 'fine', undefined],
+])('the last check, with exit code %i, becomes one short line', (ExitCode, Output, note) => {
+  const Log = [
+    { ExitCode: 9, Output: 'earlier' },
+    { ExitCode, Output },
+  ];
+  const State = { ...running, Health: { Status: 'starting', Log } };
+  expect(containerView(readContainer({ State })).failedCheck).toBe(note);
+});
