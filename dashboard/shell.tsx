@@ -4,7 +4,7 @@ import { useEffect, useMemo, useRef } from 'preact/hooks';
 
 import { useSession } from './api/session.ts';
 import { useRoute } from './api/use-live.ts';
-import { Page } from './components/page.tsx';
+import { NotFoundPage, Page } from './components/page.tsx';
 import { Sidebar } from './components/sidebar.tsx';
 import { type Cluster, indexCluster } from './model/cluster.ts';
 import { parseRoute, type Route } from './model/route.ts';
@@ -14,6 +14,8 @@ import { NodesPage } from './pages/nodes.tsx';
 import { OverviewPage } from './pages/overview.tsx';
 import { ServicePage } from './pages/service/service.tsx';
 import { ServicesPage } from './pages/services.tsx';
+import { StackPage } from './pages/stack/stack.tsx';
+import { StacksPage } from './pages/stacks.tsx';
 import { TimelinePage } from './pages/timeline.tsx';
 
 /** Some problems begin without an event, such as a certificate that is about to expire. */
@@ -70,12 +72,12 @@ function pageOf({ section, id }: Route, cluster: Cluster): VNode {
   if (section === 'overview') return <OverviewPage cluster={cluster} />;
   if (section === 'timeline') return <TimelinePage />;
   if (section === 'map') return <MapPage cluster={cluster} />;
+  if (section === 'stacks' && id === '') return <StacksPage cluster={cluster} />;
+  if (section === 'stacks') return <StackPage key={id} cluster={cluster} id={id} />;
   if (section === 'services' && id === '') return <ServicesPage cluster={cluster} />;
   if (section === 'services' && service)
     return <ServicePage key={id} cluster={cluster} service={service} />;
   if (section === 'nodes' && id === '') return <NodesPage cluster={cluster} />;
   if (section === 'nodes' && node) return <NodePage key={id} cluster={cluster} node={node} />;
-  return (
-    <Page title="Not found" subtitle="Nothing is at this address. It may have been removed." />
-  );
+  return <NotFoundPage />;
 }

@@ -1,3 +1,4 @@
+import type { ReleaseStart, RollbackRequest } from '../../proto/http/stacks.ts';
 import type { Client } from './client.ts';
 import type { Node, Service } from './docker-objects.ts';
 
@@ -14,6 +15,15 @@ export async function rollBackService(
 ): Promise<void> {
   const query = `version=${Version.Index}&rollback=previous&registryAuthFrom=previous-spec`;
   await client.post(`/services/${ID}/update?${query}`, Spec);
+}
+
+export async function rollBackStack(
+  client: Client,
+  name: string,
+  request: RollbackRequest,
+): Promise<ReleaseStart> {
+  const response = await client.post(`/shoal/stacks/${encodeURIComponent(name)}/rollback`, request);
+  return (await response.json()) as ReleaseStart;
 }
 
 export async function setAvailability(

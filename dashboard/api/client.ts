@@ -28,8 +28,8 @@ export class Client {
     return JSON.parse(await (await this.#send(path, {})).text(), keepDigits) as Body;
   }
 
-  async post(path: string, body: object): Promise<void> {
-    await this.#send(path, { method: 'POST', body: JSON.stringify(body) });
+  async post(path: string, body: object): Promise<Response> {
+    return await this.#send(path, { method: 'POST', body: JSON.stringify(body) });
   }
 
   /** Resolves once the response has begun. */

@@ -41,7 +41,12 @@ export interface Task extends Versioned {
   readonly Slot?: number;
   readonly Spec: TaskSpec;
   readonly DesiredState: string;
-  readonly Status: { readonly State: string; readonly Timestamp: string; readonly Err?: string };
+  readonly Status: {
+    readonly State: string;
+    readonly Timestamp: string;
+    readonly Message?: string;
+    readonly Err?: string;
+  };
 }
 
 export interface Node extends Versioned {

@@ -57,8 +57,11 @@ export function useRoute<Key extends RouteKey & `GET ${string}`>(
   subject?: string,
   pollMs?: number,
 ): Live<ResponseOf<Key>> {
-  const { id = '', query } = input as { id?: string; query?: Record<string, string> };
-  const path = key.slice('GET '.length).replace(':id', encodeURIComponent(id));
+  const { query } = input as { query?: Record<string, string> };
+  const valueOf = (name: string): string => (input as Record<string, string>)[name] ?? '';
+  const path = key
+    .slice('GET '.length)
+    .replaceAll(/:(\w+)/g, (_, name: string) => encodeURIComponent(valueOf(name)));
   return useLive(query ? `${path}?${new URLSearchParams(query)}` : path, subject, pollMs);
 }
 

@@ -2,6 +2,7 @@ import type { VNode } from 'preact';
 
 const paths = {
   overview: 'M4 4h7v9H4zM15 4h5v5h-5zM15 13h5v7h-5zM4 17h7v3H4z',
+  stacks: 'M12 3l8 4.5v9L12 21l-8-4.5v-9zM4 7.5l8 4.5 8-4.5M12 12v9',
   services: 'M12 3l9 5-9 5-9-5zM3 12.5l9 5 9-5M3 16.5l9 5 9-5',
   nodes: 'M4 4h16v7H4zM4 14h16v7H4zM8 7.5h.01M8 17.5h.01',
   map: 'M4 4h4v16H4zM10 4h4v9h-4zM16 4h4v13h-4z',

@@ -32,3 +32,9 @@ export function Page({ title, subtitle, health, actions, children }: PageProps):
     </>
   );
 }
+
+export function NotFoundPage(): VNode {
+  return (
+    <Page title="Not found" subtitle="Nothing is at this address. It may have been removed." />
+  );
+}

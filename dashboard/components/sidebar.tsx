@@ -13,7 +13,7 @@ interface SidebarProps {
   readonly onLogOut: () => void;
 }
 
-const sections: readonly Section[] = ['overview', 'services', 'nodes', 'map', 'timeline'];
+const sections: readonly Section[] = ['overview', 'stacks', 'services', 'nodes', 'map', 'timeline'];
 
 const connections = {
   connecting: { tone: 'idle', label: 'Connecting' },

@@ -86,7 +86,8 @@ function TaskRow({
   of,
 }: Omit<TasksCardProps, 'tasks'> & { readonly task: Task; readonly name: string }): VNode {
   const node = cluster.nodeById.get(task.NodeID ?? '');
-  const { State, Err, Timestamp } = task.Status;
+  const { State, Err, Message = '', Timestamp } = task.Status;
+  const check = /health check output .*/.exec(Message)?.[0];
   // A node that is down cannot report that its tasks have ended.
   const isLost = node?.State === 'down' && State === 'running';
   return (
@@ -98,6 +99,7 @@ function TaskRow({
           <span title={task.ID}>{name}</span>
         )}
         {Err !== undefined && <div class="detail">{Err}</div>}
+        {check !== undefined && <div class="detail">{check}</div>}
       </td>
       <td>
         <Badge health={isLost ? { tone: 'warn', label: 'Node down' } : taskHealth(State)} />

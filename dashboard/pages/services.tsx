@@ -3,14 +3,13 @@ import type { VNode } from 'preact';
 
 import { Badge } from '../components/badge.tsx';
 import { Card, Empty } from '../components/card.tsx';
-import { Bar } from '../components/meter.tsx';
 import { Page } from '../components/page.tsx';
 import { matches, SearchBox } from '../components/search-box.tsx';
+import { ServiceTable } from '../components/service-table.tsx';
 import { useFirst } from '../components/use-first.tsx';
-import { type Cluster, imageOf, type ShownService } from '../model/cluster.ts';
+import type { Cluster, ShownService } from '../model/cluster.ts';
 import { compareNames, count } from '../model/format.ts';
-import { isJob, serviceHealth } from '../model/health.ts';
-import { hrefOf } from '../model/route.ts';
+import { serviceHealth } from '../model/health.ts';
 
 /** All services, grouped by stack. */
 export function ServicesPage({ cluster }: { readonly cluster: Cluster }): VNode {
@@ -37,7 +36,7 @@ export function ServicesPage({ cluster }: { readonly cluster: Cluster }): VNode 
           <Empty>
             {cluster.services.length > 0
               ? 'No service matches.'
-              : 'No services yet. Create one with shoal service create, or docker stack deploy.'}
+              : 'No services yet. Create one with shoal service create, or shoal deploy.'}
           </Empty>
         </div>
       )}
@@ -52,7 +51,6 @@ function Stack({
   readonly name: string;
   readonly services: readonly ShownService[];
 }): VNode {
-  const [shown, more] = useFirst(services, 50);
   const problems = services.filter(({ problem }) => problem !== undefined).length;
   const aside = (
     <>
@@ -62,51 +60,7 @@ function Stack({
   );
   return (
     <Card title={name === '' ? 'Without a stack' : `Stack ${name}`} aside={aside}>
-      <table class="services">
-        <thead>
-          <tr>
-            <th>Service</th>
-            <th>State</th>
-            <th>Replicas</th>
-            <th class="wide">Image</th>
-            <th class="wide">Ports</th>
-          </tr>
-        </thead>
-        <tbody>
-          {shown.map((service) => (
-            <ServiceRow key={service.ID} service={service} />
-          ))}
-        </tbody>
-      </table>
-      {more}
+      <ServiceTable services={services} />
     </Card>
-  );
-}
-
-function ServiceRow({ service }: { readonly service: ShownService }): VNode {
-  const { ID, Name, Mode, Running, Desired, Ports } = service;
-  const health = serviceHealth(service);
-  return (
-    <tr>
-      <td>
-        <a href={hrefOf('services', ID)}>{Name}</a>{' '}
-        {Mode !== 'replicated' && <span class="tag">{Mode}</span>}
-      </td>
-      <td>
-        <Badge health={health} />
-      </td>
-      <td>
-        {isJob(service) ? (
-          <span class="muted">{Running === 0 ? '–' : `${Running} running`}</span>
-        ) : (
-          <span class="meter">
-            {Running} / {Desired}
-            <Bar value={Running} total={Desired} tone={health.tone} />
-          </span>
-        )}
-      </td>
-      <td class="wide mono muted">{imageOf(service)}</td>
-      <td class="wide mono muted">{Ports.join(' ')}</td>
-    </tr>
   );
 }

@@ -42,6 +42,15 @@ async function confirm(verb) {
   await page.getByRole('dialog').waitFor({ state: 'detached' });
 }
 
+async function expectAccessibleAndFitting() {
+  for (const width of [360, 1280]) {
+    await page.setViewportSize({ width, height: 800 });
+    expect(await axeViolations(page)).toEqual([]);
+    const overflowing = `[...document.querySelectorAll('html, .card')].filter((each) => each.scrollWidth > each.clientWidth).length`;
+    expect(await page.evaluate(overflowing)).toBe(0);
+  }
+}
+
 beforeAll(async () => {
   daemon = await MemberDaemon.start('one', '127.0.0.72:24880', undefined, flags);
   daemon.engine.addImage({ reference: 'web:1', program: { lines: ['listening', markup] } });
@@ -105,6 +114,9 @@ test('the overview lists problems, and a service says why its task is pending', 
 test('markup in stack names, labels, errors and log lines stays text', async () => {
   await follow(page, 'Services');
   await page.getByRole('heading', { name: `Stack ${markup}` }).waitFor();
+  await follow(page, 'Stacks', markup);
+  await card('Releases').getByText('No releases').waitFor();
+  expect(await page.locator('main img, main script').count()).toBe(0);
   await follow(page, 'web');
   await card('Labels').getByText(`${markup}=${markup}`).waitFor();
   await page.getByRole('log').getByText(markup).waitFor();
@@ -166,8 +178,58 @@ test('the dialog shows why the server refuses a change', async () => {
   await page.keyboard.press('Escape');
 });
 
+test("a stack's page follows its releases, and rolls back a running and a finished one", async () => {
+  const release = async (Image, number) => {
+    const TaskTemplate = { ContainerSpec: { Image } };
+    const Services = [{ Name: 'api', Spec: { Name: 'blog_api', TaskTemplate } }];
+    const { json } = await daemon.ask('POST', '/shoal/stacks/blog/releases', { Services });
+    expect(json.Release).toBe(number);
+  };
+  const row = (number) =>
+    card('Releases')
+      .getByRole('listitem')
+      .filter({ has: page.getByText(`Release ${number}`, { exact: true }) });
+  const rollBack = async (within, planned) => {
+    await within.getByRole('button', { name: 'Roll back' }).click();
+    await page.getByRole('dialog').getByText('Loading…').waitFor({ state: 'detached' });
+    expect(await page.getByRole('dialog').textContent()).toContain(planned);
+    expect(await axeViolations(page)).toEqual([]);
+    await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
+  };
+  const healthy = { health: { afterMs: 10, status: 'healthy' } };
+  for (const [tag, program] of [
+    [1, healthy],
+    [2, healthy],
+    [3, { checkOutput: markup }],
+  ])
+    daemon.engine.addImage({ reference: `blog:${tag}`, hasHealthcheck: true, program });
+  await release('blog:1', 1);
+  await follow(page, 'Stacks', 'blog');
+  await row(1).getByText('Succeeded').waitFor();
+  await release('blog:2', 2);
+  await row(2).getByText('Succeeded').waitFor();
+
+  await release('blog:3', 3);
+  await card('Release 3').getByText('0 of 1 task running').waitFor();
+  await expectAccessibleAndFitting();
+  await follow(page, 'blog_api');
+  await card('Tasks').getByText(`health check output (exit code 1): ${markup}`).waitFor();
+  await follow(page, 'Stacks', 'blog');
+  await rollBack(card('Release 3'), 'Data is not rolled back');
+  await row(3).getByText('Rolled back', { exact: true }).waitFor();
+
+  await rollBack(row(1), 'blog:2 -> blog:1');
+  await row(4).getByText('Succeeded').waitFor();
+  expect(await row(4).textContent()).toMatch(/current.*returns to release 1 · by .*ada/);
+  expect((await inspect('/services/blog_api')).Spec.TaskTemplate.ContainerSpec.Image).toBe(
+    'blog:1',
+  );
+}, 120_000);
+
 test.each([
   [['Overview']],
+  [['Stacks']],
+  [['Stacks', 'blog']],
   [['Services']],
   [['Services', 'web']],
   [['Services', 'huge']],
@@ -179,14 +241,10 @@ test.each([
   await follow(page, ...links);
   await page.getByText('Loading…').first().waitFor({ state: 'detached' });
   if (links.includes('web')) await page.getByLabel('Filter lines').fill('flood 299');
-  if (links.length > 1) await page.getByRole('img', { name: 'Chart of CPU' }).waitFor();
+  if (links.length > 1 && links[0] !== 'Stacks')
+    await page.getByRole('img', { name: 'Chart of CPU' }).waitFor();
   if (links.includes('huge')) await card('Why tasks are not running').waitFor();
-  for (const width of [360, 1280]) {
-    await page.setViewportSize({ width, height: 800 });
-    expect(await axeViolations(page)).toEqual([]);
-    const overflowing = `[...document.querySelectorAll('html, .card')].filter((each) => each.scrollWidth > each.clientWidth).length`;
-    expect(await page.evaluate(overflowing)).toBe(0);
-  }
+  await expectAccessibleAndFitting();
 });
 
 test('the theme switch overrides the system, also after a reload', async () => {
@@ -345,6 +403,9 @@ test.each(['read-only', 'monitor'])(
       expect(await page.getByRole('main').getByRole('button').allTextContents()).toEqual([]);
       expect(await card('Logs').count()).toBe(role === 'read-only' && links[1] === 'web' ? 1 : 0);
     }
+    await follow(page, 'Stacks', 'blog');
+    await card('Releases').getByText('Release 1', { exact: true }).waitFor();
+    expect(await page.getByRole('main').getByRole('button').allTextContents()).toEqual([]);
     await page.getByRole('button', { name: 'Log out' }).click();
     await page.getByLabel('API token').waitFor();
     expect(await page.evaluate('sessionStorage.length')).toBe(0);

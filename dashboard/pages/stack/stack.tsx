@@ -1,0 +1,53 @@
+import type { VNode } from 'preact';
+
+import type { StackSummary } from '../../../proto/http/stacks.ts';
+import { useRoute } from '../../api/use-live.ts';
+import { releasePollMs, useStacks } from '../../api/use-stacks.ts';
+import { Card, Empty } from '../../components/card.tsx';
+import { NotFoundPage, Page } from '../../components/page.tsx';
+import { ServiceTable } from '../../components/service-table.tsx';
+import type { Cluster } from '../../model/cluster.ts';
+import { count } from '../../model/format.ts';
+import { hrefOf, stackHref } from '../../model/route.ts';
+import { isInProgress, servicesOf, stackHealth } from '../../model/stacks.ts';
+import { ProgressCard } from './progress.tsx';
+import { ReleasesCard } from './releases.tsx';
+
+export function StackPage({
+  cluster,
+  id,
+}: {
+  readonly cluster: Cluster;
+  readonly id: string;
+}): VNode {
+  const { data: stacks, error } = useStacks();
+  if (stacks === undefined) return <Page title="Loading…" subtitle={error} />;
+  const stack = stacks.find(({ Name }) => stackHref(Name) === hrefOf('stacks', id));
+  return stack ? <FoundStack cluster={cluster} stack={stack} /> : <NotFoundPage />;
+}
+
+function FoundStack({
+  cluster,
+  stack,
+}: {
+  readonly cluster: Cluster;
+  readonly stack: StackSummary;
+}): VNode {
+  const { Name: name, Release: latest } = stack;
+  const pollMs = releasePollMs(isInProgress(latest));
+  const details = useRoute('GET /shoal/stacks/:name', { name }, undefined, pollMs);
+  const services = servicesOf(stack, cluster);
+  return (
+    <Page
+      title={name}
+      health={stackHealth(stack, cluster)}
+      subtitle={`Stack of ${count(services.length, 'service')}`}
+    >
+      {latest && isInProgress(latest) && <ProgressCard name={name} release={latest} />}
+      <Card title="Services">
+        {services.length === 0 ? <Empty>No services.</Empty> : <ServiceTable services={services} />}
+      </Card>
+      <ReleasesCard name={name} stack={details} />
+    </Page>
+  );
+}

@@ -1,0 +1,90 @@
+import { useSignal } from '@preact/signals';
+import type { VNode } from 'preact';
+
+import type { StackSummary } from '../../proto/http/stacks.ts';
+import { useStacks } from '../api/use-stacks.ts';
+import { Badge } from '../components/badge.tsx';
+import { Empty } from '../components/card.tsx';
+import { Page } from '../components/page.tsx';
+import { matches, SearchBox } from '../components/search-box.tsx';
+import { TimeAgo } from '../components/time-ago.tsx';
+import { useFirst } from '../components/use-first.tsx';
+import type { Cluster } from '../model/cluster.ts';
+import { compareNames, count } from '../model/format.ts';
+import { stackHref } from '../model/route.ts';
+import { releaseHealth, stackHealth } from '../model/stacks.ts';
+
+export function StacksPage({ cluster }: { readonly cluster: Cluster }): VNode {
+  const search = useSignal('');
+  const { data: stacks, error } = useStacks();
+  const found = (stacks ?? [])
+    .filter((stack) => matches(search.value, stack.Name, stackHealth(stack, cluster).label))
+    .sort((left, right) => compareNames(left.Name, right.Name));
+  const [shown, more] = useFirst(found, 100);
+  const none = stacks?.length
+    ? 'No stack matches.'
+    : 'No stacks yet. Create one with shoal deploy.';
+  return (
+    <Page
+      title="Stacks"
+      subtitle={stacks && count(stacks.length, 'stack')}
+      actions={<SearchBox label="Filter stacks" text={search} />}
+    >
+      <div class="card">
+        {found.length === 0 ? (
+          <Empty>{stacks === undefined ? (error ?? 'Loading…') : none}</Empty>
+        ) : (
+          <table>
+            <thead>
+              <tr>
+                <th>Stack</th>
+                <th>State</th>
+                <th class="wide">Services</th>
+                <th>Latest release</th>
+              </tr>
+            </thead>
+            <tbody>
+              {shown.map((stack) => (
+                <StackRow key={stack.Name} stack={stack} cluster={cluster} />
+              ))}
+            </tbody>
+          </table>
+        )}
+        {more}
+      </div>
+    </Page>
+  );
+}
+
+function StackRow({
+  stack,
+  cluster,
+}: {
+  readonly stack: StackSummary;
+  readonly cluster: Cluster;
+}): VNode {
+  const { Name, Services, Release } = stack;
+  return (
+    <tr>
+      <td class="name">
+        <a href={stackHref(Name)}>{Name}</a>
+      </td>
+      <td>
+        <Badge health={stackHealth(stack, cluster)} />
+      </td>
+      <td class="wide">{Services.length}</td>
+      <td>
+        {Release ? (
+          <>
+            {Release.Number} · {releaseHealth(Release).label}
+            <div class="detail">
+              <TimeAgo time={Release.StartedAt} />
+            </div>
+          </>
+        ) : (
+          <span class="muted">–</span>
+        )}
+      </td>
+    </tr>
+  );
+}
