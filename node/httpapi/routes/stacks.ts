@@ -41,16 +41,7 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
     shoalRoute('GET /shoal/stacks/:name', ({ context, params }) =>
       stacks().get(context, params.name),
     ),
-    rawShoalRoute(
-      'GET /shoal/stacks/:name/logs',
-      (call) =>
-        logReply(parts, call, async (context) => {
-          const stack = await stacks().get(context, call.params.name);
-          const refs = serviceIds(stack, call.query.get('services') ?? '');
-          return { selector: { kind: 'services', refs }, tty: false };
-        }),
-      { deadlineMs: undefined },
-    ),
+    logsRoute(parts),
     shoalRoute('GET /shoal/stacks/:name/releases/:number', ({ context, params }) => {
       if (!/^\d{1,15}$/.test(params.number))
         throw new ShoalError('invalidArgument', 'a release is named by its number');
@@ -93,6 +84,19 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
       slow,
     ),
   ];
+}
+
+function logsRoute(parts: ApiParts): Route {
+  return rawShoalRoute(
+    'GET /shoal/stacks/:name/logs',
+    (call) =>
+      logReply(parts, call, async (context) => {
+        const stack = await parts.control.cluster().stacks.get(context, call.params.name);
+        const refs = serviceIds(stack, call.query.get('services') ?? '');
+        return { selector: { kind: 'services', refs }, tty: false };
+      }),
+    { deadlineMs: undefined },
+  );
 }
 
 /** The ids of the stack's services in a comma-separated list of short or full names; all for an empty list. */

@@ -197,12 +197,8 @@ test("a stack's page follows its releases, and rolls back a running and a finish
     await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
   };
   const healthy = { health: { afterMs: 10, status: 'healthy' } };
-  for (const [tag, program] of [
-    [1, healthy],
-    [2, healthy],
-    [3, { checkOutput: markup }],
-  ])
-    daemon.engine.addImage({ reference: `blog:${tag}`, hasHealthcheck: true, program });
+  for (const [index, program] of [healthy, healthy, { checkOutput: markup }].entries())
+    daemon.engine.addImage({ reference: `blog:${index + 1}`, hasHealthcheck: true, program });
   await release('blog:1', 1);
   await follow(page, 'Stacks', 'blog');
   await row(1).getByText('Succeeded').waitFor();

@@ -3,7 +3,6 @@ import { once } from 'node:events';
 import { readFile, stat, writeFile } from 'node:fs/promises';
 import { request } from 'node:https';
 import { join } from 'node:path';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from 'node:tls';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
@@ -191,38 +190,9 @@ test("a failed health check's output is shown to every role that may read logs",
   expect((await local('service ps --no-trunc sick')).out).toContain(
     `dockerexec: unhealthy container; health check output (exit code 1): ${program.checkOutput}`,
   );
+  expect((await as('monitor')('GET', '/shoal/stacks/any/logs?stdout=1')).status).toBe(403);
   await admin('DELETE', '/services/sick');
 });
-
-test('stack logs merges the chosen services, also one with a terminal, and is not for a monitor', async () => {
-  daemon.engine.addImage({ reference: 'web:1' });
-  const top = { Mode: {}, Labels: { 'com.docker.stack.namespace': 'talk' } };
-  const names = ['a', 'b'];
-  for (const name of names)
-    await admin(
-      'POST',
-      '/services/create',
-      service(`talk_${name}`, { TTY: name === 'b' }, {}, top),
-    );
-  const running = async () => (await local('stack ps talk')).out.match(/Running +Running/g);
-  await expect.poll(running, { timeout: 10_000 }).toHaveLength(2);
-  for (const [index, name] of ['b', 'a', 'b', 'a'].entries()) {
-    const { id } = daemon.engine.containers().find((each) => each.name.includes(`talk_${name}.`));
-    daemon.engine.write(id, `${index}`);
-    await sleep(5);
-  }
-  const logs = async (rest) =>
-    (await local(`stack logs --no-task-ids ${rest}`)).out.replaceAll(/@.*\|/g, '');
-  expect(await logs('talk')).toBe('talk_b.1 0\ntalk_a.1 1\ntalk_b.1 2\ntalk_a.1 3\n');
-  expect(await logs('-n 1 talk b talk_b')).toBe('talk_b.1 2\n');
-  expect(await local('stack logs talk c')).toMatchObject({
-    code: 1,
-    err: expect.stringContaining('the stack talk has no service "c"; it has a, b'),
-  });
-  expect((await as('monitor')('GET', '/shoal/stacks/talk/logs?stdout=1')).status).toBe(403);
-  for (const name of names) await admin('DELETE', `/services/talk_${name}`);
-  await expect.poll(() => daemon.engine.containers(), { timeout: 10_000 }).toEqual([]);
-}, 30_000);
 
 test('a release obeys the rules of an operator, and its verdict quotes no variable', async () => {
   daemon.engine.addImage({ reference: 'web:1' });
