@@ -191,7 +191,7 @@ test("a stack's page follows its releases, and rolls back a running and a finish
       .filter({ has: page.getByText(`Release ${number}`, { exact: true }) });
   const rollBack = async (within, planned) => {
     await within.getByRole('button', { name: 'Roll back' }).click();
-    await page.getByRole('dialog').getByText('Loading…').waitFor({ state: 'detached' });
+    await page.locator('dialog [name=basis]').waitFor({ state: 'attached' });
     expect(await page.getByRole('dialog').textContent()).toContain(planned);
     expect(await axeViolations(page)).toEqual([]);
     await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
@@ -214,7 +214,7 @@ test("a stack's page follows its releases, and rolls back a running and a finish
   await rollBack(card('Release 3'), 'Data is not rolled back');
   await row(3).getByText('Rolled back', { exact: true }).waitFor();
 
-  await rollBack(row(1), 'blog:2 -> blog:1');
+  await rollBack(row(1), 'blog:2 → blog:1');
   await row(4).getByText('Succeeded').waitFor();
   expect(await row(4).textContent()).toMatch(/current.*returns to release 1 · by .*ada/);
   expect((await inspect('/services/blog_api')).Spec.TaskTemplate.ContainerSpec.Image).toBe(
