@@ -15,7 +15,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, type Step } from '../slot/chunks.ts';
 import { createTask, putDesired, readDesired, readNode, readServiceSpec } from '../slot/drafts.ts';
-import { revisionOfNewSlots } from '../slot/kept-revision.ts';
+import { revisionOnNode } from '../slot/kept-revision.ts';
 import { parseKey, serviceKey, slotKeyOf } from '../slot/keys.ts';
 import { slotIn, slotsOf, type Slot } from '../slot/slot.ts';
 import { Freshness } from '../slot/freshness.ts';
@@ -147,7 +147,7 @@ function stepOf(
     service,
     slot,
     // Only a new spec may start again where the restart policy has given up.
-    revision: isSpent(slot) ? undefined : revisionOfNewSlots(view, service),
+    revision: isSpent(slot) ? undefined : revisionOnNode(view, service, slot),
     clusterMs: now.clusterMs,
     desired: step.isWaiting ? wait : { state: TaskState.running },
   });

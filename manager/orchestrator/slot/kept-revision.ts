@@ -3,12 +3,14 @@ import { Table, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { allocationHold } from '../../allocator/allocation-hold.ts';
 import { attachmentsOf } from '../../allocator/attachments.ts';
+import { firstSlotOf, isBound, usesOfSlot, usesOfSpec } from '../../homes/mounts.ts';
 import { hasRun, isInRollback, updateHold } from '../../specs/dependencies.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
 import { lastPlaced } from '../../specs/succession.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import type { Slot } from './slot.ts';
 
 /** Returns the outdated `revision` if a replacement of its tasks keeps it, or undefined if that gets the current spec. */
 export function keptRevision(
@@ -21,11 +23,12 @@ export function keptRevision(
     (isPaused(service) || isHeld(view, service)) &&
     !isInRollback(view, service) &&
     hasRun(view, revision) &&
-    isComplete(view, revision.spec);
+    isComplete(view, revision.spec) &&
+    keepsVolumes(service, revision.spec);
   return isKept ? revision : undefined;
 }
 
-/** Returns the outdated revision that a new replica, or a global service's task on a new node, gets; undefined for the current spec. */
+/** Returns the outdated revision that a new replica gets; undefined for the current spec. */
 export function revisionOfNewSlots(
   view: StoreView,
   service: ServiceRow,
@@ -41,6 +44,17 @@ export function revisionOfNewSlots(
   const running = old.filter((task) => isLive(task) && task.reportedState === TaskState.running);
   const model = lastPlaced(running) ?? lastPlaced(old);
   return model && keptRevision(view, service, model.revision);
+}
+
+/** As `revisionOfNewSlots`, for a global service. A node that has run the current spec keeps it, because its data may have been migrated. */
+export function revisionOnNode(
+  view: StoreView,
+  service: ServiceRow,
+  { tasks }: Slot,
+): SpecRevisionRow | undefined {
+  const last = lastPlaced(tasks);
+  const isUpdated = last !== undefined && !isOutdated(service, last.revision);
+  return isUpdated ? undefined : revisionOfNewSlots(view, service);
 }
 
 function isOutdated({ job, current }: ServiceRow, { spec }: SpecRevisionRow): boolean {
@@ -64,4 +78,20 @@ function isComplete(view: StoreView, spec: ServiceSpec): boolean {
     configs.every(({ id }) => view.row(Table.configs, id) !== undefined) &&
     attachmentsOf(view, spec).kind === 'networks'
   );
+}
+
+/**
+ * Tasks get their volume policy and their number from the current spec. Those say nothing about a
+ * volume that it mounts differently or not at all, so old tasks could leave the home or share it.
+ */
+function keepsVolumes(service: ServiceRow, spec: ServiceSpec): boolean {
+  const slot = firstSlotOf(spec) ?? 1;
+  const current = usesOfSlot(service, slot);
+  return usesOfSpec({ serviceId: service.id, spec, slot }, spec)
+    .filter(isBound)
+    .every(({ name, isOfSlot, isReadOnly }) =>
+      current.some(
+        (use) => use.name === name && use.isOfSlot === isOfSlot && (isReadOnly || !use.isReadOnly),
+      ),
+    );
 }

@@ -67,6 +67,24 @@ describe('a new single replica', () => {
     expect(rig.live('db')).toMatchObject({ nodeId: 'n1', reportedState: TaskState.running });
   });
 
+  test.each([
+    ['changes the image', { image: 'db:2' }, ['1@n1']],
+    ['drops the volume', { mounts: [] }, []],
+    ['gives each replica its own', { mounts: ['data{{.Task.Slot}}'], replicas: 3 }, []],
+    ['adds readers', { mounts: ['data:ro'], replicas: 3 }, []],
+  ])('is the only writer, at its home, while an update that %s waits', (_, change, running) => {
+    const rig = withDatabase({ labels: exclusive });
+    const { id } = rig.live('db');
+    const labels = { ...(change.mounts?.length !== 0 && exclusive), 'shoal.depends-on': 'absent' };
+    rig.change('db', { ...change, labels });
+    expect(rig.running('db')).toEqual(['1@n1']);
+    rig.report(rig.view.task(id), TaskState.failed);
+    rig.run(10_000);
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.run(300_000);
+    expect(rig.running('db')).toEqual(running);
+  });
+
   test('waits for the task of a removed service with the same volume', () => {
     const rig = withDatabase();
     rig.slowToStop.add('n1');

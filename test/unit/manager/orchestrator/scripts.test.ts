@@ -78,6 +78,9 @@ describe('update', () => {
   test('a paused update leaves the old replicas their spec', async () => {
     await runScript('update/paused.txt');
   });
+  test('a paused update takes no node of a global service back to the old spec', async () => {
+    await runScript('update/paused-global.txt');
+  });
   test('it stops no task while the new one would get no address or port', async () => {
     await runScript('update/allocation.txt');
   });
