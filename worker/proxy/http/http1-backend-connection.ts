@@ -28,7 +28,6 @@ export interface ConnectionPool {
   closed(connection: Http1BackendConnection): void;
 }
 
-/** Some servers ignore the body of these methods and would read it as the next request, so a connection that carried one is not reused. */
 const usuallyBodiless: ReadonlySet<string> = new Set(['GET', 'HEAD', 'OPTIONS', 'TRACE']);
 
 /** An HTTP/1.1 connection to a task, which carries one request at a time. It is reused only after a complete request and an exact response. */
@@ -201,7 +200,7 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
     const trailers = this.#body?.trailers ?? '';
     const request = this.#request;
     const isClean = isExact && this.#unsentBytes === 0;
-    const hadOddBody = request?.bodyLength !== 0 && usuallyBodiless.has(request?.method ?? '');
+    const hadOddBody = request !== undefined && hasOddBody(request);
     const isReusable =
       this.#response?.keepsAlive === true && !hadOddBody && !this.#writer.isBlocked;
     this.#owner = undefined;
@@ -221,6 +220,11 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
     this.abort();
     owner?.attemptFailed(failure);
   }
+}
+
+/** Some servers skip such a body and would read it as the next request, so a connection that carried one is not reused. */
+function hasOddBody({ method, bodyLength, upgrade }: RequestHead): boolean {
+  return bodyLength !== 0 && (usuallyBodiless.has(method) || upgrade !== '');
 }
 
 /** Returns the header lines that describe this hop: the body's framing and the upgrade. */

@@ -248,6 +248,19 @@ describe('a request', () => {
     expect(stage.task.text).not.toContain('other.test');
   });
 
+  it.each([
+    ['a GET', head('GET /', 'Content-Length: 2')],
+    [
+      'a declined upgrade',
+      head('POST /', 'Content-Length: 2', 'Connection: Upgrade', 'Upgrade: a'),
+    ],
+  ])('never follows the body of %s, which a task may read as a request', async (_, first) => {
+    await using stage = await Stage.start(1);
+    const client = await stage.send(`${first}ok${head()}`);
+    const connections = new Set(stage.arrivals.map(({ peer }) => peer));
+    expect([statuses(client), connections.size]).toEqual([[200, 200], 2]);
+  });
+
   it('gets a challenge response only for the exact host and token (N77)', async () => {
     await using stage = await Stage.start(0);
     const challenges = [
