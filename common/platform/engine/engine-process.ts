@@ -7,7 +7,7 @@ const list = { type: 'string', multiple: true } as const;
 const flags = { dns: list, 'dns-search': list, 'dns-opt': list, 'config-file': list } as const;
 
 /**
- * The `dockerd` in this process's network and pid namespaces. The engine's API does not report its
+ * Root's `dockerd` in this process's network and pid namespaces. The engine's API does not report its
  * DNS settings, so they are read from its command line and its configuration file.
  */
 export class EngineProcess {
@@ -43,7 +43,11 @@ export class EngineProcess {
       readlinkSync(`${this.#proc}/self/ns/${kind}`);
     const isNamed = (): boolean =>
       readFileSync(`${this.#proc}/${pid}/comm`, 'utf8').startsWith('dockerd');
-    return attempt(() => isNamed() && isShared('net') && isShared('pid')) === true;
+    // Any user can give a process this name and these flags, even one of a setuid program.
+    const isGenuine = (): boolean =>
+      /^Uid:\s+0\s/m.test(readFileSync(`${this.#proc}/${pid}/status`, 'utf8')) &&
+      /\/dockerd[^/]*$/.test(readlinkSync(`${this.#proc}/${pid}/exe`));
+    return attempt(() => isNamed() && isShared('net') && isShared('pid') && isGenuine()) === true;
   }
 }
 
