@@ -6,7 +6,7 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import { newServiceSpec, type ServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import type { Call } from '../call.ts';
 import { privilegedSetting } from './operator-spec.ts';
-import { borrowedVolume, guardedVolumes, localNetworkIds } from './operator-volumes.ts';
+import { borrowedVolume, guardedVolumes, localNetworkIds, volumesOf } from './operator-volumes.ts';
 import { requireRole } from './require-role.ts';
 
 /**
@@ -20,7 +20,8 @@ export async function authorizeSpec(
   spec: ServiceSpec,
 ): Promise<ServiceSpec> {
   if (call.caller.role === 'admin') return spec;
-  refuse(call, privilegedSetting(spec) ?? (await borrowedVolume(api, call.context, spec)));
+  const volumes = volumesOf(spec).map(({ source }) => source);
+  refuse(call, privilegedSetting(spec) ?? (await borrowedVolume(api, call.context, volumes)));
   if (spec.task === undefined) return spec;
   const networks = [];
   for (const attachment of spec.task.networks) {
@@ -90,6 +91,13 @@ export async function authorizeRemoval(api: ClusterApi, call: Call, ref: string)
   if (volume !== undefined)
     requireRole(call.caller, 'admin', `removing a privileged service with the volume ${volume}`);
   return service.meta.id;
+}
+
+/** Checks that the caller may put files into a volume, as a service that mounts it could. @throws ShoalError `permissionDenied` */
+export async function authorizeSeed(api: ClusterApi, call: Call, volume: string): Promise<void> {
+  if (call.caller.role === 'admin') return;
+  const borrowed = await borrowedVolume(api, call.context, [volume]);
+  if (borrowed !== undefined) requireRole(call.caller, 'admin', `filling ${borrowed}`);
 }
 
 /** After an unfinished update, an automatic rollback restores the spec of the old tasks, which may be older than the previous spec. */

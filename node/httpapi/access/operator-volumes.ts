@@ -4,15 +4,14 @@ import { type Mount, MountType, type ServiceSpec } from '../../../proto/gen/spec
 import { isPrivilegedMount, privilegedSetting } from './operator-spec.ts';
 
 /**
- * Names a volume of `spec` that belongs to a privileged service, or that maps a host path on some node. Undefined if there is none.
+ * Names a volume among `wanted` that belongs to a privileged service, or that maps a host path on some node. Undefined if there is none.
  * The nodes' reports may lag, so the task's node checks for a host path again.
  */
 export async function borrowedVolume(
   api: ClusterApi,
   context: RequestContext,
-  spec: ServiceSpec,
+  wanted: readonly string[],
 ): Promise<string | undefined> {
-  const wanted = volumesOf(spec).map(({ source }) => source);
   if (wanted.length === 0) return undefined;
   const local = await localNetworkIds(api, context);
   for (const other of await api.listServices(context, new Map(), false)) {
@@ -58,7 +57,7 @@ export async function localNetworkIds(
   return new Set(networks.filter(({ spec }) => !isOverlay(spec)).map(({ meta }) => meta.id));
 }
 
-function volumesOf(spec: ServiceSpec | undefined): readonly Mount[] {
+export function volumesOf(spec: ServiceSpec | undefined): readonly Mount[] {
   const mounts = spec?.task?.container?.mounts ?? [];
   return mounts.filter(({ type, source }) => type === MountType.volume && source !== '');
 }

@@ -3,6 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { maxTreeBytes } from '../../../common/pure/file-tree.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { Semaphore } from '../../../common/run/semaphore.ts';
+import { authorizeSeed } from '../access/operator-services.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { shoalRoute, type ShoalCall } from '../shoal-route.ts';
@@ -36,9 +37,11 @@ export function treeRoutes({ control, clock }: ApiParts): readonly Route[] {
     shoalRoute('GET /shoal/seeds', ({ query, context }) =>
       control.cluster().trees.seedState(context, query.get('name') ?? ''),
     ),
-    shoalRoute('POST /shoal/seeds', async ({ body, context }) => {
-      const fields = await body();
-      await control.cluster().trees.seed(context, fields.text('Volume'), fields.text('Hash'));
+    shoalRoute('POST /shoal/seeds', async (call) => {
+      const fields = await call.body();
+      const [api, volume] = [control.cluster(), fields.text('Volume')];
+      await authorizeSeed(api, call, volume);
+      await api.trees.seed(call.context, volume, fields.text('Hash'));
     }),
   ];
 }

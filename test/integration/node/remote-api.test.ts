@@ -112,7 +112,7 @@ describe('every route of the route table', () => {
   test.each(['read-only', 'monitor'])('lets a %s token read and change nothing', async (role) => {
     const isWithheld = (path) => role === 'monitor' && /^\/(secrets|configs)|\/logs$/.test(path);
     const hidden =
-      /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|registries|tokens|volumes\/repository))/;
+      /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|seeds|registries|tokens|volumes\/repository))/;
     for (const { method, path, target } of routes) {
       const status = await statusOf(method, target, { token: tokens[role] });
       const mayRead = ['GET', 'HEAD'].includes(method) && !hidden.test(path) && !isWithheld(path);
@@ -375,6 +375,8 @@ test('an operator cannot free the volume of a privileged service', async () => {
   const onHost = service('on-host', volume('code'), { Networks: [{ Target: 'host' }] });
   await admin('POST', '/services/create', onHost);
   expect((await mount('code')).status).toBe(403);
+  const seed = await operator('POST', '/shoal/seeds', { Volume: 'code', Hash: '0'.repeat(64) });
+  expect([seed.status, seed.json.message]).toEqual([403, expect.stringContaining('on-host')]);
   await admin('POST', '/services/create', service('binds', bind));
   expect((await operator('DELETE', '/services/binds')).status).toBe(200);
 });
