@@ -11,6 +11,7 @@ import { lockMs } from '../../../../manager/controlapi/stacks/staging.ts';
 import { clusterSamples } from '../../../../manager/metrics/cluster-samples.ts';
 import { releaseFindings } from '../../../../manager/problems/releases.ts';
 import { steadyMs } from '../../../../manager/releases/condition.ts';
+import { isLive } from '../../../../manager/store/task-state.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import {
   newSeed,
@@ -140,6 +141,31 @@ describe.each([false, true])('a release (a new leader at every step: %s)', (lose
     expect([specs(), rig.running()]).toEqual([before, running]);
     expect(rig.names('networks')).toEqual(['ingress', 'shop_default']);
     expect(rig.names('secrets')).toHaveLength(1);
+  });
+
+  it('restores every replica when old ones die while the failed update is paused', async () => {
+    const rig = new ReleasesRig();
+    const project = (tag) => ({
+      migrate: { image: `migrate:${tag === 'crash' ? 2 : 1}`, restart: 'no' },
+      web: {
+        image: `web:${tag}`,
+        depends_on: { migrate: on('completed_successfully') },
+        deploy: { replicas: 3, update_config: { parallelism: 1 } },
+      },
+    });
+    await rig.deploy(project(1));
+    rig.onReport = () => {
+      if (rig.started.at(-1) !== 'web web:crash') return;
+      for (const task of rig.tasks(rig.named('web').id))
+        if (task.reportedState === TaskState.running) rig.report(task, TaskState.failed);
+    };
+    const { State } = await rig.deploy(project('crash'));
+    rig.run(60_000);
+    expect([State, rig.running()]).toEqual(['rolled-back', Array(3).fill('web web:1')]);
+    expect(rig.started.filter((one) => one === 'web web:crash')).toHaveLength(1);
+    rig.report(rig.tasks(rig.named('web').id).findLast(isLive), TaskState.failed);
+    rig.run(60_000);
+    expect(rig.running()).toHaveLength(3);
   });
 
   it('returns to an earlier release without running its jobs', async () => {
