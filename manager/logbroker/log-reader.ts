@@ -18,7 +18,7 @@ import type { LogSink } from './log-sink.ts';
 import { TaskRead } from './task-read.ts';
 import { logNodeMs, maxLogReads } from './limits.ts';
 
-/** While this many bytes wait to be merged, a reader opens no further task's history. */
+/** While this many bytes wait to be merged, a reader opens no further task's log. */
 const maxMergeBytes = 8_388_608;
 
 /** The services or the task whose logs are read. */
@@ -244,7 +244,7 @@ export class LogReader implements LogSink {
         this.#tellOfLimit(task);
         break;
       }
-      if (!this.#options.follow && this.#lines.bytes >= maxMergeBytes) break;
+      if (this.#lines.bytes >= maxMergeBytes) break;
       this.#waiting.delete(taskId);
       if (task !== undefined) this.#read(task);
     }
