@@ -10,6 +10,8 @@ interface ActionProps {
   /** The text of the button that opens the dialog, and of the one that confirms it. */
   readonly verb: string;
   readonly subject: string;
+  /** Another text for the button that opens the dialog. */
+  readonly label?: string | undefined;
   readonly isPrimary?: boolean;
   readonly run: (form: FormData) => Promise<void>;
   readonly children: ComponentChildren;
@@ -30,7 +32,7 @@ export function Action(props: ActionProps): VNode | null {
         class={props.isPrimary ? 'primary' : ''}
         onClick={() => (opened.value = props)}
       >
-        {props.verb}
+        {props.label ?? props.verb}
       </button>
       {opened.value && <Dialog action={opened.value} onClose={() => (opened.value = undefined)} />}
     </>

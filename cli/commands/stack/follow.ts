@@ -1,4 +1,5 @@
 import { concatBytes } from '../../../common/pure/bytes.ts';
+import { withHealthNote } from '../../../common/pure/health-note.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
 import { textAt } from '../../render/json-fields.ts';
@@ -142,8 +143,10 @@ async function printTask(
   const label = printable(`${service}, task ${shortId(taskId)}`);
   try {
     const task = await context.api.call({ method: 'GET', path: apiPath('tasks', taskId) }, signal);
-    const status = [textAt(task, 'Status', 'Message'), textAt(task, 'Status', 'Err')];
-    context.err(`${label}: ${printable(status.filter(Boolean).join(': '))}\n`);
+    const message = textAt(task, 'Status', 'Message');
+    const status = [withHealthNote(message, ''), textAt(task, 'Status', 'Err')];
+    const text = withHealthNote(status.filter(Boolean).join(': '), message);
+    context.err(`${label}: ${printable(text)}\n`);
     const flags = { raw: true, tail: String(logLines) };
     await runServiceLogs(
       { ...context, sinks: { out: sink, err: sink } },

@@ -50,7 +50,7 @@ function Verdict({ release }: { readonly release: ReleaseSummary }): VNode {
       {Failure && <div>{Failure.Cause}</div>}
       {RollbackFailure && <div>The rollback failed too: {RollbackFailure.Cause}</div>}
       <div class="detail">
-        {what} · by {Actor} · <TimeAgo time={release.StartedAt} />
+        {what} · by {Actor.replace(/^user:/, '')} · <TimeAgo time={release.StartedAt} />
       </div>
     </div>
   );

@@ -25,7 +25,12 @@ export function Rollback({ name, to }: RollbackProps): VNode {
     await rollBackStack(client, name, { To: to, Basis, Answers });
   };
   return (
-    <Action verb="Roll back" subject={to ? `${name} to release ${to}` : name} run={run}>
+    <Action
+      label={to ? `Roll back to ${to}` : undefined}
+      verb="Roll back"
+      subject={to ? `${name} to release ${to}` : name}
+      run={run}
+    >
       <p>Data is not rolled back, and no job runs.</p>
       <Plan name={name} to={to} />
     </Action>
