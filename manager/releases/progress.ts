@@ -8,6 +8,7 @@ import {
   type ReleaseFault,
 } from '../../proto/gen/objects.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
+import { isSameVersion } from '../specs/same-container.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { PartRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
@@ -45,7 +46,11 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     const awaits = isWritten ? undefined : dependsOn.find((on) => !holds(on, judged.get(on.name)));
     const hasSpec = isWritten || (isUnchanged && awaits === undefined);
     const runsJobs = release.rollbackTo === 0;
-    const condition = hasSpec ? judge(view, { part, service, runsJobs, nowMs }) : undefined;
+    const judgement = hasSpec ? judge(view, { part, service, runsJobs, nowMs }) : undefined;
+    const condition =
+      isWritten && isUndone(part, service)
+        ? failed('someone rolled it back during the release')
+        : judgement;
     const isNeeded = isNeededBy(demands.get(name) ?? [], service, condition);
     judged.set(name, { part, service, condition, awaits, isNeeded });
   }
@@ -68,6 +73,20 @@ export function restorationOf(view: StoreView, release: Release, nowMs: number):
     judged.set(part.spec.name, { part, service, condition, awaits, isNeeded: true });
   }
   return [...judged.values()];
+}
+
+/** True when a service that the release has written runs its old version again. */
+function isUndone(
+  { before, spec, statusVersion }: PartRow,
+  service: ServiceRow | undefined,
+): boolean {
+  if (before === undefined || spec.service === undefined || service === undefined) return false;
+  const { current } = service;
+  return (
+    current.version > statusVersion &&
+    isSameVersion(current.spec, before) &&
+    !isSameVersion(spec.service, before)
+  );
 }
 
 interface Subject {

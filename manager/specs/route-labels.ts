@@ -1,3 +1,4 @@
+import { routeSecretName } from '../../common/pure/route-secret-name.ts';
 import {
   isAllowedWord,
   labelError,
@@ -117,7 +118,7 @@ function parseTls(labels: Labels): Pick<HttpRoute, 'tls' | 'tlsSecret'> {
   const word = labelWord(labels, RouteLabel.tls) ?? '';
   if (word === 'off' || word === 'auto' || word === 'internal')
     return { tls: RouteTls[word], tlsSecret: '' };
-  const tlsSecret = word.startsWith('secret:') ? value.trim().slice('secret:'.length).trim() : '';
+  const tlsSecret = routeSecretName(value);
   if (!secretName.test(tlsSecret)) refuse(RouteLabel.tls, value);
   return { tls: RouteTls.secret, tlsSecret };
 }

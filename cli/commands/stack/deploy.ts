@@ -6,7 +6,7 @@ import { renderPlan } from '../../render/stacks.ts';
 import { printable } from '../../render/text.ts';
 import type { DockerHost } from '../build/host.ts';
 import { loadProject } from '../compose-project.ts';
-import { CliError, type CommandContext, usageError } from '../context.ts';
+import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
 import { isNotFound, printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { followRelease } from './follow.ts';
@@ -92,7 +92,8 @@ async function rememberedClasses(
     return await withLostData(context, name, PathClasses, signal);
   } catch (error) {
     if (!isNotFound(error)) throw error;
-    if (String(error).includes('page not found'))
+    // Every released version answers so for a route that it lacks.
+    if (error instanceof DaemonError && error.detail === 'page not found')
       throw new CliError(
         'this manager cannot deploy Compose projects: upgrade it to 0.3.0 or later',
       );

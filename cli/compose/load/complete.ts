@@ -1,4 +1,6 @@
 // Adds what a project's files leave implied, and drops what its profiles do not use.
+import { RouteLabel } from '../../../common/pure/labels.ts';
+import { routeSecretName } from '../../../common/pure/route-secret-name.ts';
 import type { Discovery } from './discover.ts';
 import type { Variables } from './interpolate.ts';
 import { references, type Sources } from './sources.ts';
@@ -46,9 +48,23 @@ export function completeProject(tree: Tree, found: Discovery, sources: Sources):
   return result;
 }
 
-/** Drops the resources that no service uses. */
+/** Where a service can name the secret of its route. */
+const tlsKeys = [
+  ['x-shoal', 'route', 'tls'],
+  ['x-shoal', 'route.tls'],
+  ['labels', RouteLabel.tls],
+  ['deploy', 'labels', RouteLabel.tls],
+];
+
+/** Drops the resources that no service uses. Unlike Compose, it keeps a secret that a route names. */
 export function withoutUnused(tree: Tree): Tree {
-  const uses = [...entriesOf(treeAt(tree, 'services')).values()].flatMap(usesOf);
+  const uses = [...entriesOf(treeAt(tree, 'services')).values()].flatMap((service) => [
+    ...usesOf(service),
+    ...tlsKeys.map((keys) => ({
+      section: 'secrets',
+      name: routeSecretName(textAt(service, ...keys)),
+    })),
+  ]);
   const prune = (result: Tree, section: ResourceSection): Tree => {
     const used = new Set(uses.filter((use) => use.section === section).map((use) => use.name));
     return change(result, section, (all) => ({

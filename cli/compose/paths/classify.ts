@@ -85,6 +85,11 @@ function classifyContent(disk: ProjectDisk, real: string, names: readonly string
     : { pathClass: 'data', reason: `it contains ${JSON.stringify(sign)}`, isGuess: true };
 }
 
+/** True for a writable copy in which a container may keep data: a database file, or a directory outside /etc. */
+export function mayHoldData(path: string, isFile: boolean, target: string): boolean {
+  return isFile ? dataFile.test(path) : !target.startsWith('/etc/');
+}
+
 function refusal(message: string): ShoalError {
   return new ShoalError('invalidArgument', message);
 }

@@ -13,6 +13,8 @@ export interface PackedTree {
   readonly hash: string;
   readonly archive: Uint8Array;
   readonly files: number;
+  /** True if the root is a single file. */
+  readonly isFile: boolean;
   /** Sockets, pipes and devices, which are left out. */
   readonly skipped: readonly string[];
 }
@@ -60,7 +62,13 @@ export function packTree(disk: ProjectDisk, root: string, options: PackOptions):
   });
   const archive = encodeTree(entries);
   const files = entries.filter(({ kind }) => kind === 'file').length;
-  return { hash: disk.sha256(archive), archive, files, skipped };
+  return {
+    hash: disk.sha256(archive),
+    archive,
+    files,
+    isFile: entries[0]?.kind === 'file',
+    skipped,
+  };
 }
 
 function refusal(message: string): ShoalError {

@@ -6,7 +6,13 @@ import type { ComposeModel, ComposeMount } from '../model.ts';
 import { Place, type Finding } from '../translate/findings.ts';
 import { literal, pathVolumeName } from '../translate/names.ts';
 import type { ProjectFacts, ProjectMount } from '../translate/scope.ts';
-import { classifyPath, lostData, type Classified, type PathClass } from './classify.ts';
+import {
+  classifyPath,
+  lostData,
+  mayHoldData,
+  type Classified,
+  type PathClass,
+} from './classify.ts';
 import { isWithin, relativePath, type ProjectDisk } from './disk.ts';
 import { packTree, type PackedTree, type PackOptions } from './pack.ts';
 import { projectUses, type ProjectSource, type Use } from './uses.ts';
@@ -52,18 +58,18 @@ export function readProjectPaths(
     }
   };
 
-  for (const source of [...new Set(uses.map((use) => use.source))].sort()) {
+  for (const source of sourcesOf(uses, (path) => remembered[shown(path)])) {
     attempt(source, () => {
       const real = realSource(project, disk, source);
       const declared = usesOf(source).find((use) => use.declared)?.declared;
       const before = remembered[shown(source)];
       const isFile = real !== undefined && disk.status(real)?.kind === 'file';
-      if (
-        dataAround(classified, source) !== undefined &&
-        !isFile &&
-        (declared ?? before) === undefined
-      )
-        return;
+      const around = dataAround(classified, source);
+      if (around !== undefined && !isFile && (declared ?? before) === undefined) return;
+      if (around !== undefined && usesOf(around).length > 0)
+        usesOf(source)[0]?.place.changed(
+          `${shown(source)} is kept apart from ${shown(around)}: a mount of ${shown(around)} does not show its files`,
+        );
       const facts = { real, shown: shown(source), declared, remembered: before };
       classified.set(source, classifyPath(disk, { ...facts, isWritten: isWritten(source) }));
     });
@@ -99,6 +105,23 @@ export function readProjectPaths(
     findings,
     projectMount: mountsOf(project.model, uses, paths),
   };
+}
+
+/**
+ * The paths to classify, each after those around it. What an earlier release wrote to a path is in
+ * the volume of the data around it, also if that is no longer mounted.
+ */
+function sourcesOf(uses: readonly Use[], classOf: (path: string) => string | undefined): string[] {
+  const sources = uses.flatMap(({ source, declared }) => {
+    const around = parentsOf(source).findLast((parent) => classOf(parent) === 'data');
+    return (declared ?? classOf(source)) === undefined && around ? [around, source] : [source];
+  });
+  return [...new Set(sources)].sort();
+}
+
+/** Outermost first. */
+function parentsOf(path: string): string[] {
+  return [...path.matchAll(/(?<=.)\//g)].map(({ index }) => path.slice(0, index));
 }
 
 /** Read-only configuration is not remembered: nothing of it is kept on a node. */
@@ -177,7 +200,7 @@ function mountOf(
   { name: stack, services }: ComposeModel,
   service: string,
   { target, read_only: ReadOnly }: ComposeMount,
-  { pathClass, volume, tree }: ProjectPath,
+  { path, pathClass, volume, tree }: ProjectPath,
   subpath: string,
 ): ProjectMount {
   const mount = {
@@ -201,5 +224,11 @@ function mountOf(
   const labels = { [filesLabel]: entry };
   if (volume === undefined) return { labels, hasHome: false };
   const { scale = 1, deploy = {} } = services[service] ?? {};
-  return { mount, labels, hasHome: (deploy.replicas ?? scale) <= 1, hasData: false };
+  const hasHome = (deploy.replicas ?? scale) <= 1;
+  return {
+    mount,
+    labels,
+    hasHome,
+    hasData: hasHome && mayHoldData(path, tree?.isFile === true, target),
+  };
 }

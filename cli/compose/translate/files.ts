@@ -1,8 +1,10 @@
 import { encodeBase64 } from '../../../common/pure/base64.ts';
+import { RouteLabel } from '../../../common/pure/labels.ts';
+import { routeSecretName } from '../../../common/pure/route-secret-name.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import type { ReleaseFile } from '../../../proto/http/release-request.ts';
-import type { ComposeFile } from '../model.ts';
+import type { ComposeFile, ComposeModel } from '../model.ts';
 import type { Place } from './findings.ts';
 import type { ProjectFacts, ServiceScope } from './scope.ts';
 
@@ -31,6 +33,16 @@ function contentOf(file: ComposeFile, facts: ProjectFacts, place: Place): Uint8A
     place.at('environment').refused(`the variable ${file.environment} is not set`);
   }
   return encodeUtf8(file.content ?? '');
+}
+
+/** Gives a secret of the project that a route names the name that it has in the request. */
+export function withRouteSecret(
+  { secrets = {} }: ComposeModel,
+  labels: ReadonlyMap<string, string>,
+): ReadonlyMap<string, string> {
+  const key = routeSecretName(labels.get(RouteLabel.tls));
+  if (!Object.hasOwn(secrets, key)) return labels;
+  return new Map([...labels, [RouteLabel.tls, `secret:${secrets[key]?.name}`]]);
 }
 
 /** Translates a service's `secrets` or `configs`. */

@@ -40,8 +40,9 @@ export class Place {
   ignoreOthers(value: object | null | undefined, handled: string): void {
     const known = handled.split(/\s+/);
     for (const [key, given] of Object.entries(value ?? {})) {
-      if (known.includes(key) || key.startsWith('x-') || !isSet(given)) continue;
-      this.at(key).ignored('it has no effect on a cluster');
+      if (known.includes(key) || !isSet(given)) continue;
+      if (key === 'x-shoal') this.at(key).ignored('it belongs directly in a service');
+      else if (!key.startsWith('x-')) this.at(key).ignored('it has no effect on a cluster');
     }
   }
 

@@ -20,6 +20,15 @@ export function translateHostOptions({ service, place, labels }: ServiceScope): 
     ...(service.gpus ?? []),
     ...(service.deploy?.resources?.reservations?.devices ?? []),
   ];
+  for (const [index, request] of requests.entries()) {
+    const own = service.gpus?.length ?? 0;
+    const here =
+      index < own
+        ? place.at('gpus', index)
+        : place.at('deploy', 'resources', 'reservations', 'devices', index - own);
+    const isPlain = request.capabilities?.every((name) => name === 'gpu') === true;
+    here.ignoreOthers(request, `driver count device_ids ${isPlain ? 'capabilities' : ''}`);
+  }
   devices.push(
     ...requests.flatMap(({ driver, device_ids: ids = [] }) => (driver === 'cdi' ? ids : [])),
   );

@@ -57,7 +57,10 @@ export function translateAttachments(scope: ServiceScope): JsonRecord[] {
     labels.set(ComposeLabel.sticky, 'true');
     return [{ Target: 'host' }];
   }
-  if (mode === 'bridge' || mode === 'default') return [];
+  if (mode === 'bridge' || mode === 'default') {
+    place.at('network_mode').changed('other services reach it only through its published ports');
+    return [];
+  }
   if (mode !== undefined) {
     const kind = mode.replace(/:.*/s, ':');
     place.at('network_mode').refused(`the mode ${kind} is not supported: use networks, or host`);

@@ -9,6 +9,7 @@ import type { JsonRecord } from '../../../proto/http/json.ts';
 import { stackNamespaceLabel, type ReleaseService } from '../../../proto/http/release-request.ts';
 import { translateContainer } from './container.ts';
 import { readExtension } from './extension.ts';
+import { withRouteSecret } from './files.ts';
 import { isSet } from './findings.ts';
 import { translateHostOptions, translateResources } from './host-options.ts';
 import {
@@ -30,8 +31,10 @@ const translatedKeys = `image build platform pull_policy entrypoint command envi
   security_opt sysctls ulimits pid shm_size devices gpus cpus mem_limit mem_reservation
   mem_swappiness memswap_limit pids_limit oom_score_adj`;
 
+const deployKeys = 'mode replicas labels endpoint_mode resources restart_policy placement';
+
 /** Keys that change nothing in a running container, or that the loader has applied. */
-const harmlessKeys = 'attach develop expose profiles env_file label_file';
+const harmlessKeys = 'attach develop expose profiles env_file label_file x-shoal';
 
 /** Keys without which a service would not work, and the values of each that are the default. */
 const refusedKeys: Readonly<Record<string, readonly unknown[]>> = {
@@ -68,6 +71,12 @@ export function translateService(scope: ServiceScope): ReleaseService {
   const mode = translateMode(scope, own);
   const { mounts, hasHome, hasData } = translateMounts(scope);
   const ports = translatePorts(scope);
+  if (labels.has(ComposeLabel.portAddresses) && own.has(ComposeLabel.portAddresses))
+    place
+      .at('ports')
+      .refused(`the label ${ComposeLabel.portAddresses} would replace their addresses: remove it`);
+  const rollouts = mode.isJob ? '' : 'update_config rollback_config';
+  place.at('deploy').ignoreOthers(deploy, `${deployKeys} ${rollouts}`);
   const Image = imageOf(model.name, name, service.image);
   const TaskTemplate = {
     ContainerSpec: {
@@ -101,7 +110,7 @@ export function translateService(scope: ServiceScope): ReleaseService {
     Name: objectName(`${model.name}_${name}`),
     Labels: Object.fromEntries([
       ...labels,
-      ...own,
+      ...withRouteSecret(model, own),
       [stackNamespaceLabel, model.name],
       ['com.docker.stack.image', Image],
     ]),

@@ -1,5 +1,8 @@
+import { RouteLabel } from '../../../common/pure/labels.ts';
+import { routeSecretName } from '../../../common/pure/route-secret-name.ts';
 import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
+import { readExtension } from './extension.ts';
 import { translateFile, type FileKind } from './files.ts';
 import { Place, type Finding } from './findings.ts';
 import { translateNetwork } from './networks.ts';
@@ -36,9 +39,12 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
     return Object.entries(all ?? {}).filter(([key]) => keys.has(key));
   };
   const files = (kind: FileKind): ReleaseFile[] =>
-    used(model[kind], (service) => (service[kind] ?? []).map(({ source }) => source)).map(
-      ([key, file]) => translateFile(file, facts, root.at(kind, key)),
-    );
+    used(model[kind], (service) => [
+      ...(service[kind] ?? []).map(({ source }) => source),
+      ...(kind === 'secrets' ? routeSecrets(service) : []),
+    ]).map(([key, file]) => translateFile(file, facts, root.at(kind, key)));
+  for (const [key, volume] of Object.entries(model.volumes ?? {}))
+    root.at('volumes', key).ignoreOthers(volume, 'name external labels driver driver_opts');
   const request: ReleaseRequest = {
     Services: services.map(([name, service]) =>
       translateService({
@@ -64,4 +70,9 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
     build ? { service, tag: imageOf(model.name, service, image), platform, build } : [],
   );
   return { request, builds, findings };
+}
+
+function routeSecrets({ labels, deploy, 'x-shoal': extension }: ComposeService): string[] {
+  const typed = readExtension(extension, new Place([])).labels.get(RouteLabel.tls);
+  return [routeSecretName(typed ?? deploy?.labels?.[RouteLabel.tls] ?? labels?.[RouteLabel.tls])];
 }

@@ -68,6 +68,7 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
     parts.flatMap(({ spec: { service } }) => [
       ...fileReferences(service?.task?.container).map(({ id }) => id),
       ...(service?.task?.networks ?? []).map(({ target }) => target),
+      service?.route?.tlsSecretId,
     ]),
   );
   for (const { id, spec, removal } of objectsOfStack(view, stack.id)) {

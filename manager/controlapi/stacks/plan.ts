@@ -3,6 +3,7 @@ import type { Project } from '../../../common/ports/stack-api.ts';
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { RouteLabel } from '../../../common/pure/labels.ts';
+import { routeSecretName } from '../../../common/pure/route-secret-name.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { FileReference, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedService, StackPlan } from '../../../proto/http/stacks.ts';
@@ -31,6 +32,9 @@ import {
   type ServicePlan,
   type WantedService,
 } from './plan-service.ts';
+
+/** The change set of a release's verdict also prunes. */
+const removalsMax = 200;
 
 export interface PlanContext extends Omit<ServiceContext, 'planned'>, Naming {
   /** The store without the plan's changes. */
@@ -74,7 +78,8 @@ export function goalOfProject(
     const { spec = service.spec, doubt, isPending } = images.get(service.name) ?? {};
     const notes = doubt?.kind === 'missing' ? draft.errors : draft.warnings;
     if (doubt?.message) notes.push({ Service: service.name, Message: doubt.message });
-    return { ...service, spec: withStored(spec, files, unusable), isImagePending: isPending };
+    const stored = withRouteSecret(withStored(spec, files, unusable), files);
+    return { ...service, spec: stored, isImagePending: isPending };
   });
   return { services, spared: [], prune: project.prune && project.errors.length === 0 };
 }
@@ -98,6 +103,12 @@ function withStored(spec: ServiceSpec, files: StoredFiles, unusable: Set<string>
   };
 }
 
+function withRouteSecret(spec: ServiceSpec, files: StoredFiles): ServiceSpec {
+  const file = files.get(`secret/${routeSecretName(spec.labels.get(RouteLabel.tls))}`);
+  if (file === undefined) return spec;
+  return { ...spec, labels: new Map([...spec.labels, [RouteLabel.tls, `secret:${file.name}`]]) };
+}
+
 export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { draft, stored } = context;
   const wanted = inDependencyOrder(goal.services, draft.errors);
@@ -110,6 +121,10 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { others } = handovers;
   const services = [...members, ...others];
   checkData(draft, stored, services);
+  if (others.filter(({ action }) => action === 'remove').length > removalsMax) {
+    const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;
+    draft.errors.push({ Message });
+  }
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const outcomes = trySchedule(
     draft.view,

@@ -164,3 +164,24 @@ test('local data is uploaded only after a question, and --plan only shows the qu
     new Set(['/shoal/stacks/shop', '/shoal/stacks/shop/plan']),
   );
 });
+
+test('a manager without releases is named as the cause', async () => {
+  daemon.answer('GET /shoal/stacks/shop', { status: 404, json: { message: 'page not found' } });
+  expect(await deploy('')).toMatchObject({ code: 1, err: expect.stringContaining('upgrade it') });
+});
+
+test.for([
+  ['rolled-back', 0, 'root stopped it. The previous release runs again'],
+  ['failed', 1, 'root stopped it. Its services stay in place'],
+  ['rollback-failed', 4, 'Its rollback failed too'],
+])('`stack rollback` stops a release, which ends as %s', async ([state, exitCode, text]) => {
+  const route = 'POST /shoal/stacks/shop/rollback';
+  const Failure = { Service: '', Cause: 'root stopped it', TaskIDs: [] };
+  daemon
+    .answer('GET /shoal/stacks/shop', { json: { Release: { Number: 2, State: 'running' } } })
+    .answer(route, { json: { Plan: { ...plan, Services: [] }, Release: 2 } })
+    .answer(statusRoute, status(state, { Failure }));
+  const { code, out, err } = await runShoal(daemon.host, ['stack', 'rollback', 'shop']);
+  expect([code, out + err]).toEqual([exitCode, expect.stringContaining(text)]);
+  expect(daemon.seen(route).map(({ body }) => body.Basis)).toEqual([undefined, 'b1']);
+});

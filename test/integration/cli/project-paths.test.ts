@@ -183,3 +183,24 @@ test('all bad paths are refused in one run', () => {
     ]
   `);
 });
+
+test('a directory stays in the volume of the data around it when that is no longer mounted', () => {
+  const { read } = project({});
+  const first = read(['data/uploads', 'data']);
+  expect(read(['data/uploads'], { remembered: first.classes }).mounts).toEqual([first.mounts[0]]);
+});
+
+test('a path inside data that has a class of its own is named', () => {
+  const { messages } = project({}).read(['data', 'data/uploads'], {
+    remembered: { './data/uploads': 'data' },
+  });
+  expect(messages).toEqual([
+    './data/uploads is kept apart from ./data: a mount of ./data does not show its files',
+  ]);
+});
+
+test('two tasks never write to a copy that may hold data', () => {
+  const { read } = project({ 'a.conf': 'a', 'app.db': 'b', 'dir/README': 'c' }, ['dir']);
+  const { mounts } = read(['a.conf', 'app.db', 'dir']);
+  expect(mounts.map(({ hasData }) => hasData)).toEqual([false, true, true]);
+});

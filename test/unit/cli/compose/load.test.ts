@@ -48,6 +48,11 @@ describe('a project', () => {
     expect([model.name, directory]).toEqual(['shop', '/shop']);
   });
 
+  test('keeps a secret that only a route names', () => {
+    const text = `${web}    x-shoal: { route: { tls: 'secret:cert' } }\nsecrets: { cert: { file: a }, idle: { file: b } }`;
+    expect(Object.keys(load({ files: { 'compose.yaml': text } }).model.secrets)).toEqual(['cert']);
+  });
+
   test('loads the same from its printed model', () => {
     const { model } = load(readSample('yaml'));
     const text = 'a: $b # "c"\n\u0085';

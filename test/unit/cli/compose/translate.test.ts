@@ -100,6 +100,12 @@ describe('ports', () => {
     expect(spec.endpoint.ports.map((port) => port.publishedPort)).toEqual([80, 15432, 0]);
   });
 
+  test("a label cannot take a port's address away", () => {
+    const ports = [{ target: 1, published: '1', host_ip: '127.0.0.1' }];
+    const labels = { 'shoal.ports.address': '' };
+    expect(translate({ ports, labels }).findings).toEqual(['refused services.app.ports']);
+  });
+
   test('a port on one address and on all is refused', () => {
     const ports = ['127.0.0.1', '0.0.0.0'].map((ip) => ({
       target: 1,
@@ -278,4 +284,37 @@ test('a writable copy ties no replica to a node', () => {
   const volumes = [{ type: 'bind', source: '/p/conf', target: '/conf' }];
   const { spec } = translate({ volumes, deploy: { replicas: 3 } }, {}, given);
   expect(spec.labels.get(VolumeLabel.policy)).toBe('per-node');
+});
+
+test('nested keys without an effect are named', () => {
+  const backup = { 'x-shoal': { backup: { schedule: '@daily' } } };
+  const app = {
+    volumes: [data],
+    network_mode: 'bridge',
+    gpus: [{ capabilities: ['gpu', 'video'], options: { a: 'b' } }],
+    deploy: { ...backup, mode: 'replicated-job', update_config: { parallelism: 2 } },
+  };
+  const driver_opts = { o: 'bind', device: '/srv/data' };
+  const rest = {
+    volumes: { data: { name: 'shop_data', driver_opts, ...backup } },
+    services: { other: { volumes: [data] } },
+  };
+  expect(translate(app, rest).findings.toSorted()).toEqual([
+    'changed services.app.network_mode',
+    'changed services.app.volumes.0',
+    'changed services.other.volumes.0',
+    'ignored services.app.deploy.update_config',
+    'ignored services.app.deploy.x-shoal',
+    'ignored services.app.gpus.0.capabilities',
+    'ignored services.app.gpus.0.options',
+    'ignored volumes.data.x-shoal',
+  ]);
+});
+
+test('data below a path of the system has a home', () => {
+  const paths = ['/var/lib/docker/volumes/old/_data', '/run/media/me/disk'];
+  const { label } = translate({
+    volumes: [...paths, '/var/lib/docker/volumes'].map((path) => bind(path)),
+  });
+  expect(label('volumes.paths')).toBe(paths.join(','));
 });

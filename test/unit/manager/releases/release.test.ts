@@ -335,6 +335,24 @@ describe('the verdict', () => {
     expect(rig.named('web').current.spec.labels.get('by')).toBe('hand');
   });
 
+  it('does not succeed with a service that someone has rolled back', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ web: {}, db: {} });
+    const started = await rig.start({
+      web: { image: 'web:hang', healthcheck },
+      db: { image: 'db:2' },
+    });
+    rig.run();
+    const { id, current } = rig.named('web');
+    await rig.api.updateService(context, id, current.version, current.spec, { rollback: true });
+    const { State, Failure } = await rig.finish(started);
+    expect([State, Failure?.Cause, rig.running()]).toEqual([
+      'rolled-back',
+      'web failed: someone rolled it back during the release',
+      ['db db:1', 'web web:1'],
+    ]);
+  });
+
   it('says so when the old spec does not run either', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ web: {} });
@@ -502,6 +520,42 @@ describe('history and removal', () => {
     rig.newLeader();
     rig.run();
     expect([rig.view.rows(Table.stacks), rig.names('releaseParts')]).toEqual([[], []]);
+  });
+
+  it("serves a route with the project's own secret, and keeps that for a rollback", async () => {
+    const rig = new ReleasesRig();
+    const route = { host: 'shop.example.com', port: 80, tls: 'secret:key' };
+    const deploy = (content) => rig.deploy({ web: { 'x-shoal': { route } } }, secrets(content));
+    const served = () => {
+      const { tlsSecretId } = rig.named('web').current.spec.route;
+      return Buffer.from(rig.view.row(Table.secrets, tlsSecretId).content.data).toString();
+    };
+    await deploy('one');
+    await deploy('two');
+    expect([served(), rig.started]).toEqual(['two', ['web web:1']]);
+    await rig.rollBack();
+    expect(served()).toBe('one');
+  });
+
+  it('prunes no more services than one change set holds', async () => {
+    const rig = new ReleasesRig();
+    const idle = (from, length) =>
+      Object.fromEntries(
+        Array.from({ length }, (_, at) => [`s${from + at}`, { scale: 0, networks: {} }]),
+      );
+    await rig.deploy(idle(0, 1));
+    const { spec } = rig.named('s0').current;
+    for (const name of Object.keys(idle(1, 200)))
+      await rig.api.createService(context, { ...spec, name: `shop_${name}` });
+    const options = { Prune: true };
+    expect((await rig.plan({ web: {} }, { options })).Errors).toEqual([
+      {
+        Message:
+          'a release may remove at most 200 services: first remove some with "shoal service rm"',
+      },
+    ]);
+    await rig.deploy(idle(0, 1), { options });
+    expect(rig.view.services()).toHaveLength(1);
   });
 
   it('prunes only when asked', async () => {
