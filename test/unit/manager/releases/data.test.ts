@@ -1,5 +1,6 @@
 // Releases that change who uses a volume or a host path.
 import { describe, expect, it } from 'vitest';
+import { ShoalError } from '../../../../common/pure/errors.ts';
 import { Table, TaskState } from '../../../../proto/gen/objects.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
@@ -55,6 +56,16 @@ describe.each([false, true])('a renamed service (a new leader at every step: %s)
 });
 
 describe('a plan', () => {
+  it('lets only a caller who may run a service replace it, because a failure restores it', async () => {
+    const rig = new ReleasesRig();
+    const ports = [{ target: 80, published: '8080' }];
+    await rig.deploy({ old: { ports } });
+    rig.caller.authorizeSpec = async ({ name }) => {
+      if (name === 'shop_old') throw new ShoalError('permissionDenied', 'it needs the admin role');
+    };
+    await expect(rig.start({ new: { ports } }, pruning)).rejects.toThrow('old: it needs the admin');
+  });
+
   it('does not start a second writer beside a service that the project no longer has', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ db: mounting('data') }, { volumes });
