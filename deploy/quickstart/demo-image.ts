@@ -4,13 +4,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 
-import { callSocket } from './socket-http.ts';
+import { callSocket, getJson, member } from './socket-http.ts';
 
-/** Name of the demo's image on the local engine. */
-export const demoImage = 'shoal-demo:2';
-
-/** Port that the demo listens on in its container. */
-export const demoPort = 8080;
+/** The image and the volume that demo/compose.yaml names. */
+export const demoImage = 'shoal-demo:3';
+const demoVolume = 'shoal-demo-count';
 
 const run = promisify(execFile);
 const importLimitMs = 120_000;
@@ -22,10 +20,13 @@ export async function hasDemoImage(engineSocket: string): Promise<boolean> {
   return (await callSocket(call)).status === 200;
 }
 
-/** Removes the image. The engine keeps it if one of the user's own containers uses it. */
-export async function removeDemoImage(engineSocket: string): Promise<void> {
-  const path = `/images/${demoImage}`;
-  await callSocket({ socketPath: engineSocket, method: 'DELETE', path, limitMs: 30_000 });
+/** Removes the image and the volume. The engine keeps what one of the user's own containers uses. */
+export async function removeDemoFiles(engineSocket: string): Promise<void> {
+  const id = member(await getJson(engineSocket, `/images/${demoImage}/json`), 'Id');
+  // `shoal push` has given the image a second tag.
+  const tags = typeof id === 'string' ? [id.replace('sha256:', 'shoal-pushed:'), demoImage] : [];
+  for (const path of [...tags.map((tag) => `/images/${tag}`), `/volumes/${demoVolume}`])
+    await callSocket({ socketPath: engineSocket, method: 'DELETE', path, limitMs: 30_000 });
 }
 
 /**
@@ -40,6 +41,9 @@ export async function buildDemoImage(engineSocket: string): Promise<void> {
     await place(image, '/node', node);
     for (const library of await sharedLibraries(node)) await place(image, library, library);
     await place(image, '/demo.ts', join(import.meta.dirname, 'demo', 'main.ts'));
+    // A new volume gets the mode of its mount point, and the counter does not run as root.
+    await mkdir(join(image, 'data'));
+    await chmod(join(image, 'data'), 0o777);
     const archive = join(directory, 'image.tar');
     await run('tar', ['--owner=0', '--group=0', '-C', image, '-cf', archive, '.']);
     await importImage(engineSocket, await readFile(archive));
@@ -67,11 +71,7 @@ async function place(image: string, path: string, source: string): Promise<void>
 
 async function importImage(engineSocket: string, archive: Uint8Array): Promise<void> {
   const [repository = '', tag = ''] = demoImage.split(':');
-  const changes = [
-    'ENTRYPOINT ["/node","/demo.ts"]',
-    `EXPOSE ${String(demoPort)}`,
-    'USER 65534:65534',
-  ];
+  const changes = ['ENTRYPOINT ["/node","/demo.ts"]', 'USER 65534:65534'];
   const query = new URLSearchParams({ fromSrc: '-', repo: repository, tag });
   for (const change of changes) query.append('changes', change);
   const answer = await callSocket({

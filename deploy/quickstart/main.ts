@@ -11,8 +11,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { defaultManagerPort } from '../../common/pure/node-address.ts';
 import { daemonPid, isDaemonUp, startDaemon, stopDaemon } from './daemon.ts';
 import { printDashboard, recordApiAddress } from './dashboard.ts';
-import { buildDemoImage, demoImage, hasDemoImage, removeDemoImage } from './demo-image.ts';
-import { type Demo, demoNames, ensureDemoStack } from './demo-stack.ts';
+import { buildDemoImage, demoImage, hasDemoImage, removeDemoFiles } from './demo-image.ts';
+import { type Demo, deployDemo } from './demo-stack.ts';
 import {
   advertiseAddress,
   isFreePort,
@@ -32,15 +32,16 @@ async function start(settings: Settings): Promise<void> {
     say(`Building the image ${demoImage} from this machine's Node, without a registry`);
     await buildDemoImage(settings.engineSocket);
   }
-  const demo = await ensureDemoStack(settings);
+  await shoal(settings, ['push', demoImage]);
+  const demo = await deployDemo(settings);
   const seen = await awaitAnswers(demo);
   say('', `The demo answers at http://localhost:${String(demo.port)}. Its replicas say:`, '');
   say(...seen.map((line) => `    ${line}`));
   if (demo.hasCounter) {
     say(
       '',
-      `Each replica found the counter by its name on the overlay network ${demoNames.network},`,
-      `and sent it the token from the secret ${demoNames.secret}.`,
+      'Each replica found the counter by its name on an overlay network, and sent it the token',
+      'from a secret. The counter keeps its count in a volume.',
     );
   }
   printDashboard(settings);
@@ -136,25 +137,24 @@ async function stop(settings: Settings): Promise<void> {
   if (member(info, 'Swarm', 'LocalNodeState') !== 'inactive')
     await shoal(settings, ['leave', '--force']);
   await stopDaemon(settings);
-  await removeDemoImage(settings.engineSocket);
+  await removeDemoFiles(settings.engineSocket);
   rmSync(settings.dataRoot, { recursive: true, force: true });
   say(`Stopped the daemon and removed ${settings.dataRoot}`);
 }
 
 function printNext(settings: Settings, { port, hasCounter }: Demo): void {
-  const { stack, web, counter } = demoNames;
   const command = commandName(settings);
   const url = `http://localhost:${String(port)}`;
   const withCounter: readonly (readonly [string, string])[] = [
-    [`${command} service update --force ${counter}`, 'a new counter task; its name still works'],
+    ['DEMO_WORD=guest npm start', 'a new release replaces the counter; its count stays'],
+    [`${command} stack rollback demo`, 'back to the release before'],
   ];
   const lines: readonly (readonly [string, string])[] = [
     [`curl ${url}`, 'a few times: the replicas take turns'],
-    [`${command} service ps ${web}`, 'the replicas, what they do, and what they did before'],
-    [`${command} service scale ${web}=6`, 'more of them, or fewer'],
+    [`${command} stack ps demo`, 'the tasks, what they do, and what they did before'],
+    [`${command} service scale demo_web=6`, 'more of them, or fewer'],
     [`curl ${url}/exit`, 'one replica ends; another takes its place'],
     ...(hasCounter ? withCounter : []),
-    [`${command} service inspect --pretty ${web}`, 'its secret, network and port'],
     [
       `kill -9 ${String(daemonPid(settings) ?? 'PID')}; curl ${url}`,
       'even without the daemon; npm start brings it back',
@@ -162,7 +162,7 @@ function printNext(settings: Settings, { port, hasCounter }: Demo): void {
     [`${command} join-token worker`, 'what another machine needs to join'],
     [`${command} status`, 'all of it on one page'],
     [
-      `docker -H unix://${settings.socketPath} stack services ${stack}`,
+      `docker -H unix://${settings.socketPath} stack services demo`,
       "Docker's own client works, too",
     ],
     ['npm run stop', 'removes the demo, the swarm and the daemon'],

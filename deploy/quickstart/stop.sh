@@ -1,5 +1,5 @@
 #!/bin/sh
-# Removes what start.sh made: the demo and its image, the swarm with all its services, networks and kernel state,
+# Removes what start.sh made: the demo with its image and volume, the swarm with all its services, networks and kernel state,
 # the daemon and its data root. The packages stay.
 set -u
 cd "$(dirname "$0")/../.." || exit 1

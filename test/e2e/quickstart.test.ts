@@ -38,13 +38,13 @@ async function requireModules(): Promise<void> {
     throw new Error('node_modules is not what package-lock.json says: run "npm ci" first');
 }
 
-async function run(script: string, path = process.env['PATH'] ?? ''): Promise<CommandResult> {
+async function run(script: string, variables = {}): Promise<CommandResult> {
   return await runCommand([...engine.inside, 'sh', join(quickstart, script)], {
     SHOAL_DATA_ROOT: join(directory, 'data'),
     SHOAL_HOST: `unix://${join(directory, 'shoal.sock')}`,
     SHOAL_ENGINE: `unix://${engine.socketPath}`,
     SHOAL_METRICS_ADDR: '127.0.0.1:0',
-    PATH: path,
+    ...variables,
   });
 }
 
@@ -68,14 +68,16 @@ async function hostState(): Promise<readonly string[]> {
     await docker(engine.socketPath, 'ps -aq'),
     await docker(engine.socketPath, 'images -q'),
     await docker(engine.socketPath, 'network ls -q'),
+    await docker(engine.socketPath, 'volume ls -q'),
     (await engine.exec('sh', ['-c', kernel.join(';')])).stdout,
   ];
 }
 
-test('starts a two-tier stack, changes no task when run again, and stops without a trace', async () => {
+test('starts a two-tier stack, changes no task when run again, keeps its count in a new release, and stops without a trace', async () => {
   const socketPath = join(directory, 'shoal.sock');
   const before = await hostState();
   const first = outputOf(await run('start.sh'));
+  expect(first).toContain('release 1 of demo succeeded');
   expect(first).toContain('The demo answers at http://localhost:8080.');
   for (const slot of [1, 2, 3]) expect(first).toContain(`demo_web.${String(slot)}.`);
   expect(await curl(engine, 8080)).toMatch(
@@ -91,8 +93,16 @@ test('starts a two-tier stack, changes no task when run again, and stops without
   const second = outputOf(await run('start.sh'));
   expect(second).toContain('The daemon already runs');
   expect(second).toContain(dashboard);
-  expect(second).toContain('The service "demo_web" is there already');
+  expect(second).toContain('demo is up to date');
   expect(await docker(socketPath, 'stack ps -q demo')).toBe(tasks);
+
+  const count = Number(/visit (\d+)/.exec(await curl(engine, 8080))?.[1]);
+  process.kill(Number(/kill -9 (\d+)/.exec(second)?.[1]), 'SIGKILL');
+  const third = outputOf(await run('start.sh', { DEMO_WORD: 'guest' }));
+  expect(third).toContain('Started the daemon');
+  expect(third).toContain('release 2 of demo succeeded');
+  const counts = [...third.matchAll(/: guest (\d+),/g)].map(([, text]) => Number(text));
+  expect(counts.map((later) => later > count)).toEqual([true, true, true]);
 
   outputOf(await run('stop.sh'));
   expect(await hostState()).toEqual(before);
@@ -101,7 +111,7 @@ test('starts a two-tier stack, changes no task when run again, and stops without
 
 test('runs only the web tier on a host whose nft does not work', async () => {
   await writeFile(join(directory, 'nft'), '#!/bin/sh\nexit 1\n', { mode: 0o755 });
-  const path = `${directory}:${process.env['PATH'] ?? ''}`;
+  const path = { PATH: `${directory}:${process.env['PATH'] ?? ''}` };
   const output = outputOf(await run('start.sh', path));
   expect(output).toContain('without its counter: this node cannot run overlay networks');
   expect(await curl(engine, 8080)).toContain('read the secret; there is no counter');

@@ -2,13 +2,14 @@
  * The program of the demo's image. Its argument chooses the tier: `web` or `counter`.
  *
  * A web replica reads a token from a secret and sends it to the counter, which it finds by name. The counter counts the
- * visits that carry the right token. `/exit` ends a web replica with an error, to show how a task is replaced.
+ * visits that carry the right token, in a volume. `/exit` ends a web replica with an error, to show how a task is replaced.
  */
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { createServer, type IncomingMessage, type RequestListener } from 'node:http';
 import { hostname } from 'node:os';
 
 const port = 8080;
+const countPath = '/data/count';
 const counterLimitMs = 3_000;
 const replica = process.env['REPLICA'] ?? 'a replica';
 const authorization = `Bearer ${readFileSync('/run/secrets/token', 'utf8').trim()}`;
@@ -16,11 +17,12 @@ const authorization = `Bearer ${readFileSync('/run/secrets/token', 'utf8').trim(
 type Reply = readonly [status: number, text: string];
 
 function makeCounter(): (request: IncomingMessage) => Reply {
-  let visits = 0;
+  let visits = existsSync(countPath) ? Number(readFileSync(countPath, 'utf8')) : 0;
   return (request) => {
     if (request.headers.authorization !== authorization) return [403, 'the token is wrong'];
     visits += 1;
-    return [200, `visit ${String(visits)}, counted by ${replica}`];
+    writeFileSync(countPath, String(visits));
+    return [200, `${process.env['WORD'] ?? 'visit'} ${String(visits)}, counted by ${replica}`];
   };
 }
 
