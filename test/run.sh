@@ -194,7 +194,7 @@ if [ "$tier" = quick ] && [ $# -eq 0 ]; then
 fi
 for project in $other_projects; do run_project "$project" "$@"; done
 if [ -z "$lacking" ]; then
-  case $files in *e2e/attachable-networks* | *e2e/deploy.long* | *cli/compose.long*) prepare_compose ;; esac
+  case $files in *e2e/attachable-networks* | *e2e/deploy.long* | *cli/compose.long* | *bench/deploy*) prepare_compose ;; esac
   case $files in *bench/http/* | *deploy/monitoring*) prepare_traefik ;; esac
   for project in $engine_projects; do run_project "$project" "$@"; done
   [ "$tier" = quick ] || run_on_current_engine "$@"

@@ -5,19 +5,17 @@
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { cp, mkdir, symlink, writeFile } from 'node:fs/promises';
+import { writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
 
 import { expect, test } from 'vitest';
 
-import { bundleClient } from '../../../deploy/bundle/bundle.ts';
 import { serviceJson } from '../../lib/cli/cli-objects.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
+import { installClient } from './install.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const rounds = isFull ? 60 : 12;
-const root = fileURLToPath(new URL('../../..', import.meta.url));
 
 /**
  * The baseline: a script that sends the command's request with plain Node.js and prints the
@@ -28,22 +26,6 @@ const { request } = process.getBuiltinModule('node:http');
 const options = { socketPath: process.argv[2], path: '/services?status=true', servername: '' };
 request(options, (answer) => answer.pipe(process.stdout)).end();
 `;
-
-/** Installs the package into `folder`: the launcher, the bundle, and the running Node.js binary. */
-async function install(folder: string): Promise<string> {
-  const file = join(folder, 'package', 'build', 'cli', 'shoal.cjs');
-  await mkdir(join(folder, 'package', 'cli'), { recursive: true });
-  await cp(join(root, 'cli', 'shoal'), join(folder, 'package', 'cli', 'shoal'));
-  await cp(join(root, 'package.json'), join(folder, 'package', 'package.json'));
-  await bundleClient(file);
-  for (const arch of ['x64', 'arm64']) {
-    const node = join(folder, 'package', 'node_modules', `node-linux-${arch}`);
-    await mkdir(join(node, 'bin'), { recursive: true });
-    await writeFile(join(node, 'package.json'), `{\n  "version": "${process.versions.node}"\n}\n`);
-    await symlink(process.execPath, join(node, 'bin', 'node'));
-  }
-  return join(folder, 'package', 'cli', 'shoal');
-}
 
 async function timeRun(file: string, args: readonly string[], host: string): Promise<number> {
   const start = performance.now();
@@ -62,7 +44,7 @@ function shortest(times: readonly number[]): number {
 test('a verb takes at most twice the time of node -e 0, and that of its request', async () => {
   await using daemon = await FakeDaemon.start();
   daemon.answer('GET /services', { json: [serviceJson({ id: 's1', name: 'web' })] });
-  const shoal = await install(daemon.folder);
+  const shoal = await installClient(daemon.folder);
   const requestFile = join(daemon.folder, 'request.cjs');
   await writeFile(requestFile, request);
   const programs = {
