@@ -1,4 +1,5 @@
 import { humanBytes } from '../../common/pure/byte-size.ts';
+import { filesLabel } from '../../common/pure/labels.ts';
 import {
   nodeAvailabilityName,
   nodeRoleName,
@@ -96,13 +97,14 @@ function shownOf({ mode, task }: ServiceSpec): Readonly<Record<string, string>> 
 
 /** The collections whose keys are shown. */
 function namedOf({ labels, task, endpoint }: ServiceSpec): Readonly<Record<string, Pairs>> {
-  const { env = [], secrets = [], configs = [], mounts = [] } = task?.container ?? {};
+  const { env = [], secrets = [], configs = [], mounts = [], trees = [] } = task?.container ?? {};
   const by = <Item>(items: readonly Item[], keyOf: (item: Item) => string): Pairs =>
     items.map((item) => [keyOf(item), canonical(item)]);
   return {
     env: by(env, (entry) => entry.replace(/=.*/s, '')),
     labels,
-    'container labels': task?.container?.labels ?? [],
+    'container labels': [...(task?.container?.labels ?? [])].filter(([key]) => key !== filesLabel),
+    files: by(trees, ({ target }) => target),
     constraints: by(task?.placement?.constraints ?? [], String),
     secrets: by(secrets, ({ name }) => name),
     configs: by(configs, ({ name }) => name),
@@ -117,7 +119,16 @@ function namedOf({ labels, task, endpoint }: ServiceSpec): Readonly<Record<strin
 /** The fields of which only the name is shown. New container fields land here by default. */
 function restOf(spec: ServiceSpec): Readonly<Record<string, unknown>> {
   const { task, mode, update, rollback, endpoint } = spec;
-  const covered = ['image', 'env', 'labels', 'secrets', 'configs', 'mounts', 'registryAuth'];
+  const covered = [
+    'image',
+    'env',
+    'labels',
+    'secrets',
+    'configs',
+    'mounts',
+    'trees',
+    'registryAuth',
+  ];
   const container = Object.entries(task?.container ?? {})
     .filter(([field]) => !covered.includes(field) && field !== 'pushedImage')
     .map(([field, value]): [string, unknown] => [field.replace(/Ns$/, ''), value]);

@@ -72,11 +72,10 @@ function verdictText({
   const ms = (parseRfc3339(EndedAt ?? '') ?? 0) - (parseRfc3339(StartedAt) ?? 0);
   const time = `${(Math.max(0, ms) / 1000).toFixed(1)} s`;
   if (State === 'succeeded') return `succeeded in ${time}`;
-  const failed = `failed: ${Failure?.Cause.replace(/\.$/, '')}.`;
-  if (State === 'rolled-back')
-    return `${failed} The previous release runs again; data is not rolled back`;
-  if (State === 'failed') return `${failed} Its services stay in place for inspection`;
-  return `${failed} Its rollback failed too: ${RollbackFailure?.Cause}`;
+  const cause = Failure?.Cause.replace(/\.$/, '');
+  if (State === 'rolled-back') return `was rolled back (data is not): ${cause}`;
+  if (State === 'failed') return `failed, and stays in place for inspection: ${cause}`;
+  return `could not be rolled back: ${RollbackFailure?.Cause}. It had failed: ${cause}`;
 }
 
 async function awaitEnd(

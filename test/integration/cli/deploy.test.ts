@@ -109,7 +109,7 @@ test('a rolled-back release exits with 3 and shows the log', async () => {
     migrate, task t1: task: non-zero exit (1)
       | no such table
       | \\u001b[2J
-    release 2 of shop failed: migrate exited with 1. The previous release runs again; data is not rolled back
+    release 2 of shop was rolled back (data is not): migrate exited with 1
     ",
       "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
     ",
@@ -171,9 +171,9 @@ test('a manager without releases is named as the cause', async () => {
 });
 
 test.for([
-  ['rolled-back', 0, 'root stopped it. The previous release runs again'],
-  ['failed', 1, 'root stopped it. Its services stay in place'],
-  ['rollback-failed', 4, 'Its rollback failed too'],
+  ['rolled-back', 0, 'was rolled back (data is not): root stopped it'],
+  ['failed', 1, 'stays in place for inspection: root stopped it'],
+  ['rollback-failed', 4, 'could not be rolled back'],
 ])('`stack rollback` stops a release, which ends as %s', async ([state, exitCode, text]) => {
   const route = 'POST /shoal/stacks/shop/rollback';
   const Failure = { Service: '', Cause: 'root stopped it', TaskIDs: [] };

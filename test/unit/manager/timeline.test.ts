@@ -129,3 +129,12 @@ test('a spec summary shows digests only when needed, and never a login or a valu
     'container labels +auth',
   ]);
 });
+
+test('changed files are named by their place in the container', () => {
+  const shipping = (hash) =>
+    version('web', {
+      labels: new Map([['shoal.files', `ro:${hash}:/srv`]]),
+      trees: [{ hash, target: '/srv' }],
+    });
+  expect(serviceChanges(shipping('a'), shipping('b'))).toEqual(['files ~/srv']);
+});
