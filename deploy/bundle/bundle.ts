@@ -47,7 +47,7 @@ async function writeDashboard(directory: string): Promise<readonly string[]> {
  * One file is read faster than many, and CommonJS loads `node:` modules without evaluating their lazy parts. Together
  * they halve the start time of a command.
  */
-export async function bundleClient(file: string): Promise<RolldownOutput> {
+async function bundleClient(file: string): Promise<RolldownOutput> {
   return await build({
     cwd: root,
     input: 'cli/main.ts',

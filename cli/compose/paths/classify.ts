@@ -51,7 +51,9 @@ export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
   if (declared === 'config' || (declared === undefined && remembered === 'config')) {
     if (real === undefined) throw refusal('it is configuration, and it does not exist');
     const reason = declared ? 'x-shoal.mounts says so' : 'an earlier release made it configuration';
-    return { pathClass: 'config', reason };
+    // Whoever may deploy can change what the stack remembers, so that alone ships nothing that git ignores.
+    const isGuess = declared === undefined && facts.isWritten && isIgnoredDirectory(disk, real);
+    return { pathClass: 'config', reason, isGuess };
   }
   if (kind === 'file') {
     if (declared !== undefined) throw refusal('only a directory can be data');
@@ -88,6 +90,13 @@ function classifyContent(disk: ProjectDisk, real: string, names: readonly string
 /** True for a writable copy in which a container may keep data: a database file, or a directory outside /etc. */
 export function mayHoldData(path: string, isFile: boolean, target: string): boolean {
   return isFile ? dataFile.test(path) : !target.startsWith('/etc/');
+}
+
+function isIgnoredDirectory(disk: ProjectDisk, real: string): boolean {
+  if (disk.status(real)?.kind !== 'directory') return false;
+  const names = disk.list(real).filter((name) => !placeholder.test(name));
+  const { pathClass, isGuess = false } = classifyContent(disk, real, names);
+  return names.length > 0 && pathClass === 'data' && !isGuess;
 }
 
 function refusal(message: string): ShoalError {

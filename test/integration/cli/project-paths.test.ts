@@ -109,6 +109,12 @@ test('data whose upload the cluster has lost is packed again', () => {
   expect([lines, classes, paths[0].tree.files]).toEqual([['./data data'], { './data': 'data' }, 1]);
 });
 
+test('a directory that git ignores is not shipped without a question, whatever the stack remembers', () => {
+  const { read } = project({ '.gitignore': 'db/', 'db/rows': 'r', 'conf/a': 'a' }, ['conf']);
+  const remembered = { './db': 'config', './conf': 'config' };
+  expect(read(['conf', 'db'], { remembered }).lines).toEqual(['./conf config', './db config?']);
+});
+
 test('a directory inside data is a part of the same volume', () => {
   const [outer, inner] = project({}).read(['data', 'data/uploads:ro']).mounts;
   expect(inner.mount).toMatchObject({
