@@ -178,54 +178,9 @@ test('the dialog shows why the server refuses a change', async () => {
   await page.keyboard.press('Escape');
 });
 
-test("a stack's page follows its releases, and rolls back a running and a finished one", async () => {
-  const release = async (Image, number) => {
-    const TaskTemplate = { ContainerSpec: { Image } };
-    const Services = [{ Name: 'api', Spec: { Name: 'blog_api', TaskTemplate } }];
-    const { json } = await daemon.ask('POST', '/shoal/stacks/blog/releases', { Services });
-    expect(json.Release).toBe(number);
-  };
-  const row = (number) =>
-    card('Releases')
-      .getByRole('listitem')
-      .filter({ has: page.getByText(`Release ${number}`, { exact: true }) });
-  const rollBack = async (within, planned) => {
-    await within.getByRole('button', { name: 'Roll back' }).click();
-    await page.locator('dialog [name=basis]').waitFor({ state: 'attached' });
-    expect(await page.getByRole('dialog').textContent()).toContain(planned);
-    expect(await axeViolations(page)).toEqual([]);
-    await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
-  };
-  const healthy = { health: { afterMs: 10, status: 'healthy' } };
-  for (const [index, program] of [healthy, healthy, { checkOutput: markup }].entries())
-    daemon.engine.addImage({ reference: `blog:${index + 1}`, hasHealthcheck: true, program });
-  await release('blog:1', 1);
-  await follow(page, 'Stacks', 'blog');
-  await row(1).getByText('Succeeded').waitFor();
-  await release('blog:2', 2);
-  await row(2).getByText('Succeeded').waitFor();
-
-  await release('blog:3', 3);
-  await card('Release 3').getByText('0 of 1 task running').waitFor();
-  await expectAccessibleAndFitting();
-  await follow(page, 'blog_api');
-  await card('Tasks').getByText(`health check output (exit code 1): ${markup}`).waitFor();
-  await follow(page, 'Stacks', 'blog');
-  await rollBack(card('Release 3'), 'Data is not rolled back');
-  await row(3).getByText('Rolled back', { exact: true }).waitFor();
-
-  await rollBack(row(1), 'blog:2 → blog:1');
-  await row(4).getByText('Succeeded').waitFor();
-  expect(await row(4).textContent()).toMatch(/current.*returns to release 1 · by .*ada/);
-  expect((await inspect('/services/blog_api')).Spec.TaskTemplate.ContainerSpec.Image).toBe(
-    'blog:1',
-  );
-}, 120_000);
-
 test.each([
   [['Overview']],
   [['Stacks']],
-  [['Stacks', 'blog']],
   [['Services']],
   [['Services', 'web']],
   [['Services', 'huge']],
@@ -237,8 +192,7 @@ test.each([
   await follow(page, ...links);
   await page.getByText('Loading…').first().waitFor({ state: 'detached' });
   if (links.includes('web')) await page.getByLabel('Filter lines').fill('flood 299');
-  if (links.length > 1 && links[0] !== 'Stacks')
-    await page.getByRole('img', { name: 'Chart of CPU' }).waitFor();
+  if (links.length > 1) await page.getByRole('img', { name: 'Chart of CPU' }).waitFor();
   if (links.includes('huge')) await card('Why tasks are not running').waitFor();
   await expectAccessibleAndFitting();
 });
@@ -359,6 +313,51 @@ test('a quiet cluster causes no requests', async () => {
     return requests === 0;
   });
 });
+
+test("a stack's page follows its releases, and rolls back a running and a finished one", async () => {
+  const release = async (Image, number) => {
+    const TaskTemplate = { ContainerSpec: { Image } };
+    const Services = [{ Name: 'api', Spec: { Name: 'blog_api', TaskTemplate } }];
+    const { json } = await daemon.ask('POST', '/shoal/stacks/blog/releases', { Services });
+    expect(json.Release).toBe(number);
+  };
+  const row = (number) =>
+    card('Releases')
+      .getByRole('listitem')
+      .filter({ has: page.getByText(`Release ${number}`, { exact: true }) });
+  const rollBack = async (within, planned) => {
+    await within.getByRole('button', { name: 'Roll back' }).click();
+    await page.locator('dialog [name=basis]').waitFor({ state: 'attached' });
+    expect(await page.getByRole('dialog').textContent()).toContain(planned);
+    expect(await axeViolations(page)).toEqual([]);
+    await page.getByRole('dialog').getByRole('button', { name: 'Roll back' }).click();
+  };
+  const healthy = { health: { afterMs: 10, status: 'healthy' } };
+  for (const [index, program] of [healthy, healthy, { checkOutput: markup }].entries())
+    daemon.engine.addImage({ reference: `blog:${index + 1}`, hasHealthcheck: true, program });
+  await release('blog:1', 1);
+  await follow(page, 'Stacks', 'blog');
+  await row(1).getByText('Succeeded').waitFor();
+  await release('blog:2', 2);
+  await row(2).getByText('Succeeded').waitFor();
+
+  await release('blog:3', 3);
+  await card('Release 3').getByText('0 of 1 task running').waitFor();
+  await expectAccessibleAndFitting();
+  await follow(page, 'blog_api');
+  await card('Tasks').getByText(`health check output (exit code 1): ${markup}`).waitFor();
+  await follow(page, 'Stacks', 'blog');
+  await rollBack(card('Release 3'), 'Data is not rolled back');
+  await row(3).getByText('Rolled back', { exact: true }).waitFor();
+
+  await rollBack(row(1), 'blog:2 → blog:1');
+  await row(4).getByText('Succeeded').waitFor();
+  expect(await row(4).textContent()).toMatch(/current.*returns to release 1 · by .*ada/);
+  expect((await inspect('/services/blog_api')).Spec.TaskTemplate.ContainerSpec.Image).toBe(
+    'blog:1',
+  );
+  await expectAccessibleAndFitting();
+}, 120_000);
 
 test('a node is drained and activated', async () => {
   await follow(page, 'Nodes', 'one');
