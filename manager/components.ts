@@ -171,6 +171,7 @@ export class Components {
     return [
       ...imageDirectoryHandlers({
         findImage: (request, call) => this.api.images.findImage(request, call),
+        findTag: (request, call) => this.api.images.findTag(request, call),
         reportImage: (request, call) => this.api.images.reportImage(request, call),
       }),
       ...seedsHandlers({

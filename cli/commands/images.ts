@@ -2,7 +2,7 @@ import { humanBytes } from '../../common/pure/byte-size.ts';
 import type { ImagePush, ListedImage } from '../../proto/http/images.ts';
 import { isPlainTable, renderList } from '../render/format.ts';
 import { shortId } from '../render/text.ts';
-import { findImage, getJson } from './build/engine.ts';
+import { findImage, findOwnImage, getJson } from './build/engine.ts';
 import type { DockerHost } from './build/host.ts';
 import { pushImage, uploadImage } from './build/push-image.ts';
 import {
@@ -69,9 +69,7 @@ async function sendOwnImage(
 ): Promise<ImagePush | undefined> {
   // The manager explains what is wrong with any other reference.
   if (!/^(?!sha256:)[a-z\d][\w./:-]*$/i.test(tag) || tag.includes('..')) return undefined;
-  const image = await findImage(engine, tag, signal).catch((error: unknown) => {
-    if (!(error instanceof DaemonError)) throw error;
-  });
+  const image = await findOwnImage(engine, tag, signal);
   if (image === undefined) return undefined;
   const theirs = await findImage(context.api, tag, signal).catch((error: unknown) => {
     if (!(error instanceof DaemonError && error.status === 403)) throw error;

@@ -5,6 +5,8 @@ export interface LocalImage {
   readonly architecture: string;
   readonly sizeBytes: number;
   readonly tags: readonly string[];
+  /** The digests of its uncompressed layers, lowest first. */
+  readonly layers: readonly string[];
 }
 
 /** The engine calls that move images between nodes. They fail as those of `EngineApi` do. */
@@ -16,6 +18,8 @@ export interface EngineImages {
     repository: string,
     signal: AbortSignal,
   ): Promise<readonly Pick<LocalImage, 'id' | 'tags'>[]>;
+  /** Counts the layers, from the lowest up, that an archive for this engine may leave out. */
+  countHeldLayers(layers: readonly string[], signal: AbortSignal): Promise<number>;
   /** Streams the archive that `docker save` writes. */
   save(reference: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /** Loads an archive, and returns the ids of its untagged images. If `archive` throws, nothing is loaded and so does this. */
@@ -29,6 +33,11 @@ export interface EngineImages {
 export const imageStreams = {
   /** The request is an image id. The node sends the image's archive. */
   send: 'image-send',
+  /**
+   * Like `send`, but the archive's first entry lists the layers. The receiver then writes how many of them it has, and the
+   * archive continues without those. Nodes of 0.2.0 do not serve it.
+   */
+  sendMissing: 'image-send-missing',
   /** The request is `name:tag@id`. The node gets a copy and sends lines of progress meanwhile. */
   fetch: 'image-fetch',
 } as const;

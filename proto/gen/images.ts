@@ -290,6 +290,111 @@ export function readReportImageResponse(reader: Reader): ReportImageResponse {
   return value;
 }
 
+export interface FindTagRequest {
+  readonly tag: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FindTagRequest of `fields`, with defaults for the rest. */
+export function newFindTagRequest(fields: Partial<FindTagRequest> = {}): FindTagRequest {
+  const value: FindTagRequest = {
+    tag: fields.tag ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFindTagRequest(value: FindTagRequest): Uint8Array {
+  const writer = new Writer();
+  writeFindTagRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFindTagRequest(bytes: Uint8Array): FindTagRequest {
+  return readFindTagRequest(new Reader(bytes, 'FindTagRequest'));
+}
+
+export function writeFindTagRequest(writer: Writer, value: FindTagRequest): void {
+  if (value.tag !== '') writer.string(10, value.tag);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const findTagRequestFields: readonly number[] = [1];
+
+export function readFindTagRequest(reader: Reader): FindTagRequest {
+  const value: Draft<FindTagRequest> = {
+    tag: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.tag = reader.string('tag');
+        break;
+      default:
+        unknown = reader.skip(tag, findTagRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface FindTagResponse {
+  /** Empty if no node was found. */
+  readonly hostname: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FindTagResponse of `fields`, with defaults for the rest. */
+export function newFindTagResponse(fields: Partial<FindTagResponse> = {}): FindTagResponse {
+  const value: FindTagResponse = {
+    hostname: fields.hostname ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFindTagResponse(value: FindTagResponse): Uint8Array {
+  const writer = new Writer();
+  writeFindTagResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFindTagResponse(bytes: Uint8Array): FindTagResponse {
+  return readFindTagResponse(new Reader(bytes, 'FindTagResponse'));
+}
+
+export function writeFindTagResponse(writer: Writer, value: FindTagResponse): void {
+  if (value.hostname !== '') writer.string(10, value.hostname);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const findTagResponseFields: readonly number[] = [1];
+
+export function readFindTagResponse(reader: Reader): FindTagResponse {
+  const value: Draft<FindTagResponse> = {
+    hostname: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.hostname = reader.string('hostname');
+        break;
+      default:
+        unknown = reader.skip(tag, findTagResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface DescribeImageRequest {
   readonly reference: string;
   /** Unknown fields, preserved as encoded bytes. */

@@ -13,6 +13,8 @@ import {
   decodeDropImageResponse,
   decodeFindImageRequest,
   decodeFindImageResponse,
+  decodeFindTagRequest,
+  decodeFindTagResponse,
   decodeReportImageRequest,
   decodeReportImageResponse,
   type DescribeImageRequest,
@@ -25,10 +27,14 @@ import {
   encodeDropImageResponse,
   encodeFindImageRequest,
   encodeFindImageResponse,
+  encodeFindTagRequest,
+  encodeFindTagResponse,
   encodeReportImageRequest,
   encodeReportImageResponse,
   type FindImageRequest,
   type FindImageResponse,
+  type FindTagRequest,
+  type FindTagResponse,
   type ReportImageRequest,
   type ReportImageResponse,
 } from '../gen/images.ts';
@@ -37,6 +43,7 @@ import {
 export const imageDirectoryMethods: {
   readonly findImage: RpcMethod<FindImageRequest, FindImageResponse>;
   readonly reportImage: RpcMethod<ReportImageRequest, ReportImageResponse>;
+  readonly findTag: RpcMethod<FindTagRequest, FindTagResponse>;
 } = {
   findImage: {
     name: 'ImageDirectory/findImage',
@@ -56,6 +63,15 @@ export const imageDirectoryMethods: {
     encodeResponse: encodeReportImageResponse,
     decodeResponse: decodeReportImageResponse,
   },
+  findTag: {
+    name: 'ImageDirectory/findTag',
+    kind: 'unary',
+    roles: ['worker', 'manager'],
+    encodeRequest: encodeFindTagRequest,
+    decodeRequest: decodeFindTagRequest,
+    encodeResponse: encodeFindTagResponse,
+    decodeResponse: decodeFindTagResponse,
+  },
 };
 
 /** Served by every manager. */
@@ -64,6 +80,8 @@ export interface ImageDirectoryServer {
   findImage(request: FindImageRequest, call: ServerCall): Promise<FindImageResponse>;
   /** Records that the calling node has a copy of an image, or has lost it. */
   reportImage(request: ReportImageRequest, call: ServerCall): Promise<ReportImageResponse>;
+  /** Looks for a node whose engine has a tag that the caller could not pull. Managers of 0.2.0 do not serve it. */
+  findTag(request: FindTagRequest, call: ServerCall): Promise<FindTagResponse>;
 }
 
 /** Served by every manager. */
@@ -78,6 +96,11 @@ export interface ImageDirectoryClient {
     request: ReportImageRequest,
     options: CallOptions,
   ): Promise<ReportImageResponse>;
+  /** Looks for a node whose engine has a tag that the caller could not pull. Managers of 0.2.0 do not serve it. */
+  findTag(
+    request: FindTagRequest,
+    options: CallOptions,
+  ): Promise<FindTagResponse>;
 }
 
 /** Calls ImageDirectory over `channel`. */
@@ -87,6 +110,8 @@ export function imageDirectoryClient(channel: RpcChannel): ImageDirectoryClient 
       channel.unary(imageDirectoryMethods.findImage, request, options),
     reportImage: (request, options) =>
       channel.unary(imageDirectoryMethods.reportImage, request, options),
+    findTag: (request, options) =>
+      channel.unary(imageDirectoryMethods.findTag, request, options),
   };
 }
 
@@ -106,6 +131,12 @@ export function imageDirectoryHandlers(
       method: imageDirectoryMethods.reportImage,
       handle: (request, call) =>
         server.reportImage(request as ReportImageRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: imageDirectoryMethods.findTag,
+      handle: (request, call) =>
+        server.findTag(request as FindTagRequest, call),
     },
   ];
 }

@@ -1,16 +1,11 @@
 // Runs one build, with the `docker` program or through the Engine API.
-import {
-  buildKitKeys,
-  dockerfilePath,
-  isRemoteContext,
-  type Recipe,
-} from '../../compose/build/recipes.ts';
+import { buildKitKeys, isRemoteContext, type Recipe } from '../../compose/build/recipes.ts';
 import type { ComposeBuild } from '../../compose/model.ts';
-import type { ProjectDisk } from '../../compose/paths/disk.ts';
+import { isWithin, type ProjectDisk } from '../../compose/paths/disk.ts';
 import { isSet } from '../../compose/translate/findings.ts';
 import { textAt } from '../../render/json-fields.ts';
 import { CliError, type DaemonApi, DaemonError } from '../context.ts';
-import { contextArchive, dockerfileName } from './context-archive.ts';
+import { contextArchive } from './context-archive.ts';
 import { jsonLines } from './engine.ts';
 import type { DockerHost, DockerRun } from './host.ts';
 
@@ -37,8 +32,10 @@ export async function runBuild(job: BuildJob, signal: AbortSignal): Promise<bool
   const clash = [...recipe.args.keys()].find((name) => dockerSettings.test(name));
   const keys = buildKitKeys.filter((key) => isSet(recipe.build[key]));
   const needsBuildKit = recipe.needsBuildKit || keys.length > 0;
-  if (docker.run !== undefined && clash === undefined)
-    return await docker.run(dockerRun(job, needsBuildKit), signal);
+  if (docker.run !== undefined && clash === undefined) {
+    if (needsBuildKit || (await isRepeatable(job, docker.run, signal)))
+      return await buildByProgram(job, { run: docker.run, needsBuildKit }, signal);
+  }
   const remedy =
     docker.run === undefined
       ? 'install the docker program'
@@ -49,6 +46,39 @@ export async function runBuild(job: BuildJob, signal: AbortSignal): Promise<bool
   const isBuilt = await buildByApi(job, signal);
   if (!isBuilt && needsBuildKit) job.output(`The Dockerfile needs BuildKit: ${remedy}.\n`);
   return isBuilt;
+}
+
+type RunDocker = NonNullable<DockerHost['run']>;
+
+/** Without buildx, `docker` adds a Dockerfile from outside the context to `.dockerignore` under a random name, which changes every `COPY .`. */
+async function isRepeatable(
+  { recipe, disk }: BuildJob,
+  run: RunDocker,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { build, dockerfile } = recipe;
+  if (isRemoteContext(build) || isWithin(dockerfile?.path ?? '', build.context)) return true;
+  if (disk.status(`${build.context}/.dockerignore`) === undefined) return true;
+  const probe = { args: ['buildx', 'version'], env: {}, input: '', through: undefined };
+  return await run({ ...probe, output: () => {} }, signal);
+}
+
+/** A client before version 23 uses BuildKit only when asked. A later one then refuses to run without buildx, though the classic builder may do. */
+async function buildByProgram(
+  job: BuildJob,
+  { run, needsBuildKit }: { readonly run: RunDocker; readonly needsBuildKit: boolean },
+  signal: AbortSignal,
+): Promise<boolean> {
+  const plain = dockerRun(job);
+  if (!needsBuildKit) return await run(plain, signal);
+  let start = '';
+  const output = (text: string): void => {
+    start = (start + text).slice(0, 200);
+    job.output(text);
+  };
+  if (await run({ ...plain, env: { ...plain.env, DOCKER_BUILDKIT: '1' }, output }, signal))
+    return true;
+  return start.includes('buildx component is missing') && (await run(plain, signal));
 }
 
 function flag(name: string, values: readonly (string | undefined)[] = []): string[] {
@@ -67,15 +97,13 @@ function hostsOf({ extra_hosts = [] }: ComposeBuild): string[] {
 }
 
 /** The values of arguments and secrets travel in the environment, which no process list shows. */
-function dockerRun(job: BuildJob, needsBuildKit: boolean): DockerRun {
-  const { build, args, secrets, contexts } = job.recipe;
+function dockerRun(job: BuildJob): DockerRun {
+  const { build, args, secrets, contexts, dockerfile } = job.recipe;
   const variableOf = (index: number): string => `SHOAL_BUILD_SECRET_${index}`;
   const csv = (field: string): string => `"${field.replaceAll('"', '""')}"`;
-  const isDefault = (build.dockerfile ?? 'Dockerfile') === 'Dockerfile';
-  const file = isRemoteContext(build) ? build.dockerfile : dockerfilePath(build);
   const options = [
     flag('tag', job.tags),
-    flag('file', [build.dockerfile_inline === undefined ? (isDefault ? '' : file) : '-']),
+    flag('file', [dockerfile === undefined ? build.dockerfile : (dockerfile.path ?? '-')]),
     flag('target', [build.target]),
     flag('platform', [job.platform]),
     flag('build-arg', [...args.keys()]),
@@ -113,7 +141,6 @@ function dockerRun(job: BuildJob, needsBuildKit: boolean): DockerRun {
   const env = {
     ...Object.fromEntries(args),
     ...Object.fromEntries(secrets.map(({ value }, index) => [variableOf(index), value])),
-    ...(needsBuildKit ? { DOCKER_BUILDKIT: '1' } : {}),
     BUILDKIT_PROGRESS: 'plain',
     // An attestation has the time of its build, which would give an unchanged image a new id.
     BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
@@ -133,9 +160,10 @@ async function buildByApi(job: BuildJob, signal: AbortSignal): Promise<boolean> 
   const { recipe, engine, docker, output } = job;
   const { build } = recipe;
   const isRemote = isRemoteContext(build);
+  const archive = isRemote ? undefined : contextArchive(recipe, job.disk, docker);
   const query = {
     t: job.tags,
-    dockerfile: isRemote ? (build.dockerfile ?? '') : dockerfileName,
+    dockerfile: archive?.name ?? build.dockerfile ?? '',
     remote: isRemote ? build.context : '',
     target: build.target ?? '',
     platform: job.platform ?? '',
@@ -153,7 +181,7 @@ async function buildByApi(job: BuildJob, signal: AbortSignal): Promise<boolean> 
   const request = {
     query,
     headers: { 'X-Registry-Config': docker.logins() },
-    upload: isRemote ? undefined : contextArchive(recipe, job.disk, docker),
+    upload: archive?.chunks,
     isSlow: true,
   };
   let isBuilt = false;

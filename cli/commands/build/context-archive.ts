@@ -10,31 +10,43 @@ import {
   type TarEntry,
 } from '../../../common/run/image-archive/tar.ts';
 import { IgnoreRules } from '../../compose/build/dockerignore.ts';
-import { dockerfilePath, type Recipe } from '../../compose/build/recipes.ts';
+import type { Recipe } from '../../compose/build/recipes.ts';
+import { resolvePath } from '../../compose/load/posix-path.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
 import type { DockerHost } from './host.ts';
 
-/** The Dockerfile's name in the archive. */
-export const dockerfileName = '.shoal.Dockerfile';
+/** The name under which a Dockerfile is added that is not a file of the context. */
+const addedName = '.shoal.Dockerfile';
 const types = { file: '0', link: '2', directory: '5' } as const;
 
-/** The build context as a tar archive. Its files belong to root, as with `docker build`. */
-export async function* contextArchive(
-  { build, dockerfile = '' }: Recipe,
+/** The build context as a tar archive, and the Dockerfile's name in it. Its files belong to root, as with `docker build`. */
+export function contextArchive(
+  { build: { context }, dockerfile }: Recipe,
   disk: ProjectDisk,
-  { readChunks }: Pick<DockerHost, 'readChunks'>,
-): AsyncGenerator<Uint8Array> {
-  const { context } = build;
-  const own =
-    build.dockerfile_inline === undefined ? [`${dockerfilePath(build)}.dockerignore`] : [];
+  host: Pick<DockerHost, 'readChunks'>,
+): { readonly name: string; readonly chunks: AsyncIterable<Uint8Array> } {
+  const own = dockerfile?.path === undefined ? [] : [`${dockerfile.path}.dockerignore`];
   const ignoreFile = [...own, `${context}/.dockerignore`].find((path) => disk.realPath(path));
-  const rules = readRules(disk, ignoreFile);
+  const parts = { disk, context, rules: readRules(disk, ignoreFile) };
+  const entries = [...walk(parts, '')];
+  const inside = entries.find(
+    ({ name, type }) => type === '0' && resolvePath(context, name) === dockerfile?.path,
+  );
+  const added = inside === undefined ? dockerfile?.bytes : undefined;
+  return { name: inside?.name ?? addedName, chunks: pack({ ...parts, ...host }, entries, added) };
+}
+
+async function* pack(
+  { disk, context, readChunks }: Walk & Pick<DockerHost, 'readChunks'>,
+  entries: readonly TarEntry[],
+  added: Uint8Array | undefined,
+): AsyncGenerator<Uint8Array> {
   let ignoreText = '.dockerignore';
-  for (const entry of walk({ disk, context, rules }, '')) {
+  for (const entry of entries) {
     const path = `${context}/${entry.name}`;
-    if (entry.name === '.dockerignore') {
+    if (added !== undefined && entry.name === '.dockerignore') {
       ignoreText = decodeText(disk.read(path));
       continue;
     }
@@ -48,9 +60,11 @@ export async function* contextArchive(
     if (left !== 0) throw new CliError(`${printable(path)} changed while it was read`);
     yield new Uint8Array(padded(entry.size) - entry.size);
   }
-  // The classic builder hides these two files from `COPY` if the second names them.
-  yield tarFile(dockerfileName, encodeUtf8(dockerfile));
-  yield tarFile('.dockerignore', encodeUtf8(`${ignoreText}\n${dockerfileName}\n`));
+  if (added !== undefined) {
+    // The classic builder hides these two files from `COPY` if the second names them.
+    yield tarFile(addedName, added);
+    yield tarFile('.dockerignore', encodeUtf8(`${ignoreText}\n${addedName}\n`));
+  }
   yield new Uint8Array(2 * blockBytes);
 }
 

@@ -1,3 +1,4 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
 import { archiveAbove, countHeldLayers } from '../../../common/run/image-archive/layers.ts';
 import { at, textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
@@ -42,6 +43,20 @@ export async function findImage(
   return { id: textAt(image, 'Id'), layers, content };
 }
 
+/** Like `findImage`, but an engine that refuses the request has no such image. */
+export async function findOwnImage(
+  api: DaemonApi,
+  reference: string,
+  signal: AbortSignal,
+): Promise<EngineImage | undefined> {
+  try {
+    return await findImage(api, reference, signal);
+  } catch (error) {
+    if (error instanceof DaemonError) return undefined;
+    throw error;
+  }
+}
+
 /** The engine's platform, such as `linux/amd64`. */
 export async function platformOf(api: DaemonApi, signal: AbortSignal): Promise<string> {
   const version = await getJson(api, '/version', signal);
@@ -71,9 +86,13 @@ export async function copyImage(
     yield* await from.stream({ method: 'GET', path, isSlow: true }, signal);
   }
   async function* archive(held: number): AsyncGenerator<Uint8Array> {
-    for await (const chunk of archiveAbove(save, held)) {
-      bytes += chunk.length;
-      yield chunk;
+    try {
+      for await (const chunk of archiveAbove(save, held)) {
+        bytes += chunk.length;
+        yield chunk;
+      }
+    } catch (error) {
+      throw isShoalError(error) ? new CliError(printable(error.message)) : error;
     }
   }
   const held = await countHeldLayers((path) => getJson(to, path, signal), image.layers);

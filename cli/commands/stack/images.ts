@@ -3,7 +3,7 @@ import type { DeployRequest, PlanNote, StackPlan } from '../../../proto/http/sta
 import type { Recipe } from '../../compose/build/recipes.ts';
 import { printable } from '../../render/text.ts';
 import { buildImages, type BuildParts, type BuiltImage } from '../build/build-images.ts';
-import { findImage } from '../build/engine.ts';
+import { findImage, findOwnImage } from '../build/engine.ts';
 import { pushImage, uploadImage } from '../build/push-image.ts';
 import { CliError, type DaemonApi, DaemonError } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -71,7 +71,7 @@ export class ProjectImages implements Disposable {
       const image = /^the image (\S+) cannot be /.exec(note.Message)?.[1];
       if (image === undefined || note.Message.includes('shoal push')) return note;
       const local = await this.#engine(signal);
-      if (!(local && (await findImage(local, image, signal)))) return note;
+      if (!(local && (await findOwnImage(local, image, signal)))) return note;
       const Message = `${note.Message}, but this machine's engine has it: run "shoal push ${image}"`;
       return { ...note, Message };
     };

@@ -12,8 +12,9 @@ const buildKitSyntax =
 export function scanDockerfile(text: string, args: ReadonlyMap<string, string>): DockerfileFacts {
   const lines = text
     .replace(/^\uFEFF/, '')
-    .replaceAll(/^[ \t]*(?:#.*)?\r?\n/gm, '')
-    .replaceAll(/\\[ \t]*\r?\n/g, '')
+    .replaceAll('\r\n', '\n')
+    .replaceAll(/^[ \t]*(?:#.*)?\n/gm, '')
+    .replaceAll(/\\[ \t]*\n/g, '')
     .split('\n')
     .map((line) => line.trim());
   const variables = new Map<string, string>();

@@ -1,6 +1,6 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
-import { decodeText } from '../../../common/pure/text.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { ComposeProject } from '../load/load.ts';
 import { resolvePath } from '../load/posix-path.ts';
 import type { ComposeBuild } from '../model.ts';
@@ -32,8 +32,10 @@ export interface Recipe {
   readonly build: ComposeBuild;
   readonly platform: string | undefined;
   readonly args: ReadonlyMap<string, string>;
-  /** The Dockerfile's content. Undefined if it is in a remote context. */
-  readonly dockerfile: string | undefined;
+  /** Undefined if it is in a remote context. An inline one has no path. */
+  readonly dockerfile:
+    | { readonly path: string | undefined; readonly bytes: Uint8Array }
+    | undefined;
   readonly needsBuildKit: boolean;
   readonly secrets: readonly BuildSecret[];
   /** `additional_contexts`, with the images of services in place of their names. */
@@ -90,10 +92,6 @@ export function isRemoteContext({ context }: ComposeBuild): boolean {
   return !context.startsWith('/');
 }
 
-export function dockerfilePath({ context, dockerfile = 'Dockerfile' }: ComposeBuild): string {
-  return resolvePath(context, dockerfile);
-}
-
 function makes({ tags, build }: Recipe, image: string): boolean {
   return [...tags, ...(build.tags ?? [])].some((tag) => canonicalTag(tag) === canonicalTag(image));
 }
@@ -128,8 +126,10 @@ function readRecipe({ project, builds, disk }: Inputs, one: ImageBuild, place: P
       place.at('secrets', index).refused('the secret needs a file, or a variable that is set');
     return { id: target ?? source, file, value: value ?? '' };
   });
+  if (/(?<!\\)\\u0000/.test(JSON.stringify([build, secrets])))
+    place.refused('a value has a NUL character');
   const dockerfile = readDockerfile(build, disk, place);
-  const facts = scanDockerfile(dockerfile ?? '', args);
+  const facts = scanDockerfile(asciiOf(dockerfile?.bytes), args);
   const images = contexts.flatMap(([, source]) => /^docker-image:\/\/(.+)/.exec(source)?.[1] ?? []);
   const platform = one.platform ?? (platforms.length === 1 ? platforms[0] : undefined);
   const sources = [...facts.sources, ...images];
@@ -147,23 +147,34 @@ function readRecipe({ project, builds, disk }: Inputs, one: ImageBuild, place: P
   };
 }
 
-function readDockerfile(build: ComposeBuild, disk: ProjectDisk, place: Place): string | undefined {
-  if (isRemoteContext(build)) return build.dockerfile_inline;
+function readDockerfile(
+  build: ComposeBuild,
+  disk: ProjectDisk,
+  place: Place,
+): Recipe['dockerfile'] {
+  const { context, dockerfile = 'Dockerfile', dockerfile_inline: text } = build;
+  const inline = text === undefined ? undefined : { path: undefined, bytes: encodeUtf8(text) };
+  if (isRemoteContext(build)) return inline;
   try {
     const kindOf = (path: string): string | undefined =>
       disk.status(disk.realPath(path) ?? path)?.kind;
-    const path = dockerfilePath(build);
-    if (kindOf(build.context) !== 'directory')
-      place.at('context').refused(`${build.context} is not a directory`);
-    else if (build.dockerfile_inline !== undefined) return build.dockerfile_inline;
-    else if (kindOf(path) === 'file') return decodeText(disk.read(path));
     // Docker also accepts the default name in lower case.
-    else if (path.endsWith('/Dockerfile') && kindOf(`${path.slice(0, -10)}dockerfile`) === 'file')
-      return decodeText(disk.read(`${path.slice(0, -10)}dockerfile`));
-    else place.at('dockerfile').refused(`${path} is not a file`);
+    const names = dockerfile === 'Dockerfile' ? [dockerfile, 'dockerfile'] : [dockerfile];
+    const paths = names.map((name) => resolvePath(context, name));
+    const path = paths.find((one) => kindOf(one) === 'file');
+    if (kindOf(context) !== 'directory')
+      place.at('context').refused(`${context} is not a directory`);
+    else if (inline !== undefined) return inline;
+    else if (path === undefined) place.at('dockerfile').refused(`${paths[0]} is not a file`);
+    else return { path, bytes: disk.read(path) };
   } catch (error) {
     if (!isShoalError(error)) throw error;
     place.refused(error.message);
   }
   return undefined;
+}
+
+/** A comment in another encoding must not stop a build, so this keeps only ASCII. */
+function asciiOf(bytes: Uint8Array = new Uint8Array(0)): string {
+  return decodeUtf8(bytes.filter((byte) => byte < 0x80));
 }

@@ -1,6 +1,7 @@
 import type { EngineImages, LocalImage } from '../../ports/engine-images.ts';
 import { splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
+import { countHeldLayers } from '../../run/image-archive/layers.ts';
 import { member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
 import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
 import { enginePullSilenceMs } from './limits.ts';
@@ -27,7 +28,16 @@ export class EngineImageClient implements EngineImages {
       architecture: textOf(image, 'Architecture'),
       sizeBytes: numberOf(image, 'Size'),
       tags: textsOf(image, 'RepoTags'),
+      layers: textsOf(member(image, 'RootFS'), 'Layers'),
     };
+  }
+
+  async countHeldLayers(layers: readonly string[], signal: AbortSignal): Promise<number> {
+    return await countHeldLayers(async (path) => {
+      const call = { ...imageCall('GET', '', ''), path, accept: [404] };
+      const { statusCode, text } = await this.#transport.request(call, signal);
+      return statusCode === 404 ? undefined : parseEngineJson(text);
+    }, layers);
   }
 
   async list(

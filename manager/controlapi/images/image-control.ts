@@ -1,4 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
 import type { ImageApi, Push, PushRequest } from '../../../common/ports/image-api.ts';
 import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
@@ -9,16 +10,20 @@ import {
   newDescribeImageRequest,
   newDropImageRequest,
   newFindImageResponse,
+  newFindTagResponse,
   newReportImageResponse,
   type DescribeImageResponse,
   type FindImageRequest,
   type FindImageResponse,
+  type FindTagRequest,
+  type FindTagResponse,
   type ReportImageRequest,
   type ReportImageResponse,
 } from '../../../proto/gen/images.ts';
 import { newImageVersion, Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import { nodeImagesClient, type ImageDirectoryServer } from '../../../proto/rpc/images.ts';
+import { isReporting } from '../../homes/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copyImage, fetchOn, obstacleOf, platformOf, platformText } from './image-copies.ts';
@@ -31,10 +36,16 @@ import {
   removeImageChange,
 } from './pushed-image.ts';
 import { imageUsers, pushedVersion, versionsWithId } from '../services/image.ts';
+import { nodesWithImage } from '../stacks/local-images.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
 import { isImageReference } from '../validate/image-reference.ts';
 
+/** How long the result of a search for a tag is reused, and how many searches may start in that time. */
+const tagSearchMs = 10_000;
+const maxTagSearches = 16;
+
 interface ImageParts extends SubmitParts {
+  readonly ca: { readonly clock: Clock };
   readonly newServiceId: () => string;
   readonly wallMs: () => number;
 }
@@ -47,6 +58,10 @@ interface Nodes extends StreamOpener {
 export class ImageControl implements ImageApi, ImageDirectoryServer {
   readonly #parts: ImageParts;
   readonly #nodes: Nodes;
+  readonly #searches = new Map<
+    string,
+    { readonly atMs: number; readonly holders: Promise<readonly string[]> }
+  >();
 
   constructor(parts: ImageParts, nodes: Nodes) {
     this.#parts = parts;
@@ -141,6 +156,29 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     if (holdingChange(await this.#viewFor(call), holding).ops.length > 0)
       await submitChange(this.#parts, context, (view) => holdingChange(view, holding));
     return newReportImageResponse();
+  }
+
+  /** Every task of a service fails the same pull, so the callers share a search. */
+  async findTag({ tag }: FindTagRequest, { peer, signal }: ServerCall): Promise<FindTagResponse> {
+    const {
+      proposer: { view },
+      ca: { clock },
+    } = this.#parts;
+    if (view.node(peer.nodeId) === undefined || !isImageReference(tag)) return newFindTagResponse();
+    for (const [key, { atMs }] of this.#searches)
+      if (clock.nowMs() - atMs >= tagSearchMs) this.#searches.delete(key);
+    if (!this.#searches.has(tag) && this.#searches.size < maxTagSearches) {
+      const nodes = { view, clock, signal, channelTo: (id: string) => this.#nodes.channelTo(id) };
+      const holders = nodesWithImage(nodes, view.nodes().filter(isReporting), tag).catch(
+        (error: unknown) => {
+          if (!signal.aborted) throw error;
+          return [];
+        },
+      );
+      this.#searches.set(tag, { atMs: clock.nowMs(), holders });
+    }
+    const [hostname = ''] = (await this.#searches.get(tag)?.holders) ?? [];
+    return newFindTagResponse({ hostname });
   }
 
   async #describe(node: NodeRow, tag: string, signal: AbortSignal): Promise<DescribeImageResponse> {

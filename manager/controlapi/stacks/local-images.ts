@@ -9,7 +9,7 @@ import { isReporting, nodeName } from '../../homes/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 
-/** Nodes that a plan asks for an image, and how long it waits for them. */
+/** Nodes that are asked for an image, and the time that they have to respond. */
 const nodesAsked = 32;
 const answerMs = 2000;
 
@@ -30,14 +30,23 @@ export async function withLocalCopies(
 ): Promise<ImageAnswer> {
   if (answer.kind === 'found') return answer;
   const reporting = nodes.view.nodes().filter(isReporting);
-  const asked = reporting.slice(0, nodesAsked);
-  const has = await Promise.all(asked.map((node) => hasImage(nodes, node, image)));
-  const holders = asked.filter((_, index) => has[index]).map(nodeName);
+  const holders = await nodesWithImage(nodes, reporting, image);
   const [first] = holders;
   if (first === undefined) return answer;
   if (holders.length === reporting.length) return { kind: 'unpinned', message: '' };
   const message = `${answer.message}, and only some nodes have it: run "shoal push --from ${first} ${image}"`;
   return { kind: 'unpinned', message };
+}
+
+/** Asks the engines of the first `candidates`, and returns the names of the nodes that have an image. */
+export async function nodesWithImage(
+  nodes: Nodes,
+  candidates: readonly NodeRow[],
+  image: string,
+): Promise<readonly string[]> {
+  const asked = candidates.slice(0, nodesAsked);
+  const has = await Promise.all(asked.map((node) => hasImage(nodes, node, image)));
+  return asked.filter((_, index) => has[index]).map(nodeName);
 }
 
 async function hasImage(nodes: Nodes, { id }: NodeRow, reference: string): Promise<boolean> {

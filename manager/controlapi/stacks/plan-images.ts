@@ -16,8 +16,8 @@ import { isImageReference } from '../validate/image-reference.ts';
 export interface ImageChoice {
   /** The service's spec with the image that it is to run. */
   readonly spec: ServiceSpec;
-  /** True if the image changes, but is yet to be pushed. */
-  readonly isPending?: boolean;
+  /** The plan's words for an image that is yet to be built or pushed. */
+  readonly pending?: string | undefined;
   /** A lookup that found no digest. */
   readonly doubt?: Exclude<ImageAnswer, { kind: 'found' }>;
 }
@@ -59,10 +59,10 @@ function knownChoice(
   if (pendingId !== undefined && pendingId !== pushed?.imageId) {
     const isSameTag = current && canonicalTag(imageOf(current)) === canonicalTag(image);
     const kept = isSameTag && withImage(spec, imageOf(current), platformsOf(current));
-    return {
-      spec: kept || spec,
-      isPending: !kept || digestOf(imageOf(current)) !== pendingId || pendingId === '',
-    };
+    if (!kept) return { spec, pending: 'a new image is pushed' };
+    if (pendingId === '') return { spec: kept, pending: 'the image changes if its build does' };
+    const isRunning = digestOf(imageOf(current)) === pendingId;
+    return { spec: kept, pending: isRunning ? undefined : 'a new image is pushed' };
   }
   if (pushed !== undefined) return { spec };
   const kept = pull ? undefined : keptImage(spec, current);

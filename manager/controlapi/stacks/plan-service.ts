@@ -23,7 +23,7 @@ import type { PlanDraft } from './draft.ts';
 
 /** A service whose spec refers to stored objects, and has the image that it is to run. */
 export interface WantedService extends ProjectService {
-  readonly isImagePending?: boolean | undefined;
+  readonly pendingImage?: string | undefined;
 }
 
 export interface ServicePlan extends Pick<ProjectService, 'name' | 'spec' | 'dependsOn'> {
@@ -119,7 +119,7 @@ function planUpdate(
     );
   };
   const plain = admit(0);
-  const pending = wanted.isImagePending === true ? ['a new image is pushed'] : [];
+  const pending = wanted.pendingImage === undefined ? [] : [wanted.pendingImage];
   const differs = pending.length > 0 || !isSameSpec(current.spec, plain.spec);
   const rolls =
     pending.length > 0 ||

@@ -75,11 +75,11 @@ export function goalOfProject(
   const files = planFiles(draft, project, context);
   planExternalVolumes(draft, project);
   const services = project.services.map((service) => {
-    const { spec = service.spec, doubt, isPending } = images.get(service.name) ?? {};
+    const { spec = service.spec, doubt, pending } = images.get(service.name) ?? {};
     const notes = doubt?.kind === 'missing' ? draft.errors : draft.warnings;
     if (doubt?.message) notes.push({ Service: service.name, Message: doubt.message });
     const stored = withRouteSecret(withStored(spec, files, unusable), files);
-    return { ...service, spec: stored, isImagePending: isPending };
+    return { ...service, spec: stored, pendingImage: pending };
   });
   return { services, spared: [], prune: project.prune && project.errors.length === 0 };
 }

@@ -48,7 +48,7 @@ const infoDeadlineMs = 1_000;
 
 export interface DockerExecutorParts {
   readonly engine: EngineApi;
-  readonly pushedImages?: Pick<PushedImages, 'ensure'> | undefined;
+  readonly pushedImages?: Pick<PushedImages, 'ensure' | 'withPushHint'> | undefined;
   readonly trees?: TaskTrees | undefined;
   readonly networks: TaskNetworks;
   readonly files: Pick<TaskFiles, 'pathOf'>;
@@ -297,7 +297,13 @@ export class DockerExecutor implements Executor {
       return;
     }
     const registryAuth = assignment.incomplete ? undefined : login;
-    if (image !== '') await this.#images.ensure({ image, registryAuth, refresh }, progress, signal);
+    try {
+      if (image !== '')
+        await this.#images.ensure({ image, registryAuth, refresh }, progress, signal);
+    } catch (error) {
+      if (!isShoalError(error, 'notFound')) throw error;
+      throw (await this.#parts.pushedImages?.withPushHint(error, image, signal)) ?? error;
+    }
   }
 
   #noteEngine(isAvailable: boolean): void {

@@ -1,13 +1,21 @@
-import { imageStreams, type EngineImages } from '../../../common/ports/engine-images.ts';
+import {
+  imageStreams,
+  type EngineImages,
+  type LocalImage,
+} from '../../../common/ports/engine-images.ts';
 import type { RpcHandler } from '../../../common/ports/rpc.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { digestOf } from '../../../common/pure/image-reference.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { archiveAbove } from '../../../common/run/image-archive/layers.ts';
+import { tarFile } from '../../../common/run/image-archive/tar.ts';
 import { newDescribeImageResponse, newDropImageResponse } from '../../../proto/gen/images.ts';
 import { newPlatform } from '../../../proto/gen/specs.ts';
 import { nodeImagesHandlers } from '../../../proto/rpc/images.ts';
 import { keeperTag, PushedImages, type PushedImagesParts } from './pushed-images.ts';
+
+type Chunks = AsyncIterable<Uint8Array>;
 
 /** A node's pushed images, with the calls and streams through which other nodes reach them. */
 export interface ImageServer {
@@ -35,7 +43,7 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
     },
   });
   const archive: ImageServer['archive'] = (imageId, signal) =>
-    archiveOf({ engine, images }, imageId, signal);
+    readKept({ engine, images }, imageId, () => saved(engine, imageId, signal), signal);
   const streams: readonly StreamHandler[] = [
     {
       name: imageStreams.send,
@@ -50,24 +58,57 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
       roles: ['manager'],
       serve: (stream, request) => fetch(images, decodeUtf8(request), stream),
     },
+    {
+      name: imageStreams.sendMissing,
+      roles: ['manager', 'worker'],
+      serve: async (stream, request) => {
+        const read = (image: LocalImage): Chunks => missingLayers(engine, image, stream);
+        for await (const chunk of readKept(
+          { engine, images },
+          decodeUtf8(request),
+          read,
+          stream.signal,
+        ))
+          await stream.write(chunk);
+      },
+    },
   ];
   return { images, calls, streams, archive };
 }
 
+async function* saved(engine: EngineImages, imageId: string, signal: AbortSignal): Chunks {
+  yield* await engine.save(imageId, signal);
+}
+
+/** See `imageStreams.sendMissing`. */
+async function* missingLayers(
+  engine: EngineImages,
+  { id, layers }: LocalImage,
+  stream: ByteStream,
+): Chunks {
+  yield tarFile('layers', encodeUtf8(layers.join(' ')));
+  // One byte is enough: an image has at most 127 layers.
+  const [held = 0] = (await stream.read()) ?? [];
+  const save = (): Chunks => saved(engine, id, stream.signal);
+  yield* held === 0 ? save() : archiveAbove(save, held);
+}
+
 /** Reads only images that have the keeper tag, so that no node can read the engine's other images. */
-async function* archiveOf(
+async function* readKept(
   { engine, images }: { readonly engine: EngineImages; readonly images: PushedImages },
   imageId: string,
+  read: (image: LocalImage) => Chunks,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   if (!/^sha256:[0-9a-f]{64}$/.test(imageId))
     throw new ShoalError('invalidArgument', 'the request names no image id');
   try {
-    if ((await engine.find(keeperTag(imageId), signal))?.id !== imageId) {
+    const image = await engine.find(keeperTag(imageId), signal);
+    if (image?.id !== imageId) {
       await images.report(imageId, false, signal);
       throw new ShoalError('notFound', 'the image was removed from its engine');
     }
-    yield* await engine.save(imageId, signal);
+    yield* read(image);
   } catch (cause) {
     // The receiver must not take this for an error of its own engine.
     throw isShoalError(cause) ? new ShoalError('unavailable', cause.message, { cause }) : cause;

@@ -7,18 +7,28 @@ import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
-import { newFindImageRequest, newReportImageRequest } from '../../../proto/gen/images.ts';
+import {
+  newFindImageRequest,
+  newFindTagRequest,
+  newReportImageRequest,
+} from '../../../proto/gen/images.ts';
 import type { FindImageResponse, ImageHolder } from '../../../proto/gen/images.ts';
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
-import { TarReader } from '../../../common/run/image-archive/tar.ts';
+import { damaged, padded, TarReader } from '../../../common/run/image-archive/tar.ts';
 import { untaggedArchive } from '../../../common/run/image-archive/untagged-archive.ts';
 
 /** Holders that a node tries for one image. */
 const maxImageSources = 8;
 /** Shortest time between two progress messages of an image transfer. */
 const imageProgressMs = 1000;
+
+/** How long the error of a failed pull waits for the search of its tag. */
+const tagSearchMs = 3000;
+/** Size of the list of an image's layers. */
+const maxLayerListBytes = 65_536;
 
 type Progress = (message: string) => void;
 
@@ -74,6 +84,29 @@ export class PushedImages {
     }
   }
 
+  /** Adds the remedy to the error of a failed pull, if another node's engine has the tag. */
+  async withPushHint(failure: ShoalError, tag: string, signal: AbortSignal): Promise<ShoalError> {
+    if (digestOf(tag) !== '') return failure;
+    const { clock, cluster } = this.#parts;
+    try {
+      const { hostname } = await withDeadline({ clock, durationMs: tagSearchMs, signal }, (inner) =>
+        imageDirectoryClient(cluster().manager()).findTag(newFindTagRequest({ tag }), {
+          signal: inner,
+        }),
+      );
+      if (hostname === '') return failure;
+      const hint = `${hostname} has this image: run "shoal push --from ${hostname} ${tag}", and update the service`;
+      return new ShoalError('notFound', `${failure.message}. ${hint}`, {
+        fields: failure.fields,
+        cause: failure,
+      });
+    } catch (error) {
+      signal.throwIfAborted();
+      if (!isShoalError(error)) throw error;
+      return failure;
+    }
+  }
+
   async #obtain(image: string, signal: AbortSignal): Promise<void> {
     const { engine } = this.#parts;
     const imageId = digestOf(image);
@@ -126,7 +159,22 @@ export class PushedImages {
     }
   }
 
-  async #load({ image, sizeBytes, holder }: Transfer, signal: AbortSignal): Promise<void> {
+  /** Asks for the missing layers, and then for the whole archive if the holder or the engine needs that. */
+  async #load(transfer: Transfer, signal: AbortSignal): Promise<void> {
+    try {
+      await this.#receive(transfer, imageStreams.sendMissing, signal);
+    } catch (error) {
+      const isRefused = isShoalError(error, 'engineRefused') && !isDiskFull(error);
+      if (!isRefused && !isShoalError(error, 'notImplemented')) throw error;
+      await this.#receive(transfer, imageStreams.send, signal);
+    }
+  }
+
+  async #receive(
+    { image, sizeBytes, holder }: Transfer,
+    handler: string,
+    signal: AbortSignal,
+  ): Promise<void> {
     const { engine, clock, cluster } = this.#parts;
     const imageId = digestOf(image);
     let [received, shownAtMs] = [0, 0];
@@ -138,11 +186,7 @@ export class PushedImages {
         if (listener.imageId === imageId) listener.progress(text);
     };
     show();
-    const target = {
-      nodeId: holder.nodeId,
-      handler: imageStreams.send,
-      request: encodeUtf8(imageId),
-    };
+    const target = { nodeId: holder.nodeId, handler, request: encodeUtf8(imageId) };
     using stream = await cluster().openStream(target, signal);
     const reader = new TarReader(async () => {
       const bytes = await stream.read();
@@ -150,9 +194,16 @@ export class PushedImages {
       if (clock.nowMs() - shownAtMs >= imageProgressMs) show();
       return bytes;
     });
+    if (handler === imageStreams.sendMissing) {
+      const held = await engine.countHeldLayers(await readLayers(reader), signal);
+      await stream.write(Uint8Array.of(Math.min(held, 255)));
+    }
     const loaded = await engine.load(untaggedArchive(reader), signal);
     // The engine computes an id from the content, and checks the layers against it.
-    if ((await engine.find(imageId, signal)) !== undefined) return;
+    if ((await engine.find(imageId, signal)) !== undefined) {
+      this.#parts.log.at('info', 'fetched a pushed image', { image, bytes: received });
+      return;
+    }
     for (const id of loaded)
       if ((await engine.find(id, signal))?.tags.length === 0) await engine.remove(id, signal);
     throw new ShoalError(
@@ -166,6 +217,12 @@ interface Transfer {
   readonly image: string;
   readonly sizeBytes: number;
   readonly holder: ImageHolder;
+}
+
+async function readLayers(reader: TarReader): Promise<readonly string[]> {
+  const { name, size = 0 } = (await reader.header()) ?? {};
+  if (name !== 'layers' || size > maxLayerListBytes) throw damaged('does not list its layers');
+  return decodeUtf8((await reader.whole(padded(size))).subarray(0, size)).split(' ');
 }
 
 /** True if the local engine has no room, so that another holder would not help. A holder's errors arrive as `unavailable`. */

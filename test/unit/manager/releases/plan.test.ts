@@ -185,7 +185,10 @@ describe('a plan', () => {
     await rig.deploy({ web: {} });
     const options = { PendingImages: [{ Tag: 'web:1' }, { Tag: 'new:missing' }] };
     expect(await rig.plan({ web: {}, new: { image: 'new:missing' } }, { options })).toMatchObject({
-      Services: [{ Action: 'update', Changes: ['a new image is pushed'] }, { Action: 'create' }],
+      Services: [
+        { Action: 'update', Changes: ['the image changes if its build does'] },
+        { Action: 'create' },
+      ],
       Errors: [],
     });
   });

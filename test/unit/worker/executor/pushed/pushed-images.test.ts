@@ -11,7 +11,8 @@ import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { imageServer } from '../../../../../worker/executor/pushed/image-server.ts';
 import { keeperTag } from '../../../../../worker/executor/pushed/pushed-images.ts';
-import { TarReader } from '../../../../../common/run/image-archive/tar.ts';
+import { tarFile, TarReader } from '../../../../../common/run/image-archive/tar.ts';
+import { archiveAbove, countHeldLayers } from '../../../../../common/run/image-archive/layers.ts';
 import { untaggedArchive } from '../../../../../common/run/image-archive/untagged-archive.ts';
 import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 
@@ -84,8 +85,43 @@ describe('a received archive', () => {
   });
 });
 
-/** A node whose holders send what `sources` says: an archive's reader, or nothing if they are down. */
-function node(sources) {
+describe('the layers that an engine has', () => {
+  test('are left out of the archive, unless a higher layer links to them', async () => {
+    const [first, second, third, fourth] = [1, 2, 3, 4].map(
+      (one) => `${String(one).repeat(64)}/layer.tar`,
+    );
+    const manifest = JSON.stringify([{ ...listed(), Layers: [first, second, third, fourth] }]);
+    const layers = { [first]: 'a', [second]: 'b', [third]: { link: `../${first}` }, [fourth]: 'c' };
+    const whole = tar({ ...layers, 'manifest.json': manifest });
+    const input = await joined(
+      archiveAbove(async function* () {
+        yield whole;
+      }, 2),
+    );
+    expect(execFileSync('tar', ['-t'], { input }).toString().trim().split('\n')).toEqual([
+      first,
+      third,
+      fourth,
+      'manifest.json',
+    ]);
+  });
+
+  test.each([
+    ['overlay2', 2],
+    ['io.containerd.snapshotter.v1', 0],
+  ])('count from the lowest up, with %s: %d', async (driver, count) => {
+    const responses = {
+      '/info': { DriverStatus: [['driver-type', driver]] },
+      '/images/json': [{ Id: 'x' }, { Id: 'removed' }, { Id: 'y' }],
+      '/images/x/json': { RootFS: { Layers: ['other', 'b', 'c'] } },
+      '/images/y/json': { RootFS: { Layers: ['a', 'b', 'other'] } },
+    };
+    expect(await countHeldLayers(async (path) => responses[path], ['a', 'b', 'c'])).toBe(count);
+  });
+});
+
+/** A node whose holders send what `sources` says: an archive's reader, or nothing if they are down. By default they run 0.2.0. */
+function node(sources, sendMissing?) {
   const held = new Map<string, string[]>();
   const [reports, opened] = [[], []];
   const engine = {
@@ -93,8 +129,11 @@ function node(sources) {
       const found = [...held].find(([key, tags]) => key === reference || tags.includes(reference));
       return found && { id: found[0], tags: found[1] };
     },
+    countHeldLayers: async (layers) => layers.length,
     load: async (archive) => {
-      const [{ Config }] = JSON.parse(extract(await joined(archive), 'manifest.json'));
+      const bytes = await joined(archive);
+      if (!bytes.includes(files()[layer])) throw new ShoalError('engineRefused', 'no such file');
+      const [{ Config }] = JSON.parse(extract(bytes, 'manifest.json'));
       const loaded = `sha256:${Config.slice(0, 64)}`;
       held.set(loaded, []);
       return [loaded];
@@ -109,7 +148,11 @@ function node(sources) {
   }));
   const unary = async (_, request) =>
     'held' in request ? reports.push(request.held) : { sizeBytes: 3000, holders };
-  const openStream = async ({ nodeId }) => {
+  const openStream = async ({ nodeId, handler }) => {
+    if (handler === 'image-send-missing') {
+      if (sendMissing === undefined) throw new ShoalError('notImplemented', 'no such stream');
+      return { ...sendMissing, [Symbol.dispose]: () => undefined };
+    }
     opened.push(nodeId);
     return { read: sources[nodeId], [Symbol.dispose]: () => undefined };
   };
@@ -139,6 +182,20 @@ describe('a node that needs a pushed image', () => {
     expect(lines).toContain('fetching app:1 from n2: 0B of 2.93KiB');
     expect([...rig.held]).toEqual([[id, [keeperTag(id)]]]);
     expect(rig.reports.at(-1)).toBe(true);
+  });
+
+  test('asks for the whole archive if its engine refuses one without the layers that it has', async () => {
+    const partial = tar({ 'manifest.json': files()['manifest.json'] });
+    const written = [];
+    const rig = node(
+      { n1: pieces(tar(files())) },
+      {
+        read: pieces(Buffer.concat([tarFile('layers', Buffer.from('a b')), partial])),
+        write: async (bytes) => written.push(...bytes),
+      },
+    );
+    await rig.ensure();
+    expect([written, rig.opened, [...rig.held.keys()]]).toEqual([[2], ['n1'], [id]]);
   });
 
   test.each([
