@@ -1,0 +1,114 @@
+/** Shows how `shoal deploy` finds the client's engine and calls the `docker` program. The engine is a fake, and no build succeeds. */
+import { createHash } from 'node:crypto';
+import { once } from 'node:events';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { connect, createServer } from 'node:net';
+import { dirname, join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import { dockerHost } from '../../../cli/docker-host.ts';
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
+import { runShoal } from './lib/run.ts';
+
+const version = { json: { Os: 'linux', Arch: 'amd64' } };
+let daemon: FakeDaemon, engine: FakeDaemon;
+
+function write(name: string, text: string) {
+  mkdirSync(dirname(join(daemon.folder, name)), { recursive: true });
+  writeFileSync(join(daemon.folder, name), text, { mode: 0o755 });
+}
+
+beforeEach(async () => {
+  [daemon, engine] = await Promise.all([FakeDaemon.start(), FakeDaemon.start()]);
+  for (const one of [daemon, engine])
+    one.answer('GET /version', version).answer('POST /build', { text: '{"error":"no luck"}\n' });
+  daemon.answer('GET /shoal/stacks/shop', { status: 404, json: { message: 'no stack' } });
+  write('app/Dockerfile', 'FROM base\n');
+  write(
+    'bin/docker',
+    '#!/bin/sh\necho "$*" >"$0.args"; echo "$KEY,$SHOAL_BUILD_SECRET_0" >"$0.env"; echo "bad $KEY"; exit 1',
+  );
+});
+
+afterEach(async () => {
+  await Promise.all([daemon, engine].map((one) => one[Symbol.asyncDispose]()));
+});
+
+async function deploy(keys: string) {
+  write(
+    'compose.yaml',
+    `services: { web: { build: { context: app, ${keys} } } }\nsecrets: { s: { environment: GREETING } }`,
+  );
+  const variables = {
+    DOCKER_HOST: engine.host,
+    DOCKER_CONFIG: daemon.folder,
+    PATH: `${daemon.folder}/bin:/usr/bin:/bin`,
+  };
+  const args = ['deploy', 'shop', '--project-directory', daemon.folder];
+  const { code, err } = await runShoal(daemon.host, args, '', variables);
+  expect([code, daemon.seen('POST /shoal/stacks/shop/plan')]).toEqual([1, []]);
+  return err.replaceAll(`${daemon.folder}/`, '');
+}
+
+const recorded = (name: string) => readFileSync(join(daemon.folder, `bin/docker.${name}`), 'utf8');
+
+test('the values of arguments and secrets reach docker only through its environment', async () => {
+  expect(await deploy('args: { KEY: hunter2 }, secrets: [s], no_cache: true')).toBe(
+    'building web\ncompose.yaml:1: services.web.build: the build failed:\n  bad ***\nnothing was changed\n',
+  );
+  expect(recorded('args')).toContain(
+    '--build-arg=KEY --no-cache=true --secret="id=s","env=SHOAL_BUILD_SECRET_0" --',
+  );
+  expect(recorded('env')).toBe('hunter2,hello\n');
+});
+
+test('an argument that would redirect docker goes through the API', async () => {
+  expect(await deploy('args: { HOME: /app }')).toContain('no luck');
+  const [{ query, text }] = engine.seen('POST /build');
+  expect(query).toMatchObject({
+    t: 'shop-web',
+    buildargs: '{"HOME":"/app"}',
+    dockerfile: 'Dockerfile',
+  });
+  expect(text).toContain('FROM base');
+  expect(await deploy('args: { HOME: /app }, secrets: [s]')).toContain(
+    'to use secrets, rename the argument HOME',
+  );
+});
+
+test("the manager's engine builds if the client's has another platform", async () => {
+  engine.answer('GET /version', { json: { Os: 'linux', Arch: 'arm64' } });
+  expect(await deploy('args: { HOME: /app }')).toContain("building web on the manager's engine");
+  expect([daemon, engine].map((one) => one.seen('POST /build').length)).toEqual([1, 0]);
+});
+
+test.for(['without', 'with'])(
+  "the docker context's TCP engine is reached %s the program",
+  async (how) => {
+    await using server = createServer((socket) => {
+      socket.pipe(connect(engine.socketPath)).pipe(socket);
+    });
+    await once(server.listen(0, '127.0.0.1'), 'listening');
+    const meta = {
+      Name: 'far',
+      Metadata: {},
+      Endpoints: { docker: { Host: `tcp://127.0.0.1:${server.address().port}` } },
+    };
+    write('config.json', '{"currentContext":"far"}');
+    write(
+      `contexts/meta/${createHash('sha256').update('far').digest('hex')}/meta.json`,
+      JSON.stringify(meta),
+    );
+    const { signal } = new AbortController();
+    const host = dockerHost({
+      DOCKER_CONFIG: daemon.folder,
+      PATH: how === 'with' ? '/usr/bin' : '',
+    });
+    using api = await host.openEngine(signal);
+    expect(await api.call({ method: 'GET', path: '/version' }, signal)).toEqual(version.json);
+    const chunks = await Array.fromAsync(
+      await api.stream({ method: 'POST', path: '/build' }, signal),
+    );
+    expect(Buffer.concat(chunks).toString()).toContain('no luck');
+  },
+);
