@@ -11,6 +11,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Host } from '../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
+import { releases, unpackRelease } from '../lib/releases.ts';
+import { startDockerd } from '../integration/lib/dockerd.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
 import { shoalProgram } from './lib/shoal-node.ts';
 
@@ -30,9 +32,9 @@ async function write(files: Record<string, string | Buffer>) {
 beforeAll(async () => {
   directory = await fs.mkdtemp(join(tmpdir(), 'shoal build '));
   started.defer(() => fs.rm(directory, { recursive: true, force: true }));
-  bed = started.use(await Testbed.start({ hosts: 3 }));
+  bed = started.use(await Testbed.start({ hosts: 3, withDaemons: false }));
   [manager, worker, laptop] = bed.hosts;
-  await manager.stop();
+  await worker.startDaemon();
   await manager.startDaemon({ '--api-addr': `${manager.address}:2376` });
   await Swarm.form(shoalSwarm, [manager], [worker]);
   for (const role of Object.keys(tokens))
@@ -227,4 +229,40 @@ test("a failed pull of a tag that another node's engine has suggests shoal push"
       interval: 500,
     })
     .toContain(`n1 has this image: run "shoal push --from n1 ${tag}"`);
+});
+
+// TEMP-BEGIN
+test.runIf(process.env['SHOAL_TEST_ENGINE'])('containerd client', async () => {
+  await using engine = await startDockerd({ args: ['--feature', 'containerd-snapshotter=true', '--storage-driver=overlayfs'] });
+  const env = { DOCKER_HOST: `unix://${engine.socketPath}` };
+  console.log(outputOf(await runCommand(['docker', 'info', '-f', '{{.DriverStatus}}'], env)));
+  await write({
+    'compose.yaml': 'services: { cd: { build: cd, command: [/busybox, sleep, "999"], stop_grace_period: 1s } }',
+    'cd/Dockerfile': 'FROM scratch\nENV A=b\nEXPOSE 80\nCOPY busybox /\nCOPY code /\nCMD ["x"]\n',
+    'cd/code': '1',
+  });
+  await fs.copyFile('/bin/busybox', join(directory, 'cd/busybox'));
+  for (const code of ['1', '1', '2', '2']) {
+    await write({ 'cd/code': code });
+    console.log('MEASURE cd', code, await deploy({ ...env, PATH: `${noProgram.PATH}:/usr/bin`, DOCKER_BUILDKIT: '1' }, '--prune', '--yes'));
+  }
+}, 120_000);
+// TEMP-END
+
+test('a worker of 0.2.0 sends and receives whole archives', async () => {
+  const old = join(directory, 'old');
+  await fs.mkdir(old);
+  unpackRelease(releases.find(({ version }) => version === '0.2.0'), old);
+  laptop.node.program = join(old, 'cli', 'shoal');
+  await laptop.startDaemon();
+  const token = await manager.mustDocker('swarm', 'join-token', '-q', 'worker');
+  await laptop.mustDocker('swarm', 'join', '--token', token.trim(), `${manager.address}:2377`);
+  await expect.poll(() => manager.mustDocker('node', 'ls'), { timeout: 30_000 }).toMatch(/n3 +Ready/);
+  for (const host of [laptop, worker]) {
+    const container = outputOf(await host.dockerOfEngine('create', bed.image));
+    outputOf(await host.dockerOfEngine('cp', import.meta.filename, `${container}:/${host.name}`));
+    const id = outputOf(await host.dockerOfEngine('commit', container, 'mixed:1'));
+    outputOf(await manager.shoal('push', '--from', host.name, 'mixed:1'));
+    for (const each of bed.hosts) outputOf(await each.dockerOfEngine('inspect', id));
+  }
 });

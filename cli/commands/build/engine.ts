@@ -22,7 +22,7 @@ export async function getJson(api: DaemonApi, path: string, signal: AbortSignal)
   }
 }
 
-export function imagePath(reference: string): string {
+function imagePath(reference: string): string {
   return `/images/${reference.split('/').map(encodeURIComponent).join('/')}`;
 }
 
