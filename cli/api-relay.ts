@@ -13,8 +13,9 @@ export async function openRelay(
   const directory = await mkdtemp(`${tmpdir()}/shoal-`);
   const path = `${directory}/api.sock`;
   const sockets = new Set<Duplex>();
-  const forward = ({ method, url, headers }: IncomingMessage): ClientRequest => {
-    const { host: _, ...rest } = headers;
+  const forward = ({ method, url, headersDistinct }: IncomingMessage): ClientRequest => {
+    // BuildKit repeats a header for each method of its session, and does not read a joined list.
+    const { host: _, ...rest } = headersDistinct;
     return transport.request({ method, path: url, headers: rest });
   };
   const server = createServer({ requestTimeout: 0 }, (request, response) => {

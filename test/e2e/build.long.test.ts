@@ -12,7 +12,6 @@ import type { Host } from '../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { releases, unpackRelease } from '../lib/releases.ts';
-import { startDockerd } from '../integration/lib/dockerd.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
 import { shoalProgram } from './lib/shoal-node.ts';
 
@@ -161,7 +160,6 @@ test('a small change sends a few kilobytes to the manager and to the worker', as
     .split('\n')
     .filter((line) => line.includes('fetched a pushed image') && line.includes('app:1'));
   const bytes = fetched.map((line) => Number(/bytes\D+(\d+)/.exec(line)?.[1]));
-  console.log('MEASURE', bytes, result.stderr);
   expect(bytes).toHaveLength(2);
   expect(bytes[1]).toBeLessThan(100_000);
 });
@@ -175,9 +173,7 @@ test.for([
   outputOf(await deploy(env()));
   expect(await inApp('cat', '/app/code')).toBe(code);
   expect(await appFiles()).toEqual(shipped);
-  const t = performance.now();
   expect(outputOf(await deploy(env()))).toContain('shop is up to date');
-  console.log('MEASURE', code, performance.now() - t);
 });
 
 test.for([{}, noProgram])('a failed build shows its output, without arguments', async (env) => {
@@ -191,7 +187,10 @@ test.for([{}, noProgram])('a failed build shows its output, without arguments', 
   expect(await fs.readFile(manager.node.logPath, 'utf8')).not.toContain('hunter2');
 });
 
-test.for([() => ({}), noEngine])('a Dockerfile that needs BuildKit builds', async (env) => {
+test.for([
+  ['its own', () => ({})],
+  ["the manager's", noEngine],
+])('a Dockerfile that needs BuildKit builds on %s engine', async ([, env]) => {
   const run = 'RUN --mount=type=tmpfs,target=/t ["/base/busybox", "touch", "/mounted"]';
   await write({ 'app/Dockerfile': `FROM shop-base AS last\n${run}\n` });
   // Debian's client has BuildKit built in; later ones need the buildx plugin.
@@ -231,33 +230,20 @@ test("a failed pull of a tag that another node's engine has suggests shoal push"
     .toContain(`n1 has this image: run "shoal push --from n1 ${tag}"`);
 });
 
-// TEMP-BEGIN
-test.runIf(process.env['SHOAL_TEST_ENGINE'])('containerd client', async () => {
-  await using engine = await startDockerd({ args: ['--feature', 'containerd-snapshotter=true', '--storage-driver=overlayfs'] });
-  const env = { DOCKER_HOST: `unix://${engine.socketPath}` };
-  console.log(outputOf(await runCommand(['docker', 'info', '-f', '{{.DriverStatus}}'], env)));
-  await write({
-    'compose.yaml': 'services: { cd: { build: cd, command: [/busybox, sleep, "999"], stop_grace_period: 1s } }',
-    'cd/Dockerfile': 'FROM scratch\nENV A=b\nEXPOSE 80\nCOPY busybox /\nCOPY code /\nCMD ["x"]\n',
-    'cd/code': '1',
-  });
-  await fs.copyFile('/bin/busybox', join(directory, 'cd/busybox'));
-  for (const code of ['1', '1', '2', '2']) {
-    await write({ 'cd/code': code });
-    console.log('MEASURE cd', code, await deploy({ ...env, PATH: `${noProgram.PATH}:/usr/bin`, DOCKER_BUILDKIT: '1' }, '--prune', '--yes'));
-  }
-}, 120_000);
-// TEMP-END
-
 test('a worker of 0.2.0 sends and receives whole archives', async () => {
   const old = join(directory, 'old');
   await fs.mkdir(old);
-  unpackRelease(releases.find(({ version }) => version === '0.2.0'), old);
+  unpackRelease(
+    releases.find(({ version }) => version === '0.2.0'),
+    old,
+  );
   laptop.node.program = join(old, 'cli', 'shoal');
   await laptop.startDaemon();
   const token = await manager.mustDocker('swarm', 'join-token', '-q', 'worker');
   await laptop.mustDocker('swarm', 'join', '--token', token.trim(), `${manager.address}:2377`);
-  await expect.poll(() => manager.mustDocker('node', 'ls'), { timeout: 30_000 }).toMatch(/n3 +Ready/);
+  await expect
+    .poll(() => manager.mustDocker('node', 'ls'), { timeout: 30_000 })
+    .toMatch(/n3 +Ready/);
   for (const host of [laptop, worker]) {
     const container = outputOf(await host.dockerOfEngine('create', bed.image));
     outputOf(await host.dockerOfEngine('cp', import.meta.filename, `${container}:/${host.name}`));

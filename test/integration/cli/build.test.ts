@@ -2,10 +2,13 @@
 import { createHash } from 'node:crypto';
 import { once } from 'node:events';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createServer as createHttpServer, request } from 'node:http';
 import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { openRelay } from '../../../cli/api-relay.ts';
+import { openTransport } from '../../../cli/transport.ts';
 import { dockerHost } from '../../../cli/docker-host.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
@@ -112,3 +115,23 @@ test.for(['without', 'with'])(
     expect(Buffer.concat(chunks).toString()).toContain('no luck');
   },
 );
+
+test("the relay passes a BuildKit session's repeated headers and its bytes", async () => {
+  await using server = createHttpServer().on('upgrade', ({ headersDistinct }, socket) => {
+    const head = 'HTTP/1.1 101 UPGRADED\r\nConnection: Upgrade\r\nUpgrade: h2c\r\n\r\n';
+    socket.write(head);
+    socket.once('data', (data) =>
+      socket.end(`${String(data)} ${headersDistinct['x-method'].join('+')}`),
+    );
+  });
+  const path = join(daemon.folder, 'up.sock');
+  await once(server.listen(path), 'listening');
+  await using relay = await openRelay(openTransport({ host: `unix://${path}` }));
+  const headers = { Connection: 'Upgrade', Upgrade: 'h2c', 'X-Method': ['a', 'b'] };
+  const [, socket] = await once(
+    request({ socketPath: relay.path, method: 'POST', headers }).end(),
+    'upgrade',
+  );
+  socket.write('hello');
+  expect(Buffer.concat(await Array.fromAsync(socket)).toString()).toBe('hello a+b');
+});
