@@ -200,7 +200,7 @@ describe.each(findDockerClients())('with docker $version', (client) => {
 test("a stack's logs are merged with those of a terminal, and a verdict shows the check's output", async () => {
   await loadBusyboxImage(engine.socketPath);
   await using node = await ShoalNode.start(engine);
-  outputOf(await node.shoal('swarm', 'init'));
+  outputOf(await node.shoal('init'));
   const file = join(node.directory, 'compose.yaml');
   const service = (check: string, tty = false) => ({
     image: busyboxImage,
