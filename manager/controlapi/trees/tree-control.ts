@@ -91,7 +91,10 @@ export class TreeControl implements TreeApi, SeedsServer {
 
   async findSeed({ volume }: FindSeedRequest, call: ServerCall): Promise<FindSeedResponse> {
     const view = await this.#freshView(call.signal);
-    const row = isSeeder(view, call, volume) ? pendingSeed(view, volume) : undefined;
+    const row = pendingSeed(view, volume);
+    // A node that hears "no seed" starts a container, whose writes would then displace the seed.
+    if (row !== undefined && !isSeeder(view, call, volume))
+      throw new ShoalError('permissionDenied', `volume ${volume} is not to be filled on this node`);
     const seed = row?.spec.seeds.find((one) => one.volume === volume);
     return newFindSeedResponse({ hash: row?.id ?? '', seed });
   }

@@ -257,7 +257,7 @@ async function readCopy(
   return { name, directory, record, isEmpty };
 }
 
-async function hasNoEntry(path: string): Promise<boolean> {
+export async function hasNoEntry(path: string): Promise<boolean> {
   await using directory = await opendir(path, { bufferSize: 1 });
   return (await directory.read()) === null;
 }

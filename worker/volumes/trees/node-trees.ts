@@ -148,7 +148,7 @@ export class NodeTrees {
     const { name } = volume;
     const { hash, seed } = await this.#client.findSeed(name, signal);
     if (seed === undefined) return;
-    if (volume.isEmpty) {
+    if (await host.isEmpty(volume)) {
       const entries = await this.#client.entries(hash, seed.keepsSetId, signal);
       const user = (await volumes.users(signal)).find(
         (one) => one.isRunning && usesVolume(one, name),

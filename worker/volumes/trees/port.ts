@@ -31,6 +31,8 @@ export interface TreeHost {
     idleMs: number,
     signal: AbortSignal,
   ): Promise<void>;
+  /** Unlike `HostVolume.isEmpty`, it throws if the volume cannot be read. */
+  isEmpty(volume: HostVolume): Promise<boolean>;
   /** Fills an empty volume atomically and durably. No container may run on it. */
   seed(volume: HostVolume, entries: readonly TreeEntry[], signal: AbortSignal): Promise<void>;
   /** Brings a writable copy to this version, except for what a container has written. */

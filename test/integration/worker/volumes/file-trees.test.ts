@@ -30,7 +30,7 @@ afterEach(() => {
 
 function newNode() {
   const manager = { archives: new Map(), seed: '', isDown: false, failsToEnd: false };
-  const [users, tasks] = [[], []];
+  const [users, tasks, reported] = [[], [], {}];
   const openStream = async ({ request }) => {
     if (manager.isDown) throw new ShoalError('timeout', 'no answer');
     const pieces = [manager.archives.get(Buffer.from(request).toString())];
@@ -45,7 +45,7 @@ function newNode() {
   };
   const create = async (name) => {
     fs.mkdirSync(data, { recursive: true });
-    return { name, directory: data, isEmpty: fs.readdirSync(data).length === 0 };
+    return { name, directory: data, isEmpty: fs.readdirSync(data).length === 0, ...reported };
   };
   const storage = async () => ({ root, securityOptions: [] });
   const host = new EngineTreeHost({
@@ -72,7 +72,7 @@ function newNode() {
       mounts,
       signal,
     );
-  return { manager, users, tasks, trees, host, upload, start };
+  return { manager, users, tasks, reported, trees, host, upload, start };
 }
 
 const volume = { Type: 'volume', Source: 'v', Target: '/conf' };
@@ -270,6 +270,17 @@ describe('a seed', () => {
     fs.rmSync(data, { recursive: true });
     await start();
     expect(filesIn(data)).toEqual({});
+  });
+
+  test('is not dropped for a volume that could not be read', async () => {
+    node.manager.seed = node.upload({ rows: '1' });
+    Object.assign(node.reported, { isEmpty: false, isHidden: true });
+    await expect(start()).rejects.toThrow('run the daemon as root');
+    Object.assign(node.reported, { isHidden: false, directory: join(root, 'gone') });
+    await expect(start()).rejects.toThrow('cannot read volume v');
+    node.reported.directory = data;
+    await start();
+    expect(filesIn(data)).toEqual({ rows: '1' });
   });
 
   test('that fails halfway leaves the volume empty and stays pending', async () => {

@@ -222,6 +222,16 @@ describe("the managers' copies", () => {
     );
   });
 
+  test('a node whose task has ended in the store is not told that no seed is pending', async () => {
+    group = await ManagerGroup.of(1);
+    const call = { peer: { nodeId: group.members[0].nodeId }, signal: context.signal };
+    const find = () => group.run(trees(1).findSeed({ volume: 'data' }, call));
+    expect((await find()).seed).toBeUndefined();
+    await group.run(trees(1).upload(context, hash, archive));
+    await group.run(trees(1).seed(context, 'data', hash));
+    await expect(find()).rejects.toThrow('volume data is not to be filled on this node');
+  });
+
   test('that are all lost are a problem until the next upload', async () => {
     group = await ManagerGroup.of(1);
     const kinds = async () =>

@@ -22,7 +22,7 @@ import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
 import { hostIdOf, remappedRoot, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';
 import { SingleFlight } from '../../../../common/run/single-flight.ts';
 import type { CopyUpdate, TreeHost, TreeSource } from '../../trees/port.ts';
-import { requireVisible } from '../engine-volume-host.ts';
+import { hasNoEntry, requireVisible } from '../engine-volume-host.ts';
 import { explained, unless } from '../file-errors.ts';
 import { syncDirectory } from '../record-file.ts';
 import { openBeneath, openDirectory, pathIn } from './beneath.ts';
@@ -107,6 +107,11 @@ export class EngineTreeHost implements TreeHost {
       }
     };
     await explained(`clean ${cache}`, sweep());
+  }
+
+  async isEmpty(volume: HostVolume): Promise<boolean> {
+    const { name, directory } = requireVisible(volume);
+    return await explained(`read volume ${name}`, hasNoEntry(directory));
   }
 
   async seed(
