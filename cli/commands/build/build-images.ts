@@ -3,7 +3,7 @@ import { basesOf, type Recipe } from '../../compose/build/recipes.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, type DaemonApi, DaemonError } from '../context.ts';
-import { BuildOutput } from './build-output.ts';
+import { BuildOutput, hiddenValues } from './build-output.ts';
 import { runBuild } from './builders.ts';
 import { type EngineImage, findImage, getJson, platformOf } from './engine.ts';
 import type { DockerHost } from './host.ts';
@@ -46,7 +46,7 @@ export async function buildImages(
   const inner = AbortSignal.any([signal, failed.signal]);
   const names = recipes.map(({ service }) => service).join(', ');
   context.err(`building ${printable(names)}${isLocal ? '' : " on the manager's engine"}\n`);
-  using progress = new Progress(context, recipes);
+  using progress = new Progress(parts, recipes);
   const build = async (recipe: Recipe): Promise<BuiltImage> => {
     const { service, tags } = recipe;
     const isBase = recipes.some((other) => basesOf(other, recipes).includes(recipe));
@@ -121,15 +121,12 @@ class Progress implements Disposable {
   readonly #outputs: ReadonlyMap<Recipe, BuildOutput>;
   #drawnAtMs: number;
 
-  constructor(context: CommandContext, recipes: readonly Recipe[]) {
+  constructor({ context, disk }: BuildParts, recipes: readonly Recipe[]) {
     this.#context = context;
     this.#screen = context.openScreen();
     this.#drawnAtMs = context.clock.nowMs();
     // An image records its arguments, so a build can show those of its base.
-    const values = recipes.flatMap(({ args, secrets }) => [
-      ...args.values(),
-      ...secrets.map(({ value }) => value),
-    ]);
+    const values = recipes.flatMap((recipe) => hiddenValues(recipe, disk));
     this.#outputs = new Map(recipes.map((recipe) => [recipe, new BuildOutput(values)]));
   }
 

@@ -1,8 +1,35 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { decodeText } from '../../../common/pure/text.ts';
+import type { Recipe } from '../../compose/build/recipes.ts';
+import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { printable } from '../../render/text.ts';
 
 const keptCharacters = 65_536;
 /** A shorter value, such as `1`, is hidden only where it is a whole word. */
 const shortValue = 4;
+/** Of a larger secret, such as a package, the lines would make too large a pattern. */
+const maxSecretBytes = 65_536;
+
+/** The values of a build's arguments and secrets, and the login in the URL of its context. */
+export function hiddenValues({ args, secrets, build }: Recipe, disk: ProjectDisk): string[] {
+  return [
+    ...args.values(),
+    ...secrets.map(({ file, value }) => (file === undefined ? value : secretText(disk, file))),
+    /^https?:\/\/([^/]*)@/.exec(build.context)?.[1] ?? '',
+  ];
+}
+
+/** Empty for a file that is not readable text. The build reports one that is missing. */
+function secretText(disk: ProjectDisk, path: string): string {
+  try {
+    const status = disk.status(disk.realPath(path) ?? path);
+    const isSmall = status?.kind === 'file' && status.size <= maxSecretBytes;
+    return isSmall ? decodeText(disk.read(path)) : '';
+  } catch (error) {
+    if (isShoalError(error)) return '';
+    throw error;
+  }
+}
 
 /** The end of a build's output, without the values of its arguments and secrets. */
 export class BuildOutput {

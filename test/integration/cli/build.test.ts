@@ -37,10 +37,10 @@ afterEach(async () => {
   await Promise.all([daemon, engine].map((one) => one[Symbol.asyncDispose]()));
 });
 
-async function deploy(keys: string) {
+async function deploy(keys: string, context = 'app') {
   write(
     'compose.yaml',
-    `services: { web: { build: { context: app, ${keys} } } }\nsecrets: { s: { environment: GREETING } }`,
+    `services: { web: { build: { context: "${context}", ${keys} } } }\nsecrets: { s: { environment: GREETING }, f: { file: token } }`,
   );
   const variables = {
     DOCKER_HOST: engine.host,
@@ -63,6 +63,14 @@ test('the values of arguments and secrets reach docker only through its environm
     '--build-arg=KEY --no-cache=true --secret="id=s","env=SHOAL_BUILD_SECRET_0" --',
   );
   expect(recorded('env')).toBe('hunter2,hello\n');
+});
+
+test("the output hides a secret's file and the login in a context's URL", async () => {
+  write('token', 'first-line\r\nsecond-line\n');
+  write('bin/docker', '#!/bin/sh\nfor last; do :; done; echo "second-line $last"; exit 1');
+  expect(await deploy('secrets: [f]', 'https://me:p%40ss@git.invalid/a.git')).toContain(
+    '\n  *** https://***@git.invalid/a.git\n',
+  );
 });
 
 test('an argument that would redirect docker goes through the API', async () => {
