@@ -28,7 +28,7 @@ export function dockerHost(env: Environment = process.env): DockerHost {
     .split(':')
     .filter((path) => path.startsWith('/'))
     .map((path) => `${path}/docker`)
-    .find((path) => fs.statSync(path, { throwIfNoEntry: false })?.isFile());
+    .find((path) => fs.existsSync(path) && fs.statSync(path).isFile());
   return {
     openEngine: async (signal) => {
       const host = engineAddress(env, directory);

@@ -1,5 +1,5 @@
 /** Shows what the real `shoal deploy` sends, asks and prints. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
@@ -184,4 +184,15 @@ test.for([
   const { code, out, err } = await runShoal(daemon.host, ['stack', 'rollback', 'shop']);
   expect([code, out + err]).toEqual([exitCode, expect.stringContaining(text)]);
   expect(daemon.seen(route).map(({ body }) => body.Basis)).toEqual([undefined, 'b1']);
+});
+
+test('passes over a directory of the PATH that it cannot search', async () => {
+  // A link to itself fails for root too, as another user's directory does for the others.
+  const loop = join(daemon.folder, 'loop');
+  symlinkSync(loop, loop);
+  const file = join(daemon.folder, 'compose.yaml');
+  writeFileSync(file, 'services: { web: { image: web } }');
+  const variables = { PATH: `${loop}:/usr/bin:/bin` };
+  const args = ['deploy', 'shop', '--plan', '-f', file];
+  expect(await runShoal(daemon.host, args, '', variables)).toMatchObject({ code: 0, err: '' });
 });
