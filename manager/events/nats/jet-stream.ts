@@ -9,7 +9,11 @@ const maxNatsStreamEvents = 1_000_000;
 interface Reply {
   readonly error?: { readonly err_code?: number; readonly description?: string };
   readonly streams?: readonly string[] | null;
-  readonly config?: { readonly subjects?: readonly string[]; readonly retention?: string };
+  readonly config?: {
+    readonly subjects?: readonly string[];
+    readonly retention?: string;
+    readonly num_replicas?: number;
+  };
   readonly state?: { readonly last_seq: number; readonly last_ts: string };
   readonly message?: { readonly seq: number; readonly hdrs?: string };
   readonly seq?: number;
@@ -21,7 +25,15 @@ const apiErrors = {
   wrongLastMessageId: 10_070,
   wrongLastSequence: 10_071,
   disabled: 10_076,
+  duplicateInFlight: 10_158,
 } as const;
+
+/** The errors which mean that another publisher wrote first. */
+const conflicts = [
+  apiErrors.wrongLastMessageId,
+  apiErrors.wrongLastSequence,
+  apiErrors.duplicateInFlight,
+];
 
 /** Returns false if the client's account has no JetStream. */
 export async function offersJetStream(client: NatsClient, signal: AbortSignal): Promise<boolean> {
@@ -75,8 +87,38 @@ export class JetStream implements StreamConnection {
     };
   }
 
-  /** Each message names its predecessor, so the last acknowledgement confirms the whole batch. */
+  /**
+   * A replicated stream gets one message at a time, because NATS 2.15 disables such a stream when
+   * `Nats-Expected-Last-Msg-Id` does not match. Sequence numbers cannot chain a batch: a foreign
+   * message that takes the place of one event would let the next event in.
+   */
   async append(
+    sequence: number,
+    messages: readonly EventMessage[],
+    signal: AbortSignal,
+  ): Promise<number | undefined> {
+    if (messages.length <= 1 || !(await this.#isReplicated(signal)))
+      return await this.#appendChain(sequence, messages, signal);
+    let end: number | undefined = sequence;
+    for (const message of messages) {
+      end = await this.#appendChain(end, [message], signal);
+      if (end === undefined) break;
+    }
+    return end;
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await this.#client[Symbol.asyncDispose]();
+  }
+
+  /** Asks the server each time, because an operator can add replicas while the stream is in use. */
+  async #isReplicated(signal: AbortSignal): Promise<boolean> {
+    const { config } = await this.#api(`STREAM.INFO.${this.#name}`, {}, signal);
+    return config?.num_replicas !== 1;
+  }
+
+  /** Each message names its predecessor, so the last acknowledgement confirms the whole batch. */
+  async #appendChain(
     sequence: number,
     messages: readonly EventMessage[],
     signal: AbortSignal,
@@ -92,12 +134,7 @@ export class JetStream implements StreamConnection {
     const last = chain.pop();
     if (last === undefined) return sequence;
     for (const message of chain) this.#client.publish(message);
-    const conflicts = [apiErrors.wrongLastMessageId, apiErrors.wrongLastSequence];
     return (await this.#request(last, conflicts, signal)).seq;
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await this.#client[Symbol.asyncDispose]();
   }
 
   #coversEvents(pattern: string): boolean {

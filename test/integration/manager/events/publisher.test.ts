@@ -1,5 +1,7 @@
 // Runs event publishers over stores that apply the same entries, against a real nats-server. The
 // publishers' clock runs fast, so that their delays pass quickly.
+import { mkdir } from 'node:fs/promises';
+import { join } from 'node:path';
 import { connect, nanos, RetentionPolicy } from 'nats';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
 
@@ -18,6 +20,7 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../proto/gen/specs.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { releases, unpackRelease } from '../../../lib/releases.ts';
 import { freePort } from '../../../lib/sockets.ts';
 import { putValue, StoreFixture } from '../../../lib/manager/store-fixture.ts';
 import { NatsServer, type PublishedEvent } from '../../lib/nats-server.ts';
@@ -45,11 +48,12 @@ class TestManager {
     convert = clusterEvents,
     clock = fast,
     url = nats.url,
+    Broker = NatsBroker,
   } = {}) {
     const settings = parseDaemonConfig(['--nats-url', url, ...flags], {}).nats;
     invariant(settings !== undefined, 'the URL is given');
     this.publisher = new EventPublisher({
-      broker: new NatsBroker(settings, real),
+      broker: new Broker(settings, real),
       store: this.fixture.store,
       describe: convert,
       isFounder: managers.length === 0,
@@ -317,40 +321,92 @@ describe('without JetStream', () => {
   });
 });
 
-test(
-  'a replicated stream gets each event once while its leader is killed',
-  { tags: ['long'] },
-  async () => {
-    await using stack = new AsyncDisposableStack();
+describe('with three servers', { tags: ['long'] }, () => {
+  const names = Array.from({ length: 600 }, (_, at) => `s${at}`);
+  const config = { name: 'OWN', subjects: ['shoal.>'], duplicate_window: nanos(100) };
+  let servers: NatsServer[];
+
+  beforeEach(async () => {
+    const stack = new AsyncDisposableStack();
     const ports = [await freePort(), await freePort(), await freePort()];
     const routes = ports.map((port) => `"nats://127.0.0.1:${port}"`).join();
-    const servers: NatsServer[] = [];
+    servers = [];
     for (const [at, port] of ports.entries()) {
       const cluster = `cluster { name: c, listen: 127.0.0.1:${port}, routes: [${routes}] }`;
-      servers.push(
-        stack.use(
-          await NatsServer.start(
-            `server_name: "${at}"\njetstream { store_dir: "store" }\n${cluster}`,
-          ),
-        ),
-      );
+      const lines = `server_name: "${at}"\njetstream { store_dir: "store" }\n${cluster}`;
+      servers.push(stack.use(await NatsServer.start(lines)));
     }
     nats = servers[0];
-    const config = { name: 'OWN', subjects: ['shoal.v1.>'], num_replicas: 3 };
+    return () => stack.disposeAsync();
+  });
+
+  async function addStream(options: object): Promise<void> {
     await expect
-      .poll(() => nats.manage(({ streams }) => streams.add(config)), patiently)
+      .poll(() => nats.manage(({ streams }) => streams.add(options)), patiently)
       .toBeDefined();
+  }
+
+  /** Creates all services while another client writes to the stream. Returns how many attempts named a last message id. */
+  async function shareStream(): Promise<number> {
+    const other = await connect({ servers: nats.url });
+    let chained = 0;
+    other.subscribe('shoal.v1.>', {
+      callback: (_, { headers }) => {
+        if (headers?.has('Nats-Expected-Last-Msg-Id') === true) chained += 1;
+      },
+    });
+    await other.flush();
+    const timer = setInterval(() => other.publish('shoal.other', '{"object":"foreign"}'), 50);
+    const stored = async () => (await nats.stored('OWN')).map(word);
+    const last = { last_by_subj: 'shoal.v1.>' };
+    try {
+      create(...names);
+      await expect
+        .poll(() => nats.manage(({ streams }) => streams.getMessage('OWN', last)), patiently)
+        .toHaveProperty('subject', `shoal.v1.service.create.${names.at(-1)}`);
+      await expect.poll(stored, patiently).toContain('foreign');
+    } finally {
+      clearInterval(timer);
+      await other.drain();
+    }
+    expect((await stored()).filter((each) => each !== 'foreign')).toEqual(['c1', ...names]);
+    return chained;
+  }
+
+  test('a replicated stream gets each event once while its leader is killed', async () => {
+    await addStream({ name: 'OWN', subjects: ['shoal.v1.>'], num_replicas: 3 });
     new TestManager({ url: servers.map(({ url }) => url).join() }).run('leader');
     await expectStream(['c1'], 'OWN');
     const { cluster } = await nats.manage(({ streams }) => streams.info('OWN'));
     const [leader] = servers.splice(Number(cluster?.leader), 1);
     nats = servers[0];
-    const names = Array.from({ length: 600 }, (_, at) => `s${at}`);
     for (const [at, name] of names.entries()) {
       create(name);
       if (at === 300) await leader.kill();
       if (at % 7 === 0) await real.sleep(1, new AbortController().signal);
     }
     await expectStream(['c1', ...names], 'OWN');
-  },
-);
+  });
+
+  // NATS 2.15 disables a replicated stream when the last message id does not match.
+  test('a replicated stream with foreign messages is never asked for its last message id', async () => {
+    await addStream({ ...config, num_replicas: 3 });
+    for (const manager of [new TestManager(), new TestManager()]) manager.run('leader');
+    await expectStream(['c1'], 'OWN');
+    expect(await shareStream()).toBe(0);
+  });
+
+  test('a manager of 0.2.0 and a current one store each event once', async () => {
+    await addStream({ ...config, num_replicas: 3 });
+    const directory = join(nats.directory, 'release');
+    await mkdir(directory);
+    const release = releases.find(({ version }) => version === '0.2.0');
+    invariant(release !== undefined, '0.2.0 is a release');
+    unpackRelease(release, directory);
+    const old = await import(join(directory, 'manager/events/nats/broker.ts'));
+    for (const manager of [new TestManager({ Broker: old.NatsBroker }), new TestManager()])
+      manager.run('leader');
+    await expectStream(['c1'], 'OWN');
+    expect(await shareStream()).toBeGreaterThan(0);
+  });
+});
