@@ -1,3 +1,4 @@
+import { engineMarkError } from '../../common/pure/data-plane.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
@@ -41,18 +42,29 @@ export function quorumFindings(sources: ProblemSources): readonly Finding[] {
   ];
 }
 
-/** Nodes that are not ready, and the warnings of this manager's own node. */
+/** Nodes that are not ready or whose engine blocks overlay traffic, and the warnings of this manager's own node. */
 export function nodeFindings(sources: ProblemSources): readonly Finding[] {
   const { view, nowMs, nodeId, warnings } = sources;
   const nodes = view.nodes();
   const readyNames = new Set(
     nodes.filter(({ status }) => status.state === NodeState.nodeReady).map(nodeName),
   );
-  const findings = nodes.flatMap((node) => notReady(node, nowMs, readyNames));
+  const findings = nodes.flatMap((node) => [
+    ...notReady(node, nowMs, readyNames),
+    // The warnings of this manager's own node include that cause.
+    ...(node.id === nodeId ? [] : blockedByEngine(node)),
+  ]);
   const own = view.node(asId<'node'>(nodeId));
   if (own === undefined) return findings;
   const about = { kind: 'node-warning', subject: nodeSubject(own), remedy: '' } as const;
   return [...findings, ...warnings.map((cause) => ({ ...about, cause }))];
+}
+
+function blockedByEngine(node: NodeRow): readonly Finding[] {
+  const { state, description } = node.status;
+  if (state !== NodeState.nodeReady || description?.overlayError !== engineMarkError) return [];
+  const cause = `node ${nodeName(node)} cannot run overlay networks: ${engineMarkError}`;
+  return [{ kind: 'node-warning', subject: nodeSubject(node), cause, remedy: '' }];
 }
 
 function notReady(

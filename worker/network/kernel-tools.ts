@@ -1,6 +1,11 @@
 import type { Command, Commands, Program } from '../../common/ports/commands.ts';
 import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
+import {
+  engineTable,
+  readEngineTable,
+  type EngineFirewall,
+} from '../dataplane/kernel/engine-table.ts';
 import type { Entry } from '../dataplane/kernel/entries.ts';
 import {
   readDeviceEntries,
@@ -61,6 +66,13 @@ export class KernelTools {
     if (exitCode === 0) return readTable(stdout);
     if (stderr.includes('No such file or directory')) return undefined;
     throw commandError('nft', stderr);
+  }
+
+  /** An engine that starts with the iptables backend deletes the table of the other one. */
+  async engineFirewall(signal: AbortSignal): Promise<EngineFirewall> {
+    const args = ['-s', 'list', 'table', ...engineTable.split(' ')];
+    const { exitCode, stdout } = await this.#commands.run({ program: 'nft', args }, signal);
+    return exitCode === 0 ? readEngineTable(stdout) : 'iptables';
   }
 
   /** The number of connections that the kernel has seen to each published port, by `portKey`. */

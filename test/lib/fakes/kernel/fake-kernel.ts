@@ -24,6 +24,8 @@ export class FakeKernel implements Commands {
   readonly nftables: FakeNftables = new FakeNftables();
   /** The rules in the iptables chain DOCKER-USER. */
   readonly userRules: string[] = ['-j RETURN'];
+  /** The listing of the engine's own nftables table; undefined with its iptables backend. */
+  engineTable: string | undefined;
   /** The programs that are not installed on the fake host. */
   readonly missing: Set<Program> = new Set(['wg', 'wireguard-go']);
   readonly wireGuard: FakeWireGuard;
@@ -95,6 +97,10 @@ export class FakeKernel implements Commands {
     if (program === 'wg') return this.wireGuard.run(args, input);
     if (program === 'setsid') return this.wireGuard.start(args.at(-1) ?? '');
     if (program !== 'nft') return '';
+    if (args.includes('docker-bridges')) {
+      if (this.engineTable === undefined) throw new Refusal('No such file or directory');
+      return this.engineTable;
+    }
     if (args.includes('set')) return this.nftables.listSet(args.at(-1) ?? '');
     if (args.includes('list')) return this.nftables.list();
     this.nftables.transact(input, args.includes('-c'));
@@ -129,6 +135,7 @@ export class FakeKernel implements Commands {
       if (!rules.includes(rest.join(' '))) throw new Refusal('Bad rule');
       rules.splice(rules.indexOf(rest.join(' ')), 1);
     }
+    if (this.engineTable !== undefined) return '-P FORWARD ACCEPT';
     const listed = rules.map((rule) => `-A DOCKER-USER ${rule}`);
     return ['-N DOCKER-USER', '-A FORWARD -j DOCKER-USER', ...listed].join('\n');
   }

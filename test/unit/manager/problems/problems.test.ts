@@ -1,6 +1,7 @@
 // The list of problems, on three nodes with all deciders.
 import { describe, expect, test } from 'vitest';
 
+import { engineMarkError } from '../../../../common/pure/data-plane.ts';
 import { ProblemList } from '../../../../manager/problems/problem-list.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import {
@@ -290,6 +291,14 @@ describe('the cluster', () => {
     expect(rig.all()).toMatchObject([
       { Cause: 'node n3 has joined again, and its old entry n3 is down' },
     ]);
+  });
+
+  test('another node whose engine drops overlay traffic', () => {
+    const rig = new Rig();
+    rig.node('new', { description: { hostname: 'n4', overlayError: engineMarkError } });
+    expect(rig.kinds()).toEqual(['node-warning n4']);
+    expect(rig.all()[0].Cause).toContain('"bridge-accept-fwmark": "0x1000/0x1000"');
+    expect(rig.kinds({ nodeId: 'new' })).toEqual([]);
   });
 
   test('an unreachable manager, a missing leader and own warnings', () => {
