@@ -53,7 +53,7 @@ export const engineMarkRemedy =
   'set "bridge-accept-fwmark": "0x1000/0x1000" in /etc/docker/daemon.json and restart the engine';
 
 /** The overlay error of a node whose engine needs `engineMarkRemedy`. */
-export const engineMarkError = `the engine's nftables firewall backend drops traffic from other nodes: ${engineMarkRemedy}`;
+export const engineMarkError: string = `the engine's nftables firewall backend drops traffic from other nodes: ${engineMarkRemedy}`;
 
 /** What lets a node whose engine uses the nftables firewall backend run internal networks. */
 export const internalNetworkRemedy =

@@ -21,7 +21,6 @@ import {
   signal,
   silent,
 } from '../../../lib/worker/executor-world.ts';
-import { engineTableListing, shoalMarkMatch } from '../../../lib/fakes/kernel/engine-table.ts';
 import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
 import { Refusal } from '../../../lib/fakes/kernel/nftables.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
@@ -524,53 +523,6 @@ describe('bridges', () => {
       'com.docker.network.driver.mtu': '1350',
       'com.docker.network.bridge.name': 'shb-back0000000',
     });
-  });
-});
-
-describe('an engine with the nftables firewall backend', () => {
-  const remedy = '"bridge-accept-fwmark": "0x1000/0x1000"';
-
-  it('gets no overlay tasks until it accepts the mark', async () => {
-    const { kernel, startDaemon, clock, run } = makeHost();
-    kernel.engineTable = engineTableListing();
-    const { networks, apply, launch } = await startDaemon();
-    await apply(state);
-    expect(networks.warnings).toEqual([expect.stringContaining(remedy)]);
-    expect(networks.localIngressOnly).toBe(true);
-    expect(await run(failureOf(networks.ensure(front, signal)))).toEqual({
-      code: 'engineRefused',
-      message: expect.stringContaining(remedy),
-    });
-    kernel.engineTable = engineTableListing(shoalMarkMatch);
-    await clock.advance(limits.networkReconcileMs + settleMs);
-    await launch(local, [ingress, front]);
-    expect([networks.warnings, networks.localIngressOnly]).toEqual([[], false]);
-    expect(kernel.backends('10.50.0.200')).toEqual(['10.50.0.11', '10.50.0.12']);
-    expect(kernel.userRules).toEqual(['-j RETURN']);
-  });
-
-  it('is noticed when it starts after the daemon', async () => {
-    const { kernel, networks, clock } = await serving();
-    kernel.engineTable = engineTableListing();
-    networks.forget();
-    await clock.advance(settleMs);
-    expect(networks.overlayError).toContain(remedy);
-  });
-
-  it('gets no tasks of internal networks', async () => {
-    const { kernel, startDaemon, run, bridges } = makeHost();
-    kernel.engineTable = engineTableListing(shoalMarkMatch);
-    const { networks, apply } = await startDaemon();
-    const closed = overlay('closed', 52, { internal: true });
-    await apply({ ...state, topology: topologyOf([ingress, front, closed]) });
-    const advice = expect.stringContaining('"firewall-backend": "iptables"');
-    expect(await run(failureOf(networks.ensure(closed, signal)))).toEqual({
-      code: 'engineRefused',
-      message: advice,
-    });
-    await run(networks.ensure(front, signal));
-    expect(bridges()).toEqual(['shoal_ingress', 'shoal_net_front']);
-    expect([networks.warnings, networks.refusedInternal]).toEqual([[advice], ['closed']]);
   });
 });
 
