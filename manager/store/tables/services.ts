@@ -1,6 +1,17 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { Facet, newService, type Service, type ServiceJob } from '../../../proto/gen/objects.ts';
-import { PortProtocol, PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import {
+  Facet,
+  newService,
+  type Service,
+  type ServiceJob,
+  type ServicePlacement,
+} from '../../../proto/gen/objects.ts';
+import {
+  PortProtocol,
+  PublishMode,
+  type PortConfig,
+  type ServiceSpec,
+} from '../../../proto/gen/specs.ts';
 import { mountsKey, nameKey, portsKey, referencesOf, routesKey } from '../buckets.ts';
 import { dependenciesOf, dependentsKey } from '../dependency-label.ts';
 import { featureLevel, levelNeeded } from '../levels.ts';
@@ -46,11 +57,14 @@ export const services: TableDescription<ServiceRow, Service> = {
       kind: 'servicePlacement',
       property: 'placement',
       versionProperty: 'placementVersion',
+      levelOf: (value: ServicePlacement) =>
+        levelNeeded({ composeBehaviours: value.stickyNodeId !== '' }),
     }),
     plainFacet({
       facet: Facet.network,
       kind: 'serviceEndpoint',
       property: 'endpoint',
+      levelOf: portsLevel,
       versionProperty: 'networkVersion',
       isDeletable: true,
     }),
@@ -154,6 +168,15 @@ function putServiceSpec(service: ServiceRow, spec: ServiceSpec, at: Stamp): Serv
   };
 }
 
+/** The level that the ports of an endpoint or of a task's status need. */
+export function portsLevel({ ports }: { readonly ports: readonly PortConfig[] }): number {
+  return levelNeeded({ composeBehaviours: hasPortAddresses(ports) });
+}
+
+function hasPortAddresses(ports: readonly PortConfig[]): boolean {
+  return ports.some(({ addresses }) => addresses.length > 0);
+}
+
 /** The level that a spec needs. An older manager would refuse or ignore these parts of it. */
 function specLevel(spec: ServiceSpec): number {
   const hasNewPort = spec.endpoint?.ports.some(
@@ -161,7 +184,11 @@ function specLevel(spec: ServiceSpec): number {
       publishMode === PublishMode.ingress && protocol !== PortProtocol.tcp,
   );
   return levelNeeded({
-    composeBehaviours: spec.behaviours.size > 0 || hasTmpfsOptions(spec.task),
+    composeBehaviours:
+      spec.behaviours.size > 0 ||
+      spec.fixedVips.size > 0 ||
+      hasPortAddresses(spec.endpoint?.ports ?? []) ||
+      hasTmpfsOptions(spec.task),
     containerOptions: hasContainerOptions(spec.task),
     fileTrees: (spec.task?.container?.trees.length ?? 0) > 0,
     jobs: isJobSpec(spec),

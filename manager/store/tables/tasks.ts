@@ -13,6 +13,7 @@ import {
   taskObject,
   taskRowOf,
 } from '../task-row.ts';
+import { portsLevel } from './services.ts';
 
 /** Task rows are flat to save memory (task-row.ts), and have an index of their own (task-index.ts). */
 export const tasks: TableDescription<TaskRow, Task> = {
@@ -48,6 +49,7 @@ export const tasks: TableDescription<TaskRow, Task> = {
       facet: Facet.status,
       kind: 'taskStatus',
       version: (row) => row.statusVersion,
+      levelOf: portsLevel,
       put: putTaskStatus,
     },
   ],
