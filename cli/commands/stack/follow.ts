@@ -84,15 +84,14 @@ async function awaitEnd(
   number: number,
   signal: AbortSignal,
 ): Promise<ReleaseStatus> {
-  const shown = new Map<string, string>();
+  const shown = new Set<string>();
   const explained = new Set<string>();
   for (;;) {
     const status = await readStatus(context, name, number, signal);
     for (const { Name, Changed, State, Message } of status.Services) {
       const line = `${Name}: ${State}${Message ? ` (${Message})` : ''}`;
-      if ((Changed || State === 'failed') && shown.get(Name) !== line)
-        context.err(`${printable(line)}\n`);
-      shown.set(Name, line);
+      if ((Changed || State === 'failed') && !shown.has(line)) context.err(`${printable(line)}\n`);
+      shown.add(line);
     }
     // A rollback soon removes the tasks of a new service, so their logs are read at once.
     for (const failure of [status.Failure, status.RollbackFailure]) {

@@ -161,6 +161,8 @@ function checkKeys({ service, place }: ServiceScope): void {
   }
   if (/^(?:daily|weekly|every_|refresh)/.test(service.pull_policy ?? ''))
     place.at('pull_policy').changed('the tag is looked up again only with --pull');
+  if (service.pull_policy === 'never' && service.build === undefined)
+    place.at('pull_policy').changed('a registry is asked unless the image is built or pushed');
 }
 
 function placementOf({ service }: ServiceScope): JsonRecord {

@@ -256,11 +256,13 @@ test('no key is dropped silently', () => {
     runtime: 'io.containerd.wasmedge.v1',
     ipc: 'private',
     cpu_shares: 512,
+    pull_policy: 'never',
     network_mode: 'service:vpn',
     security_opt: ['apparmor=mine'],
     tmpfs: ['/run:size=1m,mpol=local'],
   });
   expect(findings.sort()).toEqual([
+    'changed services.app.pull_policy',
     'ignored services.app.cpu_shares',
     'ignored services.app.tmpfs.0',
     'refused services.app.network_mode',
