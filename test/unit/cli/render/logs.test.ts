@@ -13,7 +13,7 @@ describe('parseLogLine', () => {
   test('a line says where it is from, and keeps its blanks', () => {
     const line = parseLogLine(Buffer.from(`${ids},a=b%2Cc,d=e  hello  world\n`), false);
     if (line === undefined) throw new Error('not read');
-    expect(sourceOf(line)).toEqual({ taskId: 't1', nodeId: 'n1' });
+    expect(sourceOf(line)).toEqual({ serviceId: 's1', taskId: 't1', nodeId: 'n1' });
     expect(detailsText(line)).toBe('a=b,c,d=e');
     expect(text(line.message)).toBe(' hello  world\n');
   });

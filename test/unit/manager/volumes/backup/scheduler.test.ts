@@ -1,4 +1,5 @@
 // The leader's scheduled and requested backups, their retention and their problems.
+import { volumeFindings } from '../../../../../manager/problems/volumes.ts';
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
@@ -80,7 +81,9 @@ describe('a schedule', () => {
     ]);
     const series = () =>
       Array.from(volumeSamples(rig.view, rig.fixture.wallMs), ({ labels }) => labels);
-    expect(series().map(({ kind }) => kind)).toEqual(['backup-failed', 'backup-overdue']);
+    const findings = volumeFindings({ view: rig.view, nowMs: rig.fixture.wallMs });
+    expect(findings.map(({ kind }) => kind)).toEqual(['backup-failed', 'backup-overdue']);
+    expect(series()).toEqual([]);
     rig.hooks = {};
     await rig.pass(hourMs);
     expect(messages(rig)).toEqual([]);
