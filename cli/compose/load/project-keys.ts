@@ -59,7 +59,7 @@ function withPlainExternal(tree: Tree): Tree {
   return withEntry(withEntry(tree, 'name', name), 'external', treeOf(true, external.origin));
 }
 
-/** A later file lists all pools anew. One with the same subnet keeps its other keys. */
+/** A later file replaces the list of pools. A pool with the same subnet keeps its other keys. */
 function mergePools(earlier: Tree, later: Tree): Tree | undefined {
   const bySubnet = new Map(itemsOf(earlier).map((pool) => [textAt(pool, 'subnet'), pool]));
   if (later.value === null) return undefined;

@@ -51,7 +51,7 @@ export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
   if (declared === 'config' || (declared === undefined && remembered === 'config')) {
     if (real === undefined) throw refusal('it is configuration, and it does not exist');
     const reason = declared ? 'x-shoal.mounts says so' : 'an earlier release made it configuration';
-    // Whoever may deploy can change what the stack remembers, so that alone ships nothing that git ignores.
+    // An operator can change the remembered class, so a directory that git ignores still needs confirmation.
     const isGuess = declared === undefined && facts.isWritten && isIgnoredDirectory(disk, real);
     return { pathClass: 'config', reason, isGuess };
   }
