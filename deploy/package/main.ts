@@ -1,11 +1,12 @@
 // `npm run package [-- DIRECTORY]`: writes the npm tarball and the Debian package to DIRECTORY (default: release/).
 import { execFileSync } from 'node:child_process';
-import { mkdir } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
+import { buildDeb, debianArchitecture, debianVersion } from '../../cli/deb.ts';
 import { packageVersion } from '../../common/platform/package-version.ts';
-import { buildDeb } from './deb.ts';
 
 const root = resolve(import.meta.dirname, '..', '..');
 const { positionals } = parseArgs({ allowPositionals: true });
@@ -21,6 +22,13 @@ const pack = [
   directory,
 ];
 execFileSync('npm', pack, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
-const tarball = join(directory, `shoal-${packageVersion()}.tgz`);
+const version = packageVersion();
+const tarball = join(directory, `shoal-${version}.tgz`);
 console.log(tarball);
-console.log(await buildDeb(tarball, directory));
+
+await using unpacked = await mkdtempDisposable(join(tmpdir(), 'shoal-package-'));
+execFileSync('tar', ['-xzf', tarball, '--strip-components=1', '-C', unpacked.path]);
+const node = join(root, 'node_modules', `node-linux-${process.arch}`, 'bin', 'node');
+const deb = join(directory, `shoal_${debianVersion(version)}_${debianArchitecture()}.deb`);
+await writeFile(deb, await buildDeb({ root: unpacked.path, node, version, compression: 6 }));
+console.log(deb);
