@@ -41,6 +41,7 @@ missing_packages() {
   long_only=
   [ "$tier" = quick ] || long_only='wrk=wrk etcd=etcd-server faketime=faketime dig=bind9-dnsutils dnsmasq=dnsmasq-base dnsperf=dnsperf systemd-analyze=systemd man=man-db'
   [ "$tier" = quick ] || long_only="$long_only wg=wireguard-tools wireguard-go=wireguard-go tcpdump=tcpdump"
+  [ "$tier" = quick ] || long_only="$long_only debootstrap=debootstrap systemd-nspawn=systemd-container dpkg-scanpackages=dpkg-dev ssh=openssh-client"
   [ "$tier" = quick ] || ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || printf 'postgresql '
   for pair in dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables ps=procps nft=nftables curl=curl \
     openssl=openssl age=age zsh=zsh fish=fish gcc=gcc conntrack=conntrack haproxy=haproxy chromium=chromium nats-server=nats-server \

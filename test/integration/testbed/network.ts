@@ -53,6 +53,11 @@ nft 'add chain bridge ${table} lossOut { type filter hook output priority 0; }'`
     await host.exec('sh', ['-ec', script]);
   }
 
+  /** Removes the `eth0` of host `number`. */
+  async unplug(number: number): Promise<void> {
+    await this.#do(`ip link delete ${portOf(number)}`);
+  }
+
   /** Pulls the cable of host `number`, or plugs it in again. */
   async setPlugged(number: number, isPlugged: boolean): Promise<void> {
     await this.#do(`ip link set ${portOf(number)} ${isPlugged ? 'up' : 'down'}`);

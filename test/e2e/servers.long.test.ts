@@ -1,0 +1,19 @@
+/**
+ * One cluster on three Debian 13 servers with systemd, sshd and firewalls, made and operated from a laptop.
+ *
+ * All steps share the servers and run in order. To add steps, write a module in servers/ and call it here.
+ */
+import { describe, expect, test } from 'vitest';
+
+import { sharedServers } from './servers/cluster.ts';
+
+const servers = sharedServers();
+
+describe('fresh servers', () => {
+  test('have active firewalls, and no engine', async () => {
+    const { bed } = servers;
+    expect(await bed.server(2).must('ufw status')).toContain('Status: active');
+    expect(await bed.server(3).must('firewall-cmd --state')).toBe('running');
+    for (const server of bed.all) expect((await server.sh('command -v dockerd')).stdout).toBe('');
+  });
+});

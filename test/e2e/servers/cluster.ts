@@ -1,0 +1,23 @@
+import { afterAll, beforeAll } from 'vitest';
+
+import { Servers } from '../../integration/testbed/servers.ts';
+
+/** The first run builds the servers' files. */
+const startLimitMs = 900_000;
+
+/** Read `bed` inside tests and hooks: it is unset while vitest collects tests. */
+export interface SharedServers {
+  readonly bed: Servers;
+}
+
+/** Registers hooks that boot three fresh servers before the file's tests, and remove them afterwards. s2 has ufw, and s3 firewalld. */
+export function sharedServers(): SharedServers {
+  const shared: { bed?: Servers } = {};
+  beforeAll(async () => {
+    shared.bed = await Servers.start([{}, { firewall: 'ufw' }, { firewall: 'firewalld' }]);
+  }, startLimitMs);
+  afterAll(async () => {
+    await shared.bed?.[Symbol.asyncDispose]();
+  });
+  return shared as SharedServers;
+}
