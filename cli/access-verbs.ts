@@ -14,7 +14,7 @@ import {
   type VerbPorts,
 } from './verbs.ts';
 
-/** Adds `token` and `context`, the verbs of the remote API. */
+/** Adds `token`, `context` and `system`, the verbs of remote access. */
 export function addAccessVerbs(program: Command, { run, lazy }: VerbPorts): void {
   const token = program.command('token').description('manage the tokens of the remote API');
   lazy.add(program, token, () => {
@@ -23,6 +23,16 @@ export function addAccessVerbs(program: Command, { run, lazy }: VerbPorts): void
   const context = program.command('context').description('manage the clusters that you connect to');
   lazy.add(program, context, () => {
     addContextVerbs(context, run);
+  });
+  const system = program.command('system').description('commands that other programs run');
+  lazy.add(program, system, () => {
+    system
+      .command('dial-stdio')
+      .description("join standard input and output to the daemon's socket; ssh:// addresses use it")
+      .action(async () => {
+        const { runDialStdio } = await import('./dial-stdio.ts');
+        await run(({ api }, signal) => runDialStdio(api, signal));
+      });
   });
 }
 
@@ -57,7 +67,10 @@ function addContextVerbs(group: Command, run: RunBody): void {
     .command('create')
     .description("save a daemon's address and your credentials under a name")
     .argument('<name>', 'name of the context')
-    .argument('<address>', "tcp://HOST:PORT of a manager's --api-addr, or unix:///PATH")
+    .argument(
+      '<address>',
+      'ssh://[USER@]HOST[:PORT] of a manager, tcp://HOST:PORT of its --api-addr, or unix:///PATH',
+    )
     .option('--token-file <file>', 'file with a bearer token, or - for standard input')
     .option('--bundle <directory>', 'what "shoal token create --bundle" wrote')
     .option('--ca <file>', 'root CA that "shoal ca" prints; the public CAs by default')

@@ -74,6 +74,7 @@ export class ApiClient implements DaemonApi, Disposable {
 
   [Symbol.dispose](): void {
     this.#opened?.agent.destroy();
+    this.#opened?.close?.();
   }
 
   async #send(

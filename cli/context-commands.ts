@@ -57,7 +57,7 @@ export async function runContextCreate(
     token: await read(flags.tokenFile),
   };
   openTransport(endpoint).agent.destroy();
-  if (!host.startsWith('unix:') && endpoint.token === '' && endpoint.cert === '')
+  if (!/^(?:unix|ssh):/.test(host) && endpoint.token === '' && endpoint.cert === '')
     throw usageError('a tcp:// address needs --token-file or --bundle');
   await writeContexts({ current, endpoints: new Map(endpoints).set(name, endpoint) });
   context.out(`${name}\n`);
@@ -72,7 +72,11 @@ export function runContextLs(context: CommandContext, format: string | undefined
       ? [name === current ? `${name} *` : name, host, login]
       : [name, host, login, name === current];
   const rows = [...endpoints].map(([name, { host, token, cert }]) =>
-    row(name, host, token === '' ? cert && 'certificate' : 'token'),
+    row(
+      name,
+      host,
+      host.startsWith('ssh:') ? 'ssh' : token === '' ? cert && 'certificate' : 'token',
+    ),
   );
   const fields = ['Name', 'Host', 'Login', ...(isPlain ? [] : ['Current'])];
   context.out(renderList(fields, [row(defaultContext, defaultHost, ''), ...rows], format));

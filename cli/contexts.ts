@@ -56,7 +56,7 @@ function setting(name: string): string {
 
 function endpointAt(host: string): Endpoint {
   const endpoint = { host, ca: '', token: '', cert: '', key: '' };
-  if (host.startsWith('unix:')) return endpoint;
+  if (/^(?:unix|ssh):/.test(host)) return endpoint;
   const path = setting('SHOAL_CA_FILE');
   const ca = path === '' ? '' : readTrimmed(path, `SHOAL_CA_FILE ${printable(path)}`);
   return { ...endpoint, ca, token: setting('SHOAL_TOKEN') };

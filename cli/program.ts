@@ -65,7 +65,7 @@ const helpGroups: Readonly<Record<string, string>> = {
   'Services:': 'deploy stack service compose job exec rebalance',
   'Resources:': 'network volume route secret config',
   'Images:': 'push image registry',
-  'Remote access:': 'token context',
+  'Remote access:': 'token context system',
   'Help:': 'completion',
 };
 
@@ -81,7 +81,7 @@ export function buildProgram(ports: ProgramPorts): Program {
     .showHelpAfterError('(add --help for more)')
     .option(
       '-H, --host <address>',
-      `unix:///PATH or tcp://HOST:PORT of the daemon; else SHOAL_HOST, the context or ${defaultHost}`,
+      `unix:///PATH, tcp://HOST:PORT or ssh://[USER@]HOST[:PORT] of the daemon; else SHOAL_HOST, the context or ${defaultHost}`,
     )
     .addOption(
       new Option(

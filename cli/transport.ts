@@ -3,12 +3,14 @@ import type { Agent, ClientRequest, OutgoingHttpHeaders, RequestOptions } from '
 import { usageError } from './commands/context.ts';
 import type { Endpoint } from './contexts.ts';
 import { printable } from './render/text.ts';
+import { sshDialer } from './ssh-dial.ts';
+import { SshLogins } from './ssh-logins.ts';
 
 /** The longest path of a unix socket, in bytes (108 with the closing zero). */
 const socketPathBytesMax = 107;
 const agentOptions = { keepAlive: true, maxSockets: 32 };
 
-/** Opens HTTP requests to one daemon, over its unix socket or over TLS. */
+/** Opens HTTP requests to one daemon, over its unix socket, TLS or ssh. */
 export interface Transport {
   readonly host: string;
   readonly agent: Agent;
@@ -17,10 +19,13 @@ export interface Transport {
   request(
     options: Omit<RequestOptions, 'headers'> & { readonly headers: OutgoingHttpHeaders },
   ): ClientRequest;
+  /** Releases what the transport holds besides the agent's connections. */
+  close?(): void;
 }
 
 /** @throws CliError if the endpoint's address or token is malformed */
 export function openTransport(endpoint: Endpoint): Transport {
+  if (endpoint.host.startsWith('ssh://')) return sshTransport(endpoint.host);
   return endpoint.host.startsWith('unix:') ? unixTransport(endpoint.host) : tlsTransport(endpoint);
 }
 
@@ -66,8 +71,22 @@ function tlsTransport({ host, ca, token, cert, key }: Endpoint): Transport {
   };
 }
 
+/** @param shared logins that outlive the transport */
+export function sshTransport(host: string, shared?: SshLogins): Transport {
+  const logins = shared ?? new SshLogins();
+  const createConnection = sshDialer(host, logins);
+  const http = process.getBuiltinModule('node:http');
+  const agent = Object.assign(new http.Agent(agentOptions), { createConnection });
+  return {
+    host,
+    agent,
+    request: (options) => http.request({ ...options, agent, host: 'shoal' }),
+    close: () => (shared === undefined ? logins[Symbol.dispose]() : undefined),
+  };
+}
+
 function badHost(host: string): Error {
   return usageError(
-    `--host (or SHOAL_HOST) "${printable(host)}" is not a daemon's address; give unix:///path/to/socket or tcp://HOST:PORT`,
+    `--host (or SHOAL_HOST) "${printable(host)}" is not a daemon's address; give unix:///path/to/socket, tcp://HOST:PORT or ssh://[USER@]HOST[:PORT]`,
   );
 }
