@@ -379,7 +379,15 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="network-nearly-full", network="ingress"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="node-warning", node="w1"}
+        values: 1x70
     alert_rule_test:
+      - alertname: ShoalNodeWarning
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: node-warning, node: w1 }
+            exp_annotations:
+              summary: Node w1 reports a warning, such as a nearly full disk. Run shoal status.
       - alertname: ShoalReleaseFailed
         eval_time: 1m
         exp_alerts:

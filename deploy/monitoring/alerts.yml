@@ -33,6 +33,13 @@ groups:
         annotations:
           summary: The swarm state of {{ $labels.host }} is error. Run shoal status there.
 
+      - alert: ShoalNodeWarning
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="node-warning"}[45s]))
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.node }} reports a warning, such as a nearly full disk. Run shoal status.
+
       - alert: ShoalDiskFull
         expr: shoal_node_disk_short == 1
         for: 1m

@@ -1,5 +1,5 @@
 import { engineMarkError } from '../../common/pure/data-plane.ts';
-import { asId } from '../../common/pure/ids.ts';
+import { boundedWarnings } from '../../common/pure/node-warnings.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
@@ -42,29 +42,33 @@ export function quorumFindings(sources: ProblemSources): readonly Finding[] {
   ];
 }
 
-/** Nodes that are not ready or whose engine blocks overlay traffic, and the warnings of this manager's own node. */
+/** Nodes that are not ready, and the warnings of nodes. */
 export function nodeFindings(sources: ProblemSources): readonly Finding[] {
   const { view, nowMs, nodeId, warnings } = sources;
   const nodes = view.nodes();
   const readyNames = new Set(
     nodes.filter(({ status }) => status.state === NodeState.nodeReady).map(nodeName),
   );
-  const findings = nodes.flatMap((node) => [
+  return nodes.flatMap((node) => [
     ...notReady(node, nowMs, readyNames),
-    // The warnings of this manager's own node include that cause.
-    ...(node.id === nodeId ? [] : blockedByEngine(node)),
+    // This manager knows its own warnings sooner, and also while it cannot write.
+    ...warned(node, node.id === nodeId ? warnings : reportedWarnings(node)),
   ]);
-  const own = view.node(asId<'node'>(nodeId));
-  if (own === undefined) return findings;
-  const about = { kind: 'node-warning', subject: nodeSubject(own), remedy: '' } as const;
-  return [...findings, ...warnings.map((cause) => ({ ...about, cause }))];
 }
 
-function blockedByEngine(node: NodeRow): readonly Finding[] {
-  const { state, description } = node.status;
-  if (state !== NodeState.nodeReady || description?.overlayError !== engineMarkError) return [];
-  const cause = `node ${nodeName(node)} cannot run overlay networks: ${engineMarkError}`;
+function warned(node: NodeRow, warnings: readonly string[]): readonly Finding[] {
+  if (warnings.length === 0) return [];
+  const cause = `node ${nodeName(node)}: ${boundedWarnings(warnings).join('; ')}`;
   return [{ kind: 'node-warning', subject: nodeSubject(node), cause, remedy: '' }];
+}
+
+/** The last report of a node that is not ready may be out of date. */
+function reportedWarnings({ status: { state, description } }: NodeRow): readonly string[] {
+  if (state !== NodeState.nodeReady || description === undefined) return [];
+  const { warnings, overlayError } = description;
+  // A node reports this error at once, and its warnings with a delay.
+  if (warnings.length > 0 || overlayError !== engineMarkError) return warnings;
+  return [`this node cannot run overlay networks: ${overlayError}`];
 }
 
 function notReady(

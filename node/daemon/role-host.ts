@@ -21,6 +21,7 @@ import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
+import type { VolumePorts } from '../../worker/volumes/node-volumes.ts';
 import { hostBackupPorts } from '../../worker/volumes/platform/backup/backup-ports.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { RsyncCopier } from '../../worker/volumes/platform/rsync-copier.ts';
@@ -41,6 +42,7 @@ import { OwnAddress } from './own-address.ts';
 import { requireManagerPorts } from './ports-check.ts';
 import { renewCertificate } from './certificates/renew-request.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
+import { WarningWatch } from './warning-watch.ts';
 
 export interface RoleHostParts {
   readonly identity: PersistedIdentity;
@@ -98,17 +100,19 @@ export function roleHost(parts: RoleHostParts): RoleHost {
   };
 }
 
+type HostWorkerParts = Omit<RoleHostParts, 'net' | 'nets' | 'noteEvent' | 'warnings'> &
+  Partial<Pick<RoleHostParts, 'net' | 'warnings'>>;
+
 /** Implements `RoleHost.startWorker`. It uses no secret key, so a locked node can call it. */
 export async function startHostWorker(
-  parts: Omit<RoleHostParts, 'net' | 'nets' | 'noteEvent' | 'warnings'> & {
-    readonly net?: ClusterNet;
-  },
+  parts: HostWorkerParts,
   session: WorkerSession,
   group: TaskGroup,
 ): Promise<Agent> {
   const { identity, engine, disk, paths, clock, random, log } = parts;
   const { nodeId } = identity.current;
   let tls = describeTls(identity.current);
+  const warnings = new WarningWatch(clock, parts.warnings ?? (() => []));
   const host = new HostWatch(parts);
   const agent = await startWorker({
     ...session,
@@ -116,12 +120,7 @@ export async function startHostWorker(
     hostname: parts.hostname,
     engine,
     engineImages: engine.images,
-    backupPorts: engine.connection && hostBackupPorts(engine.connection, `${paths.worker}/backup`),
-    volumeHost: engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock }),
-    treeHost:
-      engine.volumes &&
-      new EngineTreeHost({ volumes: engine.volumes, fallback: `${paths.worker}/trees`, clock }),
-    volumeCopier: new RsyncCopier(),
+    ...hostVolumePorts(parts),
     commands: parts.commands,
     peerSockets: new NodePeerSockets(),
     metrics: parts.metrics,
@@ -146,6 +145,7 @@ export async function startHostWorker(
       levelMin: oldestLevel,
       levelMax: newestLevel,
       shoalVersion: parts.version,
+      warnings: warnings.reported,
     }),
   });
   const changed = (): void => {
@@ -156,8 +156,21 @@ export async function startHostWorker(
     tls = describeTls(renewed);
     changed();
   });
-  if (!group.signal.aborted) group.spawn('host networks', (signal) => host.run(changed, signal));
+  if (group.signal.aborted) return agent;
+  group.spawn('host networks', (signal) => host.run(changed, signal));
+  group.spawn('warnings', (signal) => warnings.run(changed, signal));
   return agent;
+}
+
+function hostVolumePorts({ engine, paths, clock }: HostWorkerParts): VolumePorts {
+  return {
+    backupPorts: engine.connection && hostBackupPorts(engine.connection, `${paths.worker}/backup`),
+    volumeHost: engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock }),
+    treeHost:
+      engine.volumes &&
+      new EngineTreeHost({ volumes: engine.volumes, fallback: `${paths.worker}/trees`, clock }),
+    volumeCopier: new RsyncCopier(),
+  };
 }
 
 function describeTls({ certificatePem, trustRootPem }: Identity): Partial<NodeDescription> {

@@ -29,7 +29,7 @@ test('every kind of problem has an alert', () => {
     one.split('|'),
   );
   // Other series alert for these, except for a drained node, which may be down for maintenance.
-  const others = `no-leader quorum-at-risk node-error node-warning node-down drained-node-down
+  const others = `no-leader quorum-at-risk node-error node-down drained-node-down
     service-down service-degraded global-service-empty update-paused update-slow job-failed
     route-certificate node-certificate root-expiring`.split(/\s+/);
   expect([...selected, ...others].toSorted()).toEqual(Object.keys(problemKinds).toSorted());

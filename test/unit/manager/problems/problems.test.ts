@@ -301,6 +301,18 @@ describe('the cluster', () => {
     expect(rig.kinds({ nodeId: 'new' })).toEqual([]);
   });
 
+  test('the warnings of another node, bounded and on one line, while it is ready', () => {
+    const rig = new Rig();
+    rig.nodeDescription('n2', { warnings: ['disk\n\u001B[2Jfull', 'port 80'] });
+    expect(rig.all()).toMatchObject([
+      { Kind: 'node-warning', Cause: 'node n2: disk  [2Jfull; port 80' },
+    ]);
+    rig.nodeDescription('n2', { warnings: Array.from({ length: 30 }, () => 'x'.repeat(2000)) });
+    expect(rig.all()[0].Cause).toMatch(/^node n2: (x{499}…; ){9}21 more: /);
+    rig.nodeState('n2', NodeState.nodeDown);
+    expect(rig.kinds()).toEqual(['node-down n2']);
+  });
+
   test('an unreachable manager, a missing leader and own warnings', () => {
     const rig = new Rig();
     for (const id of ['n1', 'n2', 'n3']) rig.nodeRole(id, specs.NodeRole.manager);
@@ -309,7 +321,7 @@ describe('the cluster', () => {
     rig.advance(minuteMs);
     expect(rig.all({ isReachable, warnings: ['a', 'b'] }).map(({ Cause }) => Cause)).toEqual([
       '1 of 3 managers cannot be reached (n3), and the cluster loses its quorum if another one fails',
-      'a; b',
+      'node n1: a; b',
     ]);
     expect(rig.kinds({ isReachable, hasLeader: false })).toEqual(['no-leader']);
   });

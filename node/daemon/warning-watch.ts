@@ -1,0 +1,30 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import { noWarnings, stepWarnings, type ReportedWarnings } from '../lifecycle/reported-warnings.ts';
+
+const warningsPollMs = 3000;
+
+/** Polls the node's warnings, and holds those that its description reports to the managers. */
+export class WarningWatch {
+  readonly #clock: Clock;
+  readonly #current: () => readonly string[];
+  #state: ReportedWarnings = noWarnings;
+
+  constructor(clock: Clock, current: () => readonly string[]) {
+    this.#clock = clock;
+    this.#current = current;
+  }
+
+  get reported(): readonly string[] {
+    return this.#state.reported;
+  }
+
+  /** @throws the signal's reason once `signal` aborts */
+  async run(changed: () => void, signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#clock.sleep(warningsPollMs, signal);
+      const before = this.reported;
+      this.#state = stepWarnings(this.#state, this.#current(), this.#clock.nowMs());
+      if (this.reported !== before) changed();
+    }
+  }
+}
