@@ -71,6 +71,13 @@ function addInit(program: Command, run: RunBody): void {
     .option('--default-addr-pool <cidr>', 'addresses for networks (repeatable)', collect)
     .option('--cert-expiry <duration>', 'lifetime of node certificates (default 2160h)')
     .option('--task-history-limit <count>', 'ended tasks to keep of each slot (default 5)')
+    .addOption(
+      choiceOption('--rotate-logs <services>', 'whose container logs rotate (default stacks)', [
+        'stacks',
+        'all',
+        'none',
+      ]),
+    )
     .option('--autolock', 'encrypt the keys of managers: a restarted manager needs the unlock key')
     .option('--force-new-cluster', 'recover from a lost quorum, with this node as the only manager')
     .addOption(availabilityOption())

@@ -1,3 +1,4 @@
+import { rotateLogsLabel } from '../../common/pure/labels.ts';
 import type { CommandContext } from './context.ts';
 import { parseCertExpiry, parseCount } from './spec/quantities.ts';
 import { given } from './spec/template.ts';
@@ -14,6 +15,7 @@ export interface InitFlags {
   readonly availability: string;
   readonly forceNewCluster?: boolean;
   readonly autolock?: boolean;
+  readonly rotateLogs?: string;
 }
 
 /** Prefix length of the subnets that are allocated from the address pools (Docker's default). */
@@ -49,6 +51,7 @@ function buildInit(flags: InitFlags): Readonly<Record<string, unknown>> {
     ForceNewCluster: flags.forceNewCluster === true,
     AutoLockManagers: flags.autolock === true,
     Spec: {
+      Labels: given(flags.rotateLogs, (services) => ({ [rotateLogsLabel]: services })),
       Orchestration: retention,
       CAConfig: given(flags.certExpiry, (text) => ({ NodeCertExpiry: parseCertExpiry(text) })),
     },

@@ -322,6 +322,8 @@ export interface ContainerDetails {
   readonly Hostname?: string;
   readonly State: ContainerStateDetails;
   readonly Labels: StringMap;
+  /** With the engine's defaults filled in. */
+  readonly LogConfig?: HostConfigBody['LogConfig'];
   /** The paths that the image declares as volumes; absent if there are none. */
   readonly Volumes?: readonly string[];
   /** The host port bindings, keyed by container port, such as `80/tcp`. */

@@ -207,6 +207,18 @@ const groups = {
       renewExpired: { name: 'shoal.ca.renew-expired', values: ['true', 'false'], default: 'true' },
     },
   },
+  logs: {
+    page: 'operations.md#container-logs',
+    feature: 'diskCare',
+    on: 'cluster',
+    labels: {
+      rotate: {
+        name: 'shoal.logs.rotate',
+        values: ['stacks', 'all', 'none'],
+        default: 'stacks',
+      },
+    },
+  },
 } as const;
 
 type Groups = typeof groups;
@@ -226,6 +238,7 @@ export const ComposeLabel: Names<'compose'> = namesOf('compose');
 export const filesLabel: string = groups.files.labels.files.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
 export const renewExpiredLabel: string = groups.cluster.labels.renewExpired.name;
+export const rotateLogsLabel: string = groups.logs.labels.rotate.name;
 
 export const knownLabels: readonly KnownLabel[] = Object.values<Group>(groups).flatMap(
   ({ labels, ...group }) => Object.values(labels).map((label) => ({ ...group, ...label })),

@@ -2,7 +2,7 @@ import { newAssignedVolume, newAssignment, newNodeNetwork } from '../../proto/ge
 import type { AssignedVolume, Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { type LogDriver, PublishMode, type TaskSpec } from '../../proto/gen/specs.ts';
-import { ComposeLabel } from '../../common/pure/labels.ts';
+import { ComposeLabel, rotateLogsLabel } from '../../common/pure/labels.ts';
 import { isOverlay, isPredefinedNetwork } from '../../common/pure/network-kinds.ts';
 import { nodeLocalNetworks } from '../allocator/attachments.ts';
 import { networkWithId } from '../allocator/predefined-networks.ts';
@@ -25,6 +25,9 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
   const ports = (spec.endpoint?.ports ?? []).filter(
     (port) => port.publishMode === PublishMode.host,
   );
+  const isDeployed =
+    view.row(Table.stacks, spec.labels.get(stackNamespaceLabel) ?? '') !== undefined;
+  const rotation = view.cluster()?.spec.labels.get(rotateLogsLabel);
   return newAssignment({
     taskId: task.id,
     serviceId,
@@ -40,8 +43,8 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     networks: networksOf(view, task),
     hostPorts: ports.filter(({ addresses }) => addresses.length === 0),
     addressedHostPorts: ports.filter(({ addresses }) => addresses.length > 0),
-    reportsImageVolumes:
-      view.row(Table.stacks, spec.labels.get(stackNamespaceLabel) ?? '') !== undefined,
+    reportsImageVolumes: isDeployed,
+    rotatesLogs: rotation === 'all' || (isDeployed && rotation !== 'none'),
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],

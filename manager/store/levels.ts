@@ -47,6 +47,8 @@ export const featureLevel = {
   /** The labels of `ComposeLabel`, the start condition `started`, and tmpfs options. */
   composeBehaviours: 3,
   containerOptions: 2,
+  /** Log rotation, and the removal of unused images. */
+  diskCare: 3,
   doctor: 2,
   /** File trees and the seeds of volumes. */
   fileTrees: 3,

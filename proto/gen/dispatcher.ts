@@ -961,6 +961,8 @@ export interface Assignment {
   readonly reportsImageVolumes: boolean;
   /** The volumes that had a pending seed when this assignment was built. The node asks a manager before it fills one. */
   readonly volumesToSeed: readonly string[];
+  /** The node limits the size of the container's log, unless the spec or the engine has a log setting. */
+  readonly rotatesLogs: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -987,6 +989,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     waitsForHealth: fields.waitsForHealth ?? false,
     reportsImageVolumes: fields.reportsImageVolumes ?? false,
     volumesToSeed: fields.volumesToSeed ?? noItems,
+    rotatesLogs: fields.rotatesLogs ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1051,10 +1054,11 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   if (value.waitsForHealth) writer.bool(176, value.waitsForHealth);
   if (value.reportsImageVolumes) writer.bool(184, value.reportsImageVolumes);
   for (const item of value.volumesToSeed) writer.string(242, item);
+  if (value.rotatesLogs) writer.bool(384, value.rotatesLogs);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1077,6 +1081,7 @@ export function readAssignment(reader: Reader): Assignment {
     waitsForHealth: false,
     reportsImageVolumes: false,
     volumesToSeed: noItems,
+    rotatesLogs: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1159,6 +1164,9 @@ export function readAssignment(reader: Reader): Assignment {
         break;
       case 242:
         value.volumesToSeed = reader.added('volumesToSeed', value.volumesToSeed, reader.string('volumesToSeed'));
+        break;
+      case 384:
+        value.rotatesLogs = reader.bool('rotatesLogs');
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);

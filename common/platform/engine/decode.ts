@@ -78,6 +78,7 @@ export function readContainerCreated(body: unknown): ContainerCreated {
 
 export function readContainer(body: unknown): ContainerDetails {
   const network = member(body, 'NetworkSettings');
+  const logs = member(member(body, 'HostConfig'), 'LogConfig');
   const Volumes = Object.keys(mapOf(member(body, 'Config'), 'Volumes', () => true));
   return {
     Id: textOf(body, 'Id'),
@@ -87,6 +88,7 @@ export function readContainer(body: unknown): ContainerDetails {
     Hostname: textOf(member(body, 'Config'), 'Hostname'),
     State: readState(member(body, 'State'), member(member(body, 'Config'), 'Healthcheck')),
     Labels: textMapOf(member(body, 'Config'), 'Labels'),
+    LogConfig: { Type: textOf(logs, 'Type'), Config: textMapOf(logs, 'Config') },
     Ports: mapOf(network, 'Ports', readBindings),
     Networks: mapOf(network, 'Networks', readEndpoint),
   };

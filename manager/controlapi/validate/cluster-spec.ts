@@ -1,6 +1,6 @@
 import { certificateValidityMs } from '../../../common/pure/certificate-policy.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { renewExpiredLabel } from '../../../common/pure/labels.ts';
+import { renewExpiredLabel, rotateLogsLabel } from '../../../common/pure/labels.ts';
 import { encodeClusterSpec } from '../../../proto/gen/specs.ts';
 import type { ClusterSpec } from '../../../proto/gen/specs.ts';
 import { checkSpecSize } from './spec-size.ts';
@@ -24,6 +24,8 @@ export function checkClusterSpec(spec: ClusterSpec): void {
     refuse('CAConfig.NodeCertExpiry', 'minimum certificate expiry time is: 1h0m0s');
   if (!['true', 'false'].includes(spec.labels.get(renewExpiredLabel) ?? 'true'))
     refuse('Labels', `label ${renewExpiredLabel} must be "true" or "false"`);
+  if (!['stacks', 'all', 'none'].includes(spec.labels.get(rotateLogsLabel) ?? 'stacks'))
+    refuse('Labels', `label ${rotateLogsLabel} must be "stacks", "all" or "none"`);
   if (spec.heartbeatPeriodNs < 0)
     refuse('Dispatcher.HeartbeatPeriod', 'heartbeat time period cannot be a negative duration');
   if (

@@ -33,6 +33,7 @@ import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images } from './images.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { LogRotation } from './log-rotation.ts';
 import { taskName } from './names.ts';
 import type { ResolverRedirects } from './resolver-redirects.ts';
 import { engineAttachmentsOf } from './task-attachments.ts';
@@ -73,6 +74,7 @@ export class DockerExecutor implements Executor {
   readonly #parts: DockerExecutorParts;
   readonly #images: Images;
   readonly #platforms: ImagePlatforms;
+  readonly #logRotation: LogRotation;
   readonly #networks: TaskNetworks;
   readonly #table = new ContainerTable();
   #description: NodeDescription;
@@ -89,6 +91,7 @@ export class DockerExecutor implements Executor {
     this.#parts = parts;
     this.#images = new Images(parts);
     this.#platforms = new ImagePlatforms(parts.engine);
+    this.#logRotation = new LogRotation(parts);
     this.#networks = parts.networks;
     this.#description = newNodeDescription({ hostname: parts.hostname });
   }
@@ -264,6 +267,7 @@ export class DockerExecutor implements Executor {
       while (!group.signal.aborted) {
         for (const event of await queue.take(group.signal)) {
           if (event.kind === 'engine') this.#noteEngine(event.available);
+          if (event.kind !== 'container') this.#logRotation.forget();
           yield event;
         }
       }
@@ -336,9 +340,10 @@ export class DockerExecutor implements Executor {
   ): Promise<void> {
     const { engine, nodeId, resolvConf } = this.#parts;
     const name = taskName(assignment, nodeId);
+    const logging = assignment.rotatesLogs ? await this.#logRotation.apply(body, signal) : body;
     try {
       const info = (): Promise<EngineInfo | undefined> => this.#knownInfo(signal);
-      const resolving = (await resolvConf?.mount(assignment, body, info)) ?? body;
+      const resolving = (await resolvConf?.mount(assignment, logging, info)) ?? logging;
       const { Id: containerId } = await engine.createContainer(name, resolving, signal);
       this.#table.put(assignment.taskId, containerId);
     } catch (error) {

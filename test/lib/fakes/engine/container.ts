@@ -88,6 +88,7 @@ export function containerDetails(container: FakeContainer): ContainerDetails {
       ...(Output === undefined ? {} : { FailedCheck: { ExitCode: 1, Output } }),
     },
     Labels: container.body.Labels ?? {},
+    LogConfig: container.body.HostConfig?.LogConfig ?? { Type: 'json-file', Config: {} },
     Ports: container.ports,
     Networks: { ...joinedNetworks(container), ...container.endpoints },
   };

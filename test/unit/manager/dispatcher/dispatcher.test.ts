@@ -13,6 +13,7 @@ import {
 import type { SessionMessage } from '../../../../proto/gen/dispatcher.ts';
 import {
   newCluster,
+  newStack,
   newNodeDescription,
   newNodeStatus,
   newService,
@@ -379,6 +380,28 @@ describe('assignments', () => {
     const reader = await one.assignments();
     const drivers = reader.last?.assign.map(({ taskId, spec }) => [taskId, spec?.logDriver?.name]);
     expect(Object.fromEntries(drivers ?? [])).toEqual({ a: 'local', b: 'none' });
+  });
+
+  test.each([
+    [undefined, { plain: false, deployed: true }],
+    ['all', { plain: true, deployed: true }],
+    ['none', { plain: false, deployed: false }],
+  ])('ask for log rotation when the label of the cluster is %s', async (word, expected) => {
+    const labels = new Map(word === undefined ? [] : [['shoal.logs.rotate', word]]);
+    const value = newCluster({ id: 'c', spec: newClusterSpec({ labels }) });
+    rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
+    rig.fixture.change({ ops: [createOp({ kind: 'stack', value: newStack({ id: 'deployed' }) })] });
+    // `docker stack deploy` sets the label too, but makes no stack.
+    for (const name of ['plain', 'deployed']) {
+      const own = new Map([['com.docker.stack.namespace', name]]);
+      rig.fixture.service(name, { spec: newServiceSpec({ name, labels: own }) });
+      rig.task(name, {}, name);
+    }
+    await one.open();
+    const { assign = [] } = (await one.assignments()).last ?? {};
+    expect(Object.fromEntries(assign.map((each) => [each.taskId, each.rotatesLogs]))).toEqual(
+      expected,
+    );
   });
 
   test('of none are said too', async () => {
