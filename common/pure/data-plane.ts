@@ -47,14 +47,3 @@ export function isShoalDevice(name: string): boolean {
     name.startsWith(prefix),
   );
 }
-
-/** What makes the engine's nftables firewall backend accept the packets that Shoal has marked. */
-export const engineMarkRemedy =
-  'set "bridge-accept-fwmark": "0x1000/0x1000" in /etc/docker/daemon.json and restart the engine';
-
-/** The overlay error of a node whose engine needs `engineMarkRemedy`. */
-export const engineMarkError: string = `the engine's nftables firewall backend drops traffic from other nodes: ${engineMarkRemedy}`;
-
-/** What lets a node whose engine uses the nftables firewall backend run internal networks. */
-export const internalNetworkRemedy =
-  'set "firewall-backend": "iptables" in /etc/docker/daemon.json and restart the engine, or use a network without --internal';

@@ -1,4 +1,3 @@
-import { engineMarkError } from '../../common/pure/data-plane.ts';
 import { boundedWarnings } from '../../common/pure/node-warnings.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
@@ -64,11 +63,7 @@ function warned(node: NodeRow, warnings: readonly string[]): readonly Finding[] 
 
 /** The last report of a node that is not ready may be out of date. */
 function reportedWarnings({ status: { state, description } }: NodeRow): readonly string[] {
-  if (state !== NodeState.nodeReady || description === undefined) return [];
-  const { warnings, overlayError } = description;
-  // A node reports this error at once, and its warnings with a delay.
-  if (warnings.length > 0 || overlayError !== engineMarkError) return warnings;
-  return [`this node cannot run overlay networks: ${overlayError}`];
+  return state === NodeState.nodeReady ? (description?.warnings ?? []) : [];
 }
 
 function notReady(

@@ -20,7 +20,7 @@ import {
 } from '../../proto/gen/diagnosis.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
-import { hasUserChain } from '../../worker/dataplane/kernel/accept-rule.ts';
+import { hasUserChain, jumpsToEngine } from '../../worker/dataplane/kernel/accept-rule.ts';
 import { nftTable } from '../../worker/dataplane/kernel/nft-table.ts';
 import { attempt } from './attempt.ts';
 import type { Attempt } from './judge/observation.ts';
@@ -143,7 +143,7 @@ export class Inspector {
     return newFirewallFacts({
       hasUserChain: hasUserChain(rules),
       jumpsToUserChain: /^-A FORWARD .*-j DOCKER-USER$/m.test(rules),
-      jumpsToEngine: /^-A FORWARD .*-j DOCKER(?!-USER$)/m.test(rules),
+      jumpsToEngine: jumpsToEngine(rules),
       hasEngineTable: tableLines.includes('table ip docker-bridges'),
       ipForward: settings.get(forwarding) !== '0',
       objects: [

@@ -534,8 +534,6 @@ export interface DataPlaneFacts {
   /** Why the node's last reconcile pass failed, or empty. */
   readonly reconcileError: string;
   readonly collisions: readonly SubnetCollision[];
-  /** The names of the internal networks that the engine's nftables backend keeps this node from running. */
-  readonly refusedInternal: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -548,7 +546,6 @@ export function newDataPlaneFacts(fields: Partial<DataPlaneFacts> = {}): DataPla
     repairCount: fields.repairCount ?? 0,
     reconcileError: fields.reconcileError ?? '',
     collisions: fields.collisions ?? noItems,
-    refusedInternal: fields.refusedInternal ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -575,11 +572,10 @@ export function writeDataPlaneFacts(writer: Writer, value: DataPlaneFacts): void
     writeSubnetCollision(writer, item);
     writer.finish(mark);
   }
-  for (const item of value.refusedInternal) writer.string(50, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const dataPlaneFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const dataPlaneFactsFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readDataPlaneFacts(reader: Reader): DataPlaneFacts {
   const value: Draft<DataPlaneFacts> = {
@@ -588,7 +584,6 @@ export function readDataPlaneFacts(reader: Reader): DataPlaneFacts {
     repairCount: 0,
     reconcileError: '',
     collisions: noItems,
-    refusedInternal: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -612,9 +607,6 @@ export function readDataPlaneFacts(reader: Reader): DataPlaneFacts {
         reader.leave(outerEnd);
         break;
       }
-      case 50:
-        value.refusedInternal = reader.added('refusedInternal', value.refusedInternal, reader.string('refusedInternal'));
-        break;
       default:
         unknown = reader.skip(tag, dataPlaneFactsFields, unknown);
     }

@@ -1,5 +1,6 @@
 // Upgrades three managers and a worker on real hosts from each earlier release, one at a time, while a published service takes requests.
 // The steps of one release share the hosts and run in order. `-t 0.2.0` selects one release.
+import { engineUpgradeSteps } from './lib/engine-upgrade-steps.ts';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -67,6 +68,7 @@ for (const release of releases) {
     if (release.level === 2) oldNameSteps();
     volumeSteps();
     if (release.level === 1) oldBridgeSteps();
+    else engineUpgradeSteps(() => bed, port);
     upgradedSteps();
   });
 }
@@ -283,7 +285,7 @@ async function startOldCluster(release: Release): Promise<void> {
   const channel = await readFile(join(directory, 'worker', 'proxy', 'channel.ts'), 'utf8');
   isProxyReplaced = !channel.includes(`proxyProtocol = ${proxyProtocol};`);
   writes = 0;
-  bed = await Testbed.start({ hosts: 4, withDaemons: false });
+  bed = await Testbed.start({ hosts: 4, withDaemons: false, oldEngines: [2, 4] });
   for (const host of bed.hosts) host.node.program = join(directory, 'cli', 'shoal');
   await Promise.all(bed.hosts.map(async (host) => await host.startDaemon()));
   swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, 3), bed.hosts.slice(3));

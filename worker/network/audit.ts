@@ -8,7 +8,7 @@ const repairChars = 100;
 
 /** Collects the state of the node's data plane for `shoal doctor`. Read-only. */
 export async function auditDataPlane(
-  networks: Pick<NodeNetworks, 'audit' | 'refusedInternal'>,
+  networks: Pick<NodeNetworks, 'audit'>,
   guard: Pick<SubnetGuard, 'collisions'>,
   signal: AbortSignal,
 ): Promise<DataPlaneFacts> {
@@ -17,7 +17,6 @@ export async function auditDataPlane(
     const { failure, repairs } = await networks.audit(signal);
     return newDataPlaneFacts({
       collisions,
-      refusedInternal: networks.refusedInternal,
       reconcileError: failure,
       repairs: repairs.slice(0, repairsShown).map((line) => line.slice(0, repairChars)),
       repairCount: repairs.length,

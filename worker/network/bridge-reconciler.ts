@@ -36,6 +36,8 @@ export class BridgeReconciler {
   readonly #known = new Map<string, Bridge>();
   /** When each network's bridge was last requested, in the clock's `nowMs`. */
   readonly #usedAtMs = new Map<string, number>();
+  /** The engine's ids of the bridges that `replaceOnceEmpty` has named. */
+  readonly #outdated = new Set<string>();
   #isListed = false;
 
   constructor(parts: BridgeReconcilerParts) {
@@ -63,6 +65,11 @@ export class BridgeReconciler {
   /** Keeps the network's bridge for a moment, because a container is about to be created on it. */
   touch(networkId: string): void {
     this.#usedAtMs.set(networkId, this.#parts.clock.nowMs());
+  }
+
+  /** Has the bridge created anew as soon as no container uses it. */
+  replaceOnceEmpty({ engineId }: Bridge): void {
+    this.#outdated.add(engineId);
   }
 
   async ensure(network: NodeNetwork, signal: AbortSignal): Promise<void> {
@@ -120,13 +127,13 @@ export class BridgeReconciler {
   }
 
   /**
-   * True for a bridge that should be removed once it is empty: one that is no longer needed, or is
+   * True for a bridge that should be removed once it is empty: one that is no longer needed, is outdated, or is
    * routed when it should be local or the reverse.
    */
-  #isObsolete({ network, isRouted }: Bridge): boolean {
+  #isObsolete({ engineId, network, isRouted }: Bridge): boolean {
     if (network.localDriver !== '') return true;
     if (this.#parts.topology() === undefined) return false;
-    if (this.#inTopology(network.id) === undefined) return true;
+    if (this.#inTopology(network.id) === undefined || this.#outdated.has(engineId)) return true;
     return isRouted !== this.#parts.isRouted() || !this.#isNeeded(network);
   }
 
@@ -147,6 +154,7 @@ export class BridgeReconciler {
     removing(id);
     if (!(await bridges.remove(bridge, signal))) return false;
     this.#known.delete(id);
+    this.#outdated.delete(bridge.engineId);
     return true;
   }
 

@@ -1,8 +1,6 @@
-import type { Log } from '../../common/ports/log.ts';
 import { isShoalDevice, routedBridgePrefix, tunnelDevice } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { EndpointSet, NodeNetwork, Topology } from '../../proto/gen/dispatcher.ts';
-import { acceptRuleCalls, hasUserChain } from '../dataplane/kernel/accept-rule.ts';
 import {
   nodeEntries,
   serviceEntries,
@@ -26,6 +24,7 @@ import {
 import type { TableListing } from '../dataplane/kernel/nft-listing.ts';
 import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
 import { hasBridges, planKernelState, type NodePlan } from '../dataplane/kernel/node-plan.ts';
+import { EngineRules, type EngineRulesParts } from './engine-rules.ts';
 import { removeKernelState } from './kernel-removal.ts';
 import type { KernelTools } from './kernel-tools.ts';
 import type { CountRepairs } from './metrics.ts';
@@ -46,10 +45,8 @@ export interface DesiredState {
   readonly isComplete: boolean;
 }
 
-export interface KernelStateParts {
+export interface KernelStateParts extends EngineRulesParts {
   readonly nodeId: string;
-  readonly tools: KernelTools;
-  readonly log: Log;
   readonly desired: () => DesiredState;
   readonly hasOtherGateway: IngressInfo['hasOtherGateway'];
   readonly countRepairs: CountRepairs;
@@ -65,12 +62,13 @@ export interface KernelStateParts {
 const nodeOwner = '';
 
 /**
- * Keeps the VXLAN device, routes, nftables table and iptables rule of one node. They exist only while one of the node's bridges exists in this
+ * Keeps the VXLAN device, routes, nftables table and firewall rules of one node. They exist only while one of the node's bridges exists in this
  * network namespace. Calls run one at a time, and throw a `ShoalError` when a command fails.
  */
 export class KernelState {
   readonly #parts: KernelStateParts;
   readonly #serial = new Serial();
+  readonly #engineRules: EngineRules;
   /**
    * The applied plan. Undefined while the kernel's state is unknown: before the first `sync`, and
    * after a failure.
@@ -85,12 +83,12 @@ export class KernelState {
    * that an earlier daemon put in the nftables table.
    */
   #boundPorts: ReadonlySet<string> | undefined;
-  #hadUserChain = false;
   /** True while the kernel is known to hold nothing of this node. */
   #isRemoved = false;
 
   constructor(parts: KernelStateParts) {
     this.#parts = parts;
+    this.#engineRules = new EngineRules(parts);
   }
 
   /** The plan that is applied to the kernel; undefined while the kernel's state is unknown. */
@@ -131,7 +129,7 @@ export class KernelState {
     const plan = this.#plan;
     if (plan === undefined || !hasBridges(plan)) return false;
     if (!(await tools.hasTable(signal))) return true;
-    if (acceptRuleCalls(await tools.iptables(['-S'], signal)).length > 0) return true;
+    if (await this.#engineRules.areLost(signal)) return true;
     const rules = nodeEntries(plan).filter(({ collection }) => collection === 'reply_rule');
     return rules.length > 0 && diffEntries(await tools.replyRules(signal), rules).length > 0;
   }
@@ -293,7 +291,7 @@ export class KernelState {
     const routes = routeLines(changes).length + fdbLines(changes).length;
     count('route', routes);
     count('nft', isTableKept ? changes.length - routes : 1);
-    count('iptables', await this.#placeAcceptRule(signal));
+    await this.#engineRules.place(count, signal);
   }
 
   /**
@@ -336,17 +334,6 @@ export class KernelState {
     // `-e` ignores unknown keys, because the engine may have removed a bridge in the meantime.
     if (wrong.length > 0) await tools.output('sysctl', ['-e', '-w', ...assignments], signal);
     return wrong.length;
-  }
-
-  async #placeAcceptRule(signal: AbortSignal): Promise<number> {
-    const { tools, log } = this.#parts;
-    const listing = await tools.iptables(['-S'], signal);
-    if (this.#hadUserChain && !hasUserChain(listing))
-      log.at('warn', 'the iptables rules of the Docker Engine are gone; restart the engine');
-    this.#hadUserChain = hasUserChain(listing);
-    const calls = acceptRuleCalls(listing);
-    for (const args of calls) await tools.iptables(args, signal);
-    return calls.length;
   }
 }
 

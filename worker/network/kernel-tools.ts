@@ -1,11 +1,7 @@
 import type { Command, Commands, Program } from '../../common/ports/commands.ts';
 import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
-import {
-  engineTable,
-  readEngineTable,
-  type EngineFirewall,
-} from '../dataplane/kernel/engine-table.ts';
+import { engineTable } from '../dataplane/kernel/engine-table.ts';
 import type { Entry } from '../dataplane/kernel/entries.ts';
 import {
   readDeviceEntries,
@@ -16,6 +12,7 @@ import {
 } from '../dataplane/kernel/ip-listing.ts';
 import { readCounters, readTable, type TableListing } from '../dataplane/kernel/nft-listing.ts';
 import { nftTable } from '../dataplane/kernel/nft-table.ts';
+import { trustRuleListing } from '../dataplane/kernel/trust-rule.ts';
 
 /** Typed calls of `ip`, `bridge`, `nft`, `iptables` and `sysctl`. Each throws a `ShoalError` with the program's message when it fails. */
 export class KernelTools {
@@ -68,11 +65,20 @@ export class KernelTools {
     throw commandError('nft', stderr);
   }
 
-  /** An engine that starts with the iptables backend deletes the table of the other one. */
-  async engineFirewall(signal: AbortSignal): Promise<EngineFirewall> {
-    const args = ['-s', 'list', 'table', ...engineTable.split(' ')];
-    const { exitCode, stdout } = await this.#commands.run({ program: 'nft', args }, signal);
-    return exitCode === 0 ? readEngineTable(stdout) : 'iptables';
+  /** Lists the table of the engine's nftables backend. Returns undefined when it does not exist. */
+  async engineTable(signal: AbortSignal): Promise<string | undefined> {
+    const args = ['-a', '-s', 'list', 'table', ...engineTable.split(' ')];
+    const { exitCode, stdout, stderr } = await this.#commands.run({ program: 'nft', args }, signal);
+    if (exitCode === 0) return stdout;
+    if (stderr.includes('No such file or directory')) return undefined;
+    throw commandError('nft', stderr);
+  }
+
+  /** Lists PREROUTING of the iptables table `raw`. Returns undefined when that fails, as on a kernel without the table. */
+  async rawRules(signal: AbortSignal): Promise<string | undefined> {
+    const command: Command = { program: 'iptables', args: ['-w', '5', ...trustRuleListing] };
+    const { exitCode, stdout } = await this.#commands.run(command, signal);
+    return exitCode === 0 ? stdout : undefined;
   }
 
   /** The number of connections that the kernel has seen to each published port, by `portKey`. */

@@ -5,7 +5,6 @@ import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { noMetrics, type Metrics } from '../../common/ports/metrics.ts';
 import type { NetworkSink } from '../../common/ports/network-sink.ts';
-import { engineMarkError, internalNetworkRemedy } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { isEncrypted } from '../../common/pure/network-kinds.ts';
@@ -20,7 +19,7 @@ import type {
   NodeNetwork,
   Topology,
 } from '../../proto/gen/dispatcher.ts';
-import { overlayMtu } from '../dataplane/kernel/node-plan.ts';
+import { overlayMtu, routedBridgeName } from '../dataplane/kernel/node-plan.ts';
 import { backendAddresses } from '../dataplane/kernel/desired-entries.ts';
 import { usesIngress } from '../dataplane/uses-ingress.ts';
 import { engineName, type Bridge } from './bridge-body.ts';
@@ -40,9 +39,6 @@ import { bridgeSpareMs, networkRulesCheckMs } from './limits.ts';
 
 /** Shortest pause between two network reconcile passes. */
 const networkPassGapMs = 100;
-
-/** The engine's rules for an internal bridge ignore `bridge-accept-fwmark`. */
-const internalNetworkError = `the engine's nftables firewall backend cuts internal networks off from other nodes: ${internalNetworkRemedy}`;
 
 export interface NodeNetworksParts {
   readonly nodeId: string;
@@ -69,7 +65,6 @@ export interface NodeNetworksParts {
 /** The node's data plane: the cluster's networks as bridges of the engine, and the kernel state that joins them to other nodes. */
 export class NodeNetworks implements NetworkSink {
   readonly #parts: NodeNetworksParts;
-  readonly #tools: KernelTools;
   readonly #bridges: Bridges;
   readonly #bridgeReconciler: BridgeReconciler;
   readonly #kernel: KernelState;
@@ -90,15 +85,13 @@ export class NodeNetworks implements NetworkSink {
   #failure = '';
   #reportedStatus = '';
   #isSyncDue = true;
-  #isFirewallCheckDue = true;
-  #hasNftablesEngine = false;
+  #untrustingDevices: readonly string[] = [];
 
   constructor(parts: NodeNetworksParts) {
     const { nodeId, engine, commands, clock, log } = parts;
     const tools = new KernelTools(commands);
     const countRepairs = repairCounter(parts.metrics ?? noMetrics);
     this.#parts = parts;
-    this.#tools = tools;
     this.#bridges = new Bridges(engine, nodeId, (network) => parts.guard.refusal(network));
     this.#bridgeReconciler = new BridgeReconciler({
       nodeId,
@@ -136,6 +129,7 @@ export class NodeNetworks implements NetworkSink {
       countRepairs,
       planned: parts.planned,
       routesChanged: parts.routesChanged,
+      foundUntrusting: this.#replaceUntrusting.bind(this),
       hasOtherGateway: parts.hasOtherGateway ?? (() => false),
       desired: () => ({
         topology: this.#topology,
@@ -167,26 +161,25 @@ export class NodeNetworks implements NetworkSink {
     );
   }
 
-  /** The names of the cluster's internal networks, if this node's engine cannot run them. */
-  get refusedInternal(): readonly string[] {
-    const networks = this.#hasNftablesEngine ? (this.#topology?.networks ?? []) : [];
-    return networks
-      .filter(({ internal, localDriver }) => internal && localDriver === '')
-      .map(({ name }) => name);
-  }
-
   /** Warnings about overlay networking on this node, shown by `docker info`. */
   get warnings(): readonly string[] {
     const isWanted = this.#isCapable && this.#topology?.networks.some(isEncrypted) === true;
     const warnings = [
       ...this.#parts.guard.warnings,
+      ...this.#untrusting.map(untrustingWarning),
       ...(isWanted ? this.#encryption.warnings : []),
-      ...(this.refusedInternal.length > 0 ? [internalNetworkError] : []),
     ];
     if (!this.#isCapable)
       return [...warnings, `this node cannot run overlay networks: ${this.#overlayError}`];
     if (this.#failure === '') return warnings;
     return [...warnings, `overlay networks are not up to date: ${this.#failure}`];
+  }
+
+  /** The bridges that do not trust the tunnel, with the engine's nftables backend. */
+  get #untrusting(): Bridge[] {
+    return [...this.#bridgeReconciler.known.values()].filter(({ network }) =>
+      this.#untrustingDevices.includes(routedBridgeName(network.id)),
+    );
   }
 
   get #isCapable(): boolean {
@@ -345,7 +338,6 @@ export class NodeNetworks implements NetworkSink {
    */
   forget(): void {
     this.#ready.clear();
-    this.#isFirewallCheckDue = true;
     this.#isSyncDue = true;
     this.#kicked.notify();
   }
@@ -393,8 +385,7 @@ export class NodeNetworks implements NetworkSink {
   async #setUp(network: NodeNetwork, signal: AbortSignal): Promise<void> {
     const isOverlay = network.localDriver === '';
     try {
-      if (isOverlay && this.#isCapable) await this.#checkEngineFirewall(signal);
-      if (isOverlay && !network.ingress) this.#requireOverlays(network);
+      if (isOverlay && !network.ingress) this.#requireOverlays();
       const needsWireGuard = isOverlay && isEncrypted(network);
       if (needsWireGuard) this.#encryption.requireCapable();
       await this.#bridgeReconciler.ensure(network, signal);
@@ -414,23 +405,15 @@ export class NodeNetworks implements NetworkSink {
     }
   }
 
-  /** The engine may start after the daemon, or restart with other options. `probe` notices when the cause is gone. */
-  async #checkEngineFirewall(signal: AbortSignal): Promise<void> {
-    const firewall = await this.#tools.engineFirewall(signal);
-    this.#hasNftablesEngine = firewall !== 'iptables';
-    if (firewall !== 'nftablesClosed' || !this.#isCapable) return;
-    this.#overlayError = engineMarkError;
-    this.#ready.clear();
-    this.#parts.log.at('warn', 'this node cannot run overlay networks', {
-      reason: engineMarkError,
-    });
+  /** The engine's nftables backend keeps deleting the rule that opens such a bridge, so only a new bridge is a lasting repair. */
+  #replaceUntrusting(devices: readonly string[]): void {
+    this.#untrustingDevices = devices;
+    for (const bridge of this.#untrusting) this.#bridgeReconciler.replaceOnceEmpty(bridge);
   }
 
-  #requireOverlays({ internal }: NodeNetwork): void {
+  #requireOverlays(): void {
     const reason = this.#overlayError || (this.#parts.addressError?.() ?? '');
     if (reason !== '') throw new ShoalError('failedPrecondition', reason);
-    if (internal && this.#hasNftablesEngine)
-      throw new ShoalError('failedPrecondition', internalNetworkError);
   }
 
   /** A node can serve its own published tasks without the kernel state, so a failure that repeats makes the ingress bridge a local one. */
@@ -480,7 +463,6 @@ export class NodeNetworks implements NetworkSink {
         periodEndsAtMs = clock.nowMs() + limits.networkReconcileMs;
         if (!this.#isCapable) await this.probe(signal);
         else await this.#encryption.probe(signal);
-        this.#isFirewallCheckDue = true;
         this.#isSyncDue = true;
       }
       const connected = [...this.#connected];
@@ -511,10 +493,6 @@ export class NodeNetworks implements NetworkSink {
       if (error.code !== 'engineUnavailable') failure = error;
       return false;
     };
-    if (this.#isCapable && this.#isFirewallCheckDue) {
-      this.#isFirewallCheckDue = false;
-      await this.#checkEngineFirewall(signal).catch(noteFailure);
-    }
     const isSpared = await this.#bridgeReconciler.reconcile(signal).catch(noteFailure);
     if (this.#isCapable && (this.#isSyncDue || wasListed !== this.#bridgeReconciler.isListed)) {
       this.#isSyncDue = false;
@@ -538,4 +516,8 @@ export class NodeNetworks implements NetworkSink {
     if (status !== this.#reportedStatus) this.#parts.statusChanged();
     this.#reportedStatus = status;
   }
+}
+
+function untrustingWarning({ network }: Bridge): string {
+  return `network ${network.name} pauses on this node whenever a container starts or stops, because an engine before 28.2 created its bridge: drain the node once, and stop its other containers on that network`;
 }

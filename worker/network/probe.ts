@@ -1,5 +1,5 @@
 import type { Commands } from '../../common/ports/commands.ts';
-import { engineMarkError, tunnelDevice } from '../../common/pure/data-plane.ts';
+import { tunnelDevice } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
 import { samplePickers } from '../dataplane/kernel/nft-table.ts';
@@ -17,7 +17,6 @@ export async function probeOverlay(commands: Commands, signal: AbortSignal): Pro
     tools.output('bridge', ['-V'], signal),
     tools.iptables(['-S', 'FORWARD'], signal),
     probeBridgeNetfilter(tools, signal),
-    probeEngineFirewall(tools, signal),
   ]);
   signal.throwIfAborted();
   const failure = results.find((result) => result.status === 'rejected');
@@ -59,10 +58,6 @@ async function probeBridgeNetfilter(tools: KernelTools, signal: AbortSignal): Pr
   } catch (error) {
     throw isShoalError(error) ? missing('the kernel has no br_netfilter module') : error;
   }
-}
-
-async function probeEngineFirewall(tools: KernelTools, signal: AbortSignal): Promise<void> {
-  if ((await tools.engineFirewall(signal)) === 'nftablesClosed') throw missing(engineMarkError);
 }
 
 function missing(message: string): ShoalError {

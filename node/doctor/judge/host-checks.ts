@@ -1,9 +1,4 @@
 // The `shoal doctor` checks that concern a single host.
-import {
-  engineMarkError,
-  engineMarkRemedy,
-  internalNetworkRemedy,
-} from '../../../common/pure/data-plane.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { DataPlaneFacts, DiskFacts, FirewallFacts } from '../../../proto/gen/diagnosis.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
@@ -48,10 +43,6 @@ export function judgeKernels(seen: Observation): Finding[] {
     const optional = missingPrograms.map((name) =>
       warn(`${name} is not installed, so ${withoutProgram.get(name) ?? ''}`, installText(name)),
     );
-    if (overlayError === engineMarkError) {
-      const message = "the engine's nftables firewall backend drops traffic from other nodes";
-      return [fail(message, engineMarkRemedy), ...optional];
-    }
     if (overlayError !== '') {
       const message = `the node cannot run overlay networks: ${overlayError}`;
       return [fail(message, overlayFix(overlayError)), ...optional];
@@ -95,8 +86,7 @@ export function judgeRules(seen: Observation): Finding[] {
       return [skip(firewall?.error ?? 'the rules were not read')];
     const ofEngine = engineError === '' ? engineRuleVerdicts(firewall) : [noEngine];
     if (dataPlaneError !== '') return [...ofEngine, skip(dataPlaneError)];
-    if (seen.scope.kind !== 'noSwarm')
-      return [...ofEngine, ...internalVerdicts(dataPlane), ...driftVerdicts(dataPlane)];
+    if (seen.scope.kind !== 'noSwarm') return [...ofEngine, ...driftVerdicts(dataPlane)];
     if (firewall.objects.length === 0) return ofEngine;
     const message = `left over from an earlier swarm: ${shortList(firewall.objects)}`;
     const fix =
@@ -120,13 +110,6 @@ function engineRuleVerdicts(firewall: FirewallFacts): Verdict[] {
   if (firewall.jumpsToUserChain) return forwarding;
   const fix = 'run "iptables -I FORWARD -j DOCKER-USER"';
   return [...forwarding, fail('the FORWARD chain does not jump to DOCKER-USER', fix)];
-}
-
-function internalVerdicts(dataPlane: DataPlaneFacts | undefined): Verdict[] {
-  const names = dataPlane?.refusedInternal ?? [];
-  if (names.length === 0) return [];
-  const message = `the engine's nftables firewall backend cannot run internal networks: ${shortList(names)}`;
-  return [fail(message, internalNetworkRemedy)];
 }
 
 function driftVerdicts(dataPlane: DataPlaneFacts | undefined): Verdict[] {

@@ -34,17 +34,28 @@ export interface Dockerd extends AsyncDisposable {
   exec(command: string, args: readonly string[], limitMs?: number): Promise<InsideResult>;
   /** Ends the engine with `signal` and waits for it; its data stay for `start`. */
   halt(signal: 'SIGTERM' | 'SIGKILL'): Promise<void>;
-  start(): Promise<void>;
+  /** @param change applies to this and all later starts */
+  start(change?: EngineChange): Promise<void>;
   /** Kills the containers that a killed engine left running, and their shims. */
   endContainers(): Promise<void>;
   /** Stops everything and removes all files. Idempotent. */
   stop(): Promise<void>;
 }
 
+/** Which engine runs, and how. */
+export interface EngineChange {
+  /** The directory of its programs; empty for the `dockerd` on the PATH. By default that of SHOAL_TEST_ENGINE. */
+  readonly programs?: string;
+  /** Arguments for dockerd, after those of `DockerdOptions`. */
+  readonly args?: readonly string[];
+}
+
 /** Options for a private engine. By default it has an isolated network and a unique host name. */
 export interface DockerdOptions {
   /** Further arguments for dockerd. */
   readonly args?: readonly string[];
+  /** See `EngineChange`. */
+  readonly programs?: string | undefined;
   /**
    * The engine's folder, which is created at start and removed at stop; a temporary one by default.
    */
@@ -78,9 +89,10 @@ export async function startDockerd(options: DockerdOptions = {}): Promise<Docker
   return engine;
 }
 
-/** Puts the directory that SHOAL_TEST_ENGINE names first on the PATH, where dockerd also looks for containerd and runc. */
-function engineEnvironment(): NodeJS.ProcessEnv {
-  const { SHOAL_TEST_ENGINE: directory = '', PATH = '' } = process.env;
+/** Puts the engine's directory first on the PATH, where dockerd also looks for containerd and runc. */
+function engineEnvironment(programs: string | undefined): NodeJS.ProcessEnv {
+  const { SHOAL_TEST_ENGINE: named = '', PATH = '' } = process.env;
+  const directory = programs ?? named;
   if (directory === '') return process.env;
   if (!existsSync(join(directory, 'dockerd')))
     throw new Error(`SHOAL_TEST_ENGINE: there is no dockerd in ${directory}`);
@@ -120,6 +132,7 @@ class PrivateDockerd implements Dockerd {
   readonly #options: DockerdOptions;
   #namespaces: Namespaces | undefined;
   #daemon: ChildProcess | undefined;
+  #change: EngineChange = {};
   #stopped: Promise<void> | undefined;
 
   constructor(directory: string, options: DockerdOptions) {
@@ -167,7 +180,9 @@ class PrivateDockerd implements Dockerd {
     await (this.#options.connect ?? connectToNothing)(this.#namespaces);
   }
 
-  async start(): Promise<void> {
+  async start(change: EngineChange = {}): Promise<void> {
+    this.#change = { ...this.#change, ...change };
+    const { programs = this.#options.programs, args = [] } = this.#change;
     const [program = '', ...prefix] = this.inside;
     const data = ['--data-root', join(this.#directory, 'data')];
     const run = ['--exec-root', join(this.#directory, 'exec'), '--pidfile', this.#pidPath];
@@ -184,8 +199,9 @@ class PrivateDockerd implements Dockerd {
         '-H',
         `unix://${this.socketPath}`,
         ...(this.#options.args ?? []),
+        ...args,
       ],
-      { stdio: ['ignore', log, log], detached: true, env: engineEnvironment() },
+      { stdio: ['ignore', log, log], detached: true, env: engineEnvironment(programs) },
     );
     closeSync(log);
     await this.#ready(this.#daemon);

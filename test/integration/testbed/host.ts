@@ -25,6 +25,7 @@ interface HostPlace {
   /** The parent cgroup of the host's containers; unique on this machine. */
   readonly cgroup: string;
   readonly engineArgs: readonly string[];
+  readonly enginePrograms: string | undefined;
   readonly client: DockerClient;
   /**
    * If set, the data root gets its own file system of this many bytes; otherwise it is an ordinary
@@ -69,6 +70,7 @@ export class Host {
   static async open(place: HostPlace): Promise<Host> {
     const engine = await startDockerd({
       args: place.engineArgs,
+      programs: place.enginePrograms,
       directory: join(place.directory, 'engine'),
       hostname: hostName(place.number),
       cgroup: place.cgroup,

@@ -16,6 +16,8 @@ interface TestbedOptions {
   readonly withDaemons?: boolean;
   /** Gives each data root a file system of its own, of this size, that can be filled up. */
   readonly diskBytes?: number;
+  /** The numbers of the hosts that start the `dockerd` of the PATH even if SHOAL_TEST_ENGINE is set, for a test that upgrades it. */
+  readonly oldEngines?: readonly number[];
 }
 
 /**
@@ -97,7 +99,8 @@ export class Testbed implements AsyncDisposable {
     await removeTestbed(this.#directory);
   }
 
-  async #start({ hosts, withDaemons = true, diskBytes }: TestbedOptions): Promise<void> {
+  async #start(options: TestbedOptions): Promise<void> {
+    const { hosts, withDaemons = true, diskBytes, oldEngines = [] } = options;
     const [client] = findDockerClients();
     if (client === undefined) throw new Error('there is no docker command');
     const registry = Registry.start(this.#network.namespaces, {
@@ -115,6 +118,7 @@ export class Testbed implements AsyncDisposable {
           directory,
           cgroup: cgroupOf(this.#directory, number),
           engineArgs: ['--insecure-registry', registryAddress],
+          enginePrograms: oldEngines.includes(number) ? '' : undefined,
           client,
           diskBytes,
         });

@@ -1,4 +1,4 @@
-// The one iptables rule. The engine's chains drop routed traffic between its bridges and other devices, and an accept in one table does not
+// Shoal's rule in the iptables table `filter`. The engine's chains drop routed traffic between its bridges and other devices, and an accept in one table does not
 // override a drop in another, so DOCKER-USER has to accept what the nftables table has marked.
 import { acceptMark } from './nft-table.ts';
 
@@ -10,6 +10,11 @@ const removal = ['-D', chain, ...rule];
 /** True when the output of `iptables -S` has the engine's DOCKER-USER chain. */
 export function hasUserChain(listing: string): boolean {
   return listing.split('\n').includes(`-N ${chain}`);
+}
+
+/** True when the output of `iptables -S` shows the engine's iptables backend at work. */
+export function jumpsToEngine(listing: string): boolean {
+  return /^-A FORWARD .*-j DOCKER(?!-USER$)/m.test(listing);
 }
 
 /**

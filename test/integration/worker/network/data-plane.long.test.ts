@@ -67,7 +67,7 @@ function api(...serving: NetworkMember[]): EndpointSet {
   return publishing(publishing(publishing(set, 8000, 5000), 8001, 80), 8002, 80);
 }
 
-const dump = `ip -o link | cut -d: -f2; ip route show table all | grep -v -e fe80 -e ff00; ip rule; nft list tables | grep shoal || true; iptables -S DOCKER-USER`;
+const dump = `ip -o link | cut -d: -f2; ip route show table all | grep -v -e fe80 -e ff00; ip rule; nft list tables | grep shoal || true; iptables -S DOCKER-USER; iptables -t raw -S`;
 const soon = { timeout: 20_000, interval: 200 };
 
 let bed: Testbed;

@@ -1,14 +1,27 @@
-/** The match of the rule that `"bridge-accept-fwmark": "0x1000/0x1000"` adds, as `nft` lists it. */
-export const shoalMarkMatch = '& 0x00001000 == 0x00001000';
+import { readFileSync } from 'node:fs';
 
-/** The forwarding rules for docker0 of Engine 29's nftables backend, as `nft -s list table` prints them. */
-export function engineTableListing(markMatch?: string): string {
-  const rules = [
-    'ct state established,related counter accept',
-    ...(markMatch ? [`meta mark ${markMatch} counter accept comment "ALLOW FW MARK"`] : []),
-    'iifname "docker0" counter accept comment "ICC"',
-    'counter drop comment "UNPUBLISHED PORT DROP"',
-  ];
-  const chain = `\tchain filter-forward-in__docker0 {\n\t\t${rules.join('\n\t\t')}\n\t}`;
-  return `table ip docker-bridges {\n${chain}\n}\n`;
+import { Refusal } from './nftables.ts';
+
+/**
+ * What `nft -a -s list table ip docker-bridges` printed beside Engine 29.7.2, before Shoal added its rules.
+ * @param bridges whether that engine or Engine 20.10 created the bridges of Shoal
+ */
+export function recordedEngineTable(bridges: 'new' | 'old'): string {
+  const path = `../../../testdata/engine-29/nftables-${bridges}-bridges.txt`;
+  return readFileSync(new URL(path, import.meta.url), 'utf8');
+}
+
+/** Applies a script of `insert rule` and `delete rule` commands to a listing. */
+export function editEngineTable(listing: string, script: string): string {
+  const lines = listing.split('\n');
+  for (const command of script.trim().split('\n')) {
+    const [verb, , , , chain, ...words] = command.split(' ');
+    const rule = words.join(' ');
+    const start = lines.findIndex((line) => line.startsWith(`\tchain ${chain ?? ''} {`));
+    const index = verb === 'insert' ? start + 2 : lines.findIndex((line) => line.endsWith(rule));
+    if (start < 0 || index < start) throw new Refusal('No such file or directory');
+    if (verb === 'insert') lines.splice(index, 0, `\t\t${rule} # handle ${9000 + lines.length}`);
+    else lines.splice(index, 1);
+  }
+  return lines.join('\n');
 }

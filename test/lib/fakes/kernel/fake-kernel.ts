@@ -7,6 +7,7 @@ import type {
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { FakeNetwork } from '../engine/networks.ts';
 import { FakeDevices, newLink } from './devices.ts';
+import { editEngineTable } from './engine-table.ts';
 import { FakeNftables, Refusal } from './nftables.ts';
 import { FakeWireGuard } from './wireguard.ts';
 
@@ -24,6 +25,8 @@ export class FakeKernel implements Commands {
   readonly nftables: FakeNftables = new FakeNftables();
   /** The rules in the iptables chain DOCKER-USER. */
   readonly userRules: string[] = ['-j RETURN'];
+  /** The rules in PREROUTING of the iptables table `raw`. */
+  readonly rawRules: string[] = [];
   /** The listing of the engine's own nftables table; undefined with its iptables backend. */
   engineTable: string | undefined;
   /** The programs that are not installed on the fake host. */
@@ -66,6 +69,8 @@ export class FakeKernel implements Commands {
       ...(this.nftables.table === undefined ? [] : ['table ip shoal']),
       ...[...this.devices.rules.keys()].map((table) => `rule to table ${table}`),
       ...this.userRules.filter((rule) => rule.includes('--mark')),
+      ...this.rawRules.filter((rule) => rule.includes('shvx')),
+      ...(this.engineTable?.match(/.*"shoal".*/g) ?? []),
     ];
   }
 
@@ -75,6 +80,7 @@ export class FakeKernel implements Commands {
     this.devices.rules.clear();
     this.nftables.table = undefined;
     this.userRules.splice(0, Infinity, '-j RETURN');
+    this.rawRules.length = 0;
   }
 
   async run(command: Command, signal: AbortSignal): Promise<CommandResult> {
@@ -100,6 +106,10 @@ export class FakeKernel implements Commands {
     if (args.includes('docker-bridges')) {
       if (this.engineTable === undefined) throw new Refusal('No such file or directory');
       return this.engineTable;
+    }
+    if (input.includes('docker-bridges')) {
+      this.engineTable = editEngineTable(this.engineTable ?? '', input);
+      return '';
     }
     if (args.includes('set')) return this.nftables.listSet(args.at(-1) ?? '');
     if (args.includes('list')) return this.nftables.list();
@@ -128,16 +138,20 @@ export class FakeKernel implements Commands {
     return JSON.stringify(rows(tables.fdb, 'mac', 'dst'));
   }
 
-  #iptables([verb, , ...rest]: readonly string[]): string {
-    const rules = this.userRules;
+  #iptables(args: readonly string[]): string {
+    const isRaw = args[0] === '-t';
+    const [verb, , ...rest] = args.slice(isRaw ? 2 : 0);
+    const rules = isRaw ? this.rawRules : this.userRules;
     if (verb === '-I') rules.splice(Number(rest[0]) - 1, 0, rest.slice(1).join(' '));
     if (verb === '-D') {
       if (!rules.includes(rest.join(' '))) throw new Refusal('Bad rule');
       rules.splice(rules.indexOf(rest.join(' ')), 1);
     }
+    if (isRaw) return rules.map((rule) => `-A PREROUTING ${rule}`).join('\n');
     if (this.engineTable !== undefined) return '-P FORWARD ACCEPT';
     const listed = rules.map((rule) => `-A DOCKER-USER ${rule}`);
-    return ['-N DOCKER-USER', '-A FORWARD -j DOCKER-USER', ...listed].join('\n');
+    const jumps = ['-A FORWARD -j DOCKER-USER', '-A FORWARD -j DOCKER-FORWARD'];
+    return ['-N DOCKER-USER', ...jumps, ...listed].join('\n');
   }
 
   #sysctl(args: readonly string[]): string {

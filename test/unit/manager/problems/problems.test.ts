@@ -1,7 +1,6 @@
 // The list of problems, on three nodes with all deciders.
 import { describe, expect, test } from 'vitest';
 
-import { engineMarkError } from '../../../../common/pure/data-plane.ts';
 import { ProblemList } from '../../../../manager/problems/problem-list.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import {
@@ -291,14 +290,6 @@ describe('the cluster', () => {
     expect(rig.all()).toMatchObject([
       { Cause: 'node n3 has joined again, and its old entry n3 is down' },
     ]);
-  });
-
-  test('another node whose engine drops overlay traffic', () => {
-    const rig = new Rig();
-    rig.node('new', { description: { hostname: 'n4', overlayError: engineMarkError } });
-    expect(rig.kinds()).toEqual(['node-warning n4']);
-    expect(rig.all()[0].Cause).toContain('"bridge-accept-fwmark": "0x1000/0x1000"');
-    expect(rig.kinds({ nodeId: 'new' })).toEqual([]);
   });
 
   test('the warnings of another node, bounded and on one line, while it is ready', () => {

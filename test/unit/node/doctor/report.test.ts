@@ -1,7 +1,6 @@
 /** How gathered facts become findings, and how the command prints them. */
 import { describe, expect, test } from 'vitest';
 
-import { engineMarkError } from '../../../../common/pure/data-plane.ts';
 import { renderDoctor } from '../../../../cli/render/doctor.ts';
 import type { NodeObservation, Observation } from '../../../../node/doctor/judge/observation.ts';
 import { reportOf } from '../../../../node/doctor/judge/report.ts';
@@ -127,11 +126,6 @@ test.for<[Partial<HostFacts>, string]>([
     'warn rules n2: the kernel differs from the desired state, which needs "ip route del x" and 2 more',
   ],
   [{ dataPlane: newDataPlaneFacts({ reconcileError: 'no' }) }, 'fail rules n2: overlay networks'],
-  [{ overlayError: engineMarkError }, "fail kernel n2: the engine's nftables firewall backend"],
-  [
-    { dataPlane: newDataPlaneFacts({ refusedInternal: ['back'] }) },
-    "fail rules n2: the engine's nftables firewall backend cannot run internal networks: back",
-  ],
   [{ firewall: { ...firewall, jumpsToUserChain: false } }, 'fail rules n2: the FORWARD chain'],
   [{ firewall: { ...firewall, jumpsToEngine: false } }, "fail rules n2: the engine's iptables"],
   [{ firewall: { ...firewall, hasUserChain: false } }, 'warn rules n2: the engine has no iptables'],

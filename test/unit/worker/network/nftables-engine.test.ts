@@ -1,25 +1,26 @@
-// The node's data plane beside an engine with the nftables firewall backend.
+// The node's data plane beside an engine with the nftables firewall backend, whose table is recorded from Engine 29.7.2.
 import { expect, it, onTestFinished } from 'vitest';
-import { limits } from '../../../../common/pure/limits.ts';
-import { newNetworkUpdate, type NodeNetwork } from '../../../../proto/gen/dispatcher.ts';
-import { newPortConfig } from '../../../../proto/gen/specs.ts';
-import { auditDataPlane } from '../../../../worker/network/audit.ts';
-import { engineTableListing, shoalMarkMatch } from '../../../lib/fakes/kernel/engine-table.ts';
+import { newNetworkUpdate } from '../../../../proto/gen/dispatcher.ts';
+import { removeKernelState } from '../../../../worker/network/kernel-removal.ts';
+import { KernelTools } from '../../../../worker/network/kernel-tools.ts';
+import { bridgeSpareMs, networkRulesCheckMs } from '../../../../worker/network/limits.ts';
+import { recordedEngineTable } from '../../../lib/fakes/kernel/engine-table.ts';
 import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
-import { failureOf, makeWorld, signal } from '../../../lib/worker/executor-world.ts';
-import { memberOf, overlay, serviceOf, topologyOf } from '../../../lib/worker/network-fixture.ts';
+import { makeWorld, signal } from '../../../lib/worker/executor-world.ts';
+import { overlay, topologyOf } from '../../../lib/worker/network-fixture.ts';
 import { plainNetworks } from '../../../lib/worker/plain-networks.ts';
 
-const ingress = overlay('ingress', 49, { ingress: true });
-const front = overlay('front', 50);
-const members = [memberOf(1, 11, [ingress, front]), memberOf(2, 12, [ingress, front])];
-const web = { ...serviceOf(200, [front], members), ports: [newPortConfig({})] };
-const remedy = expect.stringContaining('"bridge-accept-fwmark": "0x1000/0x1000"');
+const markRule = 'filter-FORWARD: meta mark & 0x1000 == 0x1000 accept';
+const tunnelRule = 'raw-PREROUTING: iifname "shvx*" accept';
 
-async function startNode(engineTable: string | undefined, others: readonly NodeNetwork[] = []) {
+/** Starts a node with the network `front`, which has the name of a bridge with containers in the recording. */
+async function startNode(bridges: 'new' | 'old') {
   const { engine, clock, run } = makeWorld();
+  const recorded = recordedEngineTable(bridges);
+  const [, id = ''] = /"shb-(\w+)".*DROP DIRECT ACCESS/.exec(recorded) ?? [];
+  const front = overlay('front', 50, { id: id.padEnd(25, '0') });
   const kernel = new FakeKernel({ engine, address: '10.99.0.1' });
-  kernel.engineTable = engineTable;
+  kernel.engineTable = recorded;
   const networks = plainNetworks(engine, clock, { commands: kernel });
   await networks.probe(signal);
   const ending = new AbortController();
@@ -28,41 +29,50 @@ async function startNode(engineTable: string | undefined, others: readonly NodeN
     ending.abort();
     await running;
   });
-  const topology = topologyOf([ingress, front, ...others]);
-  await run(networks.apply(newNetworkUpdate({ complete: true, topology, put: [web] }), signal));
-  await clock.advance(1000);
-  const ensure = (network: NodeNetwork) => run(failureOf(networks.ensure(network, signal)));
-  return { kernel, networks, clock, run, ensure };
+  const update = newNetworkUpdate({ complete: true, topology: topologyOf([front]) });
+  await run(networks.apply(update, signal));
+  await run(networks.ensure(front, signal));
+  /** Shoal's rules that come first in their chains. */
+  const rules = () =>
+    [...(kernel.engineTable ?? '').matchAll(/chain (\S+) .*\n.*\n\t\t(.*) comment "shoal"/g)].map(
+      ([, chain, rule]) => `${chain}: ${rule}`,
+    );
+  const bridgeId = () => engine.networks().find(({ name }) => name === 'shoal_net_front')?.id;
+  return { kernel, networks, clock, run, recorded, rules, bridgeId };
 }
 
-it('refuses overlay networks until the engine accepts the mark', async () => {
-  const { kernel, networks, clock, ensure } = await startNode(engineTableListing());
-  expect([networks.warnings, networks.localIngressOnly]).toEqual([[remedy], true]);
-  expect(await ensure(front)).toEqual({ code: 'engineRefused', message: remedy });
-  kernel.engineTable = engineTableListing(shoalMarkMatch);
-  await clock.advance(limits.networkReconcileMs);
-  expect(await ensure(front)).toMatchObject({ code: 'none' });
-  expect([networks.warnings, networks.localIngressOnly]).toEqual([[], false]);
-  expect(kernel.backends('10.50.0.200')).toEqual(['10.50.0.11', '10.50.0.12']);
-  expect(kernel.userRules).toEqual(['-j RETURN']);
+it('adds one rule to the table, and restores it when the engine has rewritten the table', async () => {
+  const { kernel, networks, clock, recorded, rules, bridgeId } = await startNode('new');
+  const bridge = bridgeId();
+  expect([rules(), networks.warnings, kernel.rawRules]).toEqual([[markRule], [], []]);
+  await clock.advance(2 * bridgeSpareMs);
+  kernel.engineTable = recorded;
+  await clock.advance(networkRulesCheckMs);
+  expect([rules(), bridgeId()]).toEqual([[markRule], bridge]);
 });
 
-it('notices an engine that starts after the daemon', async () => {
-  const { kernel, networks, clock } = await startNode(undefined);
-  expect(networks.overlayError).toBe('');
-  kernel.engineTable = engineTableListing();
-  networks.forget();
-  await clock.advance(1000);
-  expect(networks.overlayError).toEqual(remedy);
+it('opens a bridge of an engine before 28.2, warns, and replaces the bridge once it is empty', async () => {
+  const { kernel, networks, clock, rules, bridgeId } = await startNode('old');
+  const bridge = bridgeId();
+  expect(rules()).toEqual([markRule, tunnelRule]);
+  expect(networks.warnings).toEqual([expect.stringMatching(/^network front .* drain the node/)]);
+  kernel.engineTable = recordedEngineTable('new');
+  await clock.advance(3 * bridgeSpareMs);
+  expect([undefined, bridge]).not.toContain(bridgeId());
+  expect([rules(), networks.warnings]).toEqual([[markRule], []]);
 });
 
-it('refuses internal networks although the engine accepts the mark', async () => {
-  const closed = overlay('closed', 52, { internal: true });
-  const { networks, run, ensure } = await startNode(engineTableListing(shoalMarkMatch), [closed]);
-  const advice = expect.stringContaining('"firewall-backend": "iptables"');
-  expect(await ensure(closed)).toEqual({ code: 'engineRefused', message: advice });
-  expect(await ensure(front)).toMatchObject({ code: 'none' });
-  expect(networks.warnings).toEqual([advice]);
-  const facts = await run(auditDataPlane(networks, { collisions: () => [] }, signal));
-  expect(facts.refusedInternal).toEqual(['closed']);
+it('leaves the table as it found it', async () => {
+  const { kernel, run, recorded } = await startNode('old');
+  await run(removeKernelState(new KernelTools(kernel), 'node1', signal));
+  expect(kernel.engineTable).toBe(recorded);
+});
+
+it('follows an engine that changes to the iptables backend', async () => {
+  const { kernel, clock } = await startNode('new');
+  await clock.advance(2 * bridgeSpareMs);
+  kernel.engineTable = undefined;
+  await clock.advance(networkRulesCheckMs);
+  expect(kernel.userRules).toContain('-m mark --mark 0x1000/0x1000 -j ACCEPT');
+  expect(kernel.rawRules).toEqual(['-i shvx+ -j ACCEPT']);
 });

@@ -251,7 +251,7 @@ describe('kernel state', () => {
     await second.stop();
     await run(sweepNode({ engine, commands: kernel, log: new KeptLog() }, asId('node9'), signal));
     expect(kernel.backends('10.50.0.200')).toHaveLength(2);
-    expect(kernel.traces()).toHaveLength(4);
+    expect(kernel.traces()).toHaveLength(5);
     expect(bridges()).toEqual(['shoal_ingress', 'shoal_net_front']);
   });
 });
