@@ -146,6 +146,15 @@ run_on_current_engine() {
   [ -z "$smoke" ] || run_current smoke quick --project e2e "$smoke"
 }
 
+# Runs the tests of the event publisher again, on the nats-server of Debian unstable.
+run_on_current_nats() {
+  case $files in *events/publisher.test.ts*) ;; *) return ;; esac
+  nats_root="$PWD/node_modules/.cache/nats"
+  run_part install:nats sh test/current-nats.sh "$nats_root"
+  [ ! -x "$nats_root/usr/sbin/nats-server" ] || run_part integration:current-nats env PATH="$nats_root/usr/sbin:$PATH" \
+    vitest run --reporter=default --reporter=./test/reporter.ts test/integration/manager/events/publisher.test.ts
+}
+
 # run_current NAME TIER ARGUMENT...: runs vitest on the current engine and client.
 run_current() {
   name=$1
@@ -199,6 +208,7 @@ if [ -z "$lacking" ]; then
   case $files in *bench/http/* | *deploy/monitoring*) prepare_traefik ;; esac
   for project in $engine_projects; do run_project "$project" "$@"; done
   [ "$tier" = quick ] || run_on_current_engine "$@"
+  [ "$tier" = quick ] || run_on_current_nats
 else
   left_out "$engine_projects. $lacking"
 fi

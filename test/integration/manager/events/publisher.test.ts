@@ -397,7 +397,8 @@ describe('with three servers', { tags: ['long'] }, () => {
   });
 
   test('a manager of 0.2.0 and a current one store each event once', async () => {
-    await addStream({ ...config, num_replicas: 3 });
+    // The batches of 0.2.0 would make a current server disable a replicated stream.
+    await addStream({ ...config, num_replicas: 1 });
     const directory = join(nats.directory, 'release');
     await mkdir(directory);
     const release = releases.find(({ version }) => version === '0.2.0');
