@@ -72,7 +72,7 @@ function readTrimmed(path: string, name: string): string {
 }
 
 /** A directory that an earlier version created under the undecoded name stays in use. */
-function contextsDirectory(): string {
+export function contextsDirectory(): string {
   const { XDG_CONFIG_HOME = '' } = process.env;
   if (XDG_CONFIG_HOME !== '' && fs.existsSync(`${XDG_CONFIG_HOME}/shoal`))
     return `${XDG_CONFIG_HOME}/shoal`;

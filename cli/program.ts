@@ -5,6 +5,7 @@ import { packageCommit, packageVersion } from '../common/platform/package-versio
 import { addAccessVerbs } from './access-verbs.ts';
 import { decodeArguments } from './arguments.ts';
 import { addBackupVerbs } from './backup-verbs.ts';
+import { addClusterVerbs } from './cluster-verbs.ts';
 import { addComposeVerbs } from './compose-verbs.ts';
 import { describeCommand } from './describe-command.ts';
 import { decoded, exitCodes } from './commands/context.ts';
@@ -60,7 +61,7 @@ Run "shoal daemon --help" for the options of the node itself.
 
 /** The headings of `shoal --help`, each with its commands. Help keeps the order in which commands are added. */
 const helpGroups: Readonly<Record<string, string>> = {
-  'Swarm:': 'daemon init join join-token unlock unlock-key ca leave backup restore node',
+  'Swarm:': 'daemon init join join-token unlock unlock-key ca leave backup restore node cluster',
   'Diagnosis:': 'status doctor ps top explain timeline',
   'Services:': 'deploy stack service compose job exec rebalance',
   'Resources:': 'network volume route secret config',
@@ -109,6 +110,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addExplainVerbs(program, run);
   addExecVerb(program, run);
   addNodeVerbs(program, { run, lazy });
+  addClusterVerbs(program, { run, lazy });
   addNetworkVerbs(program, { run, lazy });
   addVolumeVerbs(program, { run, lazy });
   addRouteVerbs(program, { run, lazy });

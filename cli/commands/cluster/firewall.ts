@@ -1,0 +1,99 @@
+/** The rules that admit the other nodes to the cluster's ports in an active ufw or firewalld. Rules are only ever added. */
+import { formatIpv4, parseCidr, subnetContains } from '../../../common/pure/ipv4.ts';
+import { shellWord } from '../ssh-port.ts';
+
+interface Zone {
+  readonly name: string;
+  readonly text: string;
+}
+
+export type HostFirewall =
+  | { readonly kind: 'ufw'; readonly rules: string }
+  | {
+      readonly kind: 'firewalld';
+      readonly defaultZone: string;
+      readonly runtime: readonly Zone[];
+      readonly permanent: readonly Zone[];
+    };
+
+/** Two neighbouring ports, starting at `first`. */
+export interface PortPair {
+  readonly protocol: 'tcp' | 'udp';
+  readonly first: number;
+}
+
+export interface Opening {
+  /** The device that has the node's address. */
+  readonly device: string;
+  readonly peers: readonly number[];
+  readonly ports: readonly PortPair[];
+}
+
+/** A part of the script of `inspectHost`. */
+export const firewallFactsScript: string = `
+if systemctl -q is-active firewalld; then
+  fact zone; firewall-cmd --get-default-zone
+  fact runtime; firewall-cmd --list-all-zones
+  fact permanent; firewall-cmd --permanent --list-all-zones
+elif ufw status | grep -q '^Status: active'; then
+  fact ufw; ufw show added
+fi`;
+
+export function readFirewall(fact: (name: string) => string): HostFirewall | undefined {
+  if (fact('ufw') !== '') return { kind: 'ufw', rules: fact('ufw') };
+  if (fact('zone') === '') return undefined;
+  const zones = (name: string): readonly Zone[] =>
+    fact(name)
+      .split(/\n(?=\S)/)
+      .map((text) => ({ name: text.split(/\s/, 1).join(), text }));
+  const [runtime, permanent] = [zones('runtime'), zones('permanent')];
+  return { kind: 'firewalld', defaultZone: fact('zone'), runtime, permanent };
+}
+
+/** The commands that add the missing rules. None if the firewall has them all. */
+export function openingCommands(firewall: HostFirewall, opening: Opening): readonly string[] {
+  const wanted = opening.peers.flatMap((peer) => opening.ports.map((pair) => ({ peer, ...pair })));
+  if (firewall.kind === 'ufw') {
+    return wanted
+      .map(
+        ({ peer, first, protocol }) =>
+          `ufw allow from ${formatIpv4(peer)} to any port ${first}:${first + 1} proto ${protocol}`,
+      )
+      .filter((rule) => !firewall.rules.includes(rule))
+      .map((rule) => `${rule} comment Shoal`);
+  }
+  const byZone = Map.groupBy(wanted, ({ peer }) => zoneOf(firewall, peer, opening.device));
+  // A reload would drop the runtime rules of other programs, so each rule is added to both configurations.
+  return [...byZone].flatMap(([zone, entries]) =>
+    (['permanent', 'runtime'] as const).flatMap((scope) => {
+      const present = firewall[scope].find(({ name }) => name === zone)?.text ?? '';
+      const options = entries
+        .map(
+          ({ peer, first, protocol }) =>
+            `rule family="ipv4" source address="${formatIpv4(peer)}" port port="${first}-${first + 1}" protocol="${protocol}" accept`,
+        )
+        .filter((rule) => !present.includes(rule))
+        .map((rule) => `--add-rich-rule=${shellWord(rule)}`);
+      const command = `firewall-cmd${scope === 'permanent' ? ' --permanent' : ''} --zone=${shellWord(zone)}`;
+      return options.length === 0 ? [] : [[command, ...options].join(' ')];
+    }),
+  );
+}
+
+/** firewalld chooses a packet's zone by its source, then by its interface. */
+function zoneOf(
+  { runtime, defaultZone }: HostFirewall & { readonly kind: 'firewalld' },
+  peer: number,
+  device: string,
+): string {
+  const listed = ({ text }: Zone, key: string): readonly string[] =>
+    new RegExp(`^ +${key}: (.*)`, 'm').exec(text)?.[1]?.split(' ') ?? [];
+  const coversPeer = (source: string): boolean => {
+    const subnet = parseCidr(source) ?? parseCidr(`${source}/32`);
+    return subnet !== undefined && subnetContains(subnet, peer);
+  };
+  const zone =
+    runtime.find((each) => listed(each, 'sources').some(coversPeer)) ??
+    runtime.find((each) => listed(each, 'interfaces').includes(device));
+  return zone?.name ?? defaultZone;
+}

@@ -1,0 +1,106 @@
+import { type Ipv4Cidr, parseCidr } from '../../../common/pure/ipv4.ts';
+import { printable } from '../../render/text.ts';
+import { CliError } from '../context.ts';
+import { lastLine, type Ssh } from '../ssh-port.ts';
+import { firewallFactsScript, type HostFirewall, readFirewall } from './firewall.ts';
+
+export interface HostAddress extends Ipv4Cidr {
+  readonly device: string;
+}
+
+/** What `cluster up` learns of a host before it changes any. */
+export interface HostFacts {
+  readonly destination: string;
+  readonly hostname: string;
+  /** Equal only for two destinations of one machine. Clones of an image may share a machine id, so this is the boot id. */
+  readonly machine: string;
+  readonly hasSystemd: boolean;
+  /** The Debian architecture. Empty on a host without apt. */
+  readonly architecture: string;
+  /** Empty if Shoal is not installed. */
+  readonly version: string;
+  /** True if dpkg has begun to install Shoal or the engine, and has not finished. */
+  readonly isHalfInstalled: boolean;
+  readonly isRunning: boolean;
+  readonly dataRoot: string;
+  /** True if the data root belongs to a node of some cluster. */
+  readonly hasIdentity: boolean;
+  readonly hasEngine: boolean;
+  readonly isInDockerSwarm: boolean;
+  /** The free space of the fuller of /usr and /var. */
+  readonly freeBytes: number;
+  /** Without those of containers' networks. */
+  readonly addresses: readonly HostAddress[];
+  readonly firewall: HostFirewall | undefined;
+}
+
+/** Prints each fact after a line `@NAME`, and changes nothing. */
+const factsScript = String.raw`
+export LC_ALL=C
+fact() { printf '\n@%s\n' "$1"; }
+fact hostname; uname -n
+fact machine; cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net
+fact systemd; ls -d /run/systemd/system
+fact architecture; command -v apt-get >/dev/null && dpkg --print-architecture
+fact version; shoal --version
+fact packages; dpkg-query -W -f '$''{db:Status-Status}\n' shoal docker.io
+fact running; systemctl is-active shoal
+root=$(sed -n 's/^ *SHOAL_DATA_ROOT=//p' /etc/default/shoal | tail -n 1 | tr -d '\r"'"'")
+[ -n "$root" ] || root=/var/lib/shoal
+fact root; echo "$root"
+fact identity; ls "$root/node/identity.json"
+fact engine; command -v dockerd || ls /var/run/docker.sock
+# Asking a stopped engine would start it through docker.socket.
+fact swarm
+systemctl -q is-active docker && timeout 20 docker -H unix:///var/run/docker.sock info -f '{{.Swarm.LocalNodeState}}' ||
+  ls /var/lib/docker/swarm/docker-state.json
+fact free; df -Pk /usr /var | awk 'NR > 1 { print $4 }'
+fact addresses; ip -o -4 addr show up scope global
+${firewallFactsScript}
+fact end`;
+
+const containerDevice =
+  /^(?:docker|br-[\da-f]{12}$|shb-|shvx|shwg-|veth|virbr|lx[cd]br|cni|podman)/;
+
+/** @throws CliError whose message starts with the destination */
+export async function inspectHost(
+  ssh: Ssh,
+  destination: string,
+  signal: AbortSignal,
+): Promise<HostFacts> {
+  const { stdout, stderr } = await ssh.run(destination, { script: factsScript }, signal);
+  const sections = stdout.split('\n@').map((section) => {
+    const [name = '', ...lines] = section.split('\n');
+    return [name, lines.join('\n').trim()] as const;
+  });
+  const facts = new Map(sections);
+  if (!facts.has('end'))
+    throw new CliError(`${printable(destination)}: cannot inspect it: ${lastLine(stderr)}`);
+  const fact = (name: string): string => facts.get(name) ?? '';
+  return {
+    destination,
+    hostname: fact('hostname'),
+    machine: fact('machine'),
+    hasSystemd: fact('systemd') !== '',
+    architecture: fact('architecture'),
+    version: /^shoal (\S+)/.exec(fact('version'))?.[1] ?? '',
+    isHalfInstalled: /half-|unpacked/.test(fact('packages')),
+    isRunning: fact('running') === 'active',
+    dataRoot: fact('root'),
+    hasIdentity: fact('identity') !== '',
+    hasEngine: fact('engine') !== '',
+    isInDockerSwarm: /^(?:active|pending|locked|\/)/m.test(fact('swarm')),
+    freeBytes: 1024 * Math.min(...fact('free').split('\n').map(Number)),
+    addresses: readAddresses(fact('addresses')),
+    firewall: readFirewall(fact),
+  };
+}
+
+function readAddresses(text: string): readonly HostAddress[] {
+  return [...text.matchAll(/^\d+: (\S+)\s+inet ([\d.]+)(\/\d+)?/gm)].flatMap(
+    ([, device = '', address = '', prefix = '/32']) => {
+      const cidr = parseCidr(address + prefix);
+      return cidr === undefined || containerDevice.test(device) ? [] : [{ ...cidr, device }];
+    },
+  );
+}

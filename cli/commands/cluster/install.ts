@@ -1,0 +1,77 @@
+import { printable } from '../../render/text.ts';
+import { CliError } from '../context.ts';
+import { lastLine } from '../ssh-port.ts';
+import type { ClusterPorts } from './ports.ts';
+
+export interface Installation {
+  readonly destination: string;
+  /** What `dpkg --print-architecture` prints on the host. */
+  readonly architecture: string;
+  /** Also installs the distribution's Docker Engine. */
+  readonly withEngine?: boolean;
+}
+
+const logPath = '/var/log/shoal-install.log';
+
+/** What the package recommends. apt is told to ignore recommendations, or it would add a second engine to one that it does not know. */
+const recommended = 'kmod restic wireguard-tools';
+/** Debian 13 has the client in a package of its own. Without `apparmor`, containers do not start on a kernel that enables it. */
+const engineRecommended = 'docker-cli apparmor ca-certificates xz-utils';
+
+/**
+ * Installs this version of Shoal with apt, also over the same version. The package restarts the daemon.
+ * The host is unchanged unless the whole package arrives, and from then on apt finishes even if the connection breaks.
+ * @throws CliError whose message starts with the destination
+ */
+export async function installShoal(
+  { ssh, packages }: Pick<ClusterPorts, 'ssh' | 'packages'>,
+  { destination, architecture, withEngine = false }: Installation,
+  signal: AbortSignal,
+): Promise<void> {
+  const input = await packages.read(architecture);
+  const script = installScript(input.length, withEngine);
+  const { code, stderr } = await ssh.run(destination, { script, input }, signal);
+  if (code === 0) return;
+  throw new CliError(`${printable(destination)}: cannot install Shoal: ${lastLine(stderr)}`);
+}
+
+function installScript(bytes: number, withEngine: boolean): string {
+  return String.raw`
+export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C
+trap '' HUP PIPE
+umask 022
+fail() { echo "$1" >&2; exit 1; }
+command -v apt-get >/dev/null || fail 'it has no apt'
+dir=$(mktemp -d /var/tmp/shoal-install.XXXXXX) || exit 1
+trap 'rm -rf "$dir"' EXIT
+chmod 755 "$dir"
+cat >"$dir/shoal.deb" || exit 1
+[ "$(wc -c <"$dir/shoal.deb")" -eq ${bytes} ] || fail 'the package arrived incomplete'
+
+# Runs a command, and repeats it for up to ten minutes while another program holds a lock of apt or dpkg.
+patiently() {
+  for try in $(seq 300); do
+    "$@" >"$dir/out" 2>&1 </dev/null
+    code=$?
+    [ $code != 0 ] && grep -Eq 'Could not get lock|Unable to (acquire|lock)|(is|was) locked by' "$dir/out" || break
+    sleep 2
+  done
+  { echo "$(date) $*"; cat "$dir/out"; } >>${logPath}
+  return $code
+}
+installable() {
+  apt-cache policy "$@" | awk '/^[^ ]/ { name = $1; sub(/:$/, "", name) } /Installed:/ { absent = $2 == "(none)" } /Candidate: [0-9]/ && absent { print name }'
+}
+install() {
+  # apt refuses to work after an interrupted dpkg. Whatever this cannot configure, --fix-broken repairs.
+  [ -z "$(ls /var/lib/dpkg/updates)" ] || patiently dpkg --force-confdef --force-confold --configure -a
+  set -- ${withEngine ? `docker.io $(installable ${engineRecommended})` : ''}
+  command -v shoal >/dev/null || set -- "$@" $(installable ${recommended})
+  patiently apt-get install -qy --fix-broken --reinstall --no-remove --no-install-recommends \
+    -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$dir/shoal.deb" "$@"
+}
+${withEngine ? '' : 'install && exit'}
+patiently apt-get update -q
+install || fail "$(grep -E '^(E:|dpkg: error)|Depends:|Conflicts:' "$dir/out" | head -n 3 | tr -s ' \n' ' ')(see ${logPath} there)"
+`;
+}

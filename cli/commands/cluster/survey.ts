@@ -1,0 +1,139 @@
+/** The first phase of `cluster up`: inspects the hosts and finds their cluster. It changes nothing. */
+import { printable } from '../../render/text.ts';
+import { type InfoView, readInfo } from '../../render/views.ts';
+import { CliError, DaemonError } from '../context.ts';
+import { SshError } from '../ssh-port.ts';
+import { type HostFacts, inspectHost } from './host-facts.ts';
+import { readCluster, type RunningCluster } from './membership.ts';
+import type { ClusterPorts, ClusterRecord } from './ports.ts';
+
+export interface Host extends HostFacts {
+  /** What the daemon of a node says of itself. Undefined on a host that is in no cluster, or whose daemon is stopped. */
+  readonly info: InfoView | undefined;
+}
+
+export interface Survey {
+  /** The named hosts that could be inspected. */
+  readonly hosts: readonly Host[];
+  /** Why the others could not, one line each. */
+  readonly failures: readonly string[];
+  /** Undefined if the hosts are to form a new cluster. */
+  readonly cluster: RunningCluster | undefined;
+  readonly record: ClusterRecord | undefined;
+  /** The recorded nodes that were not named and could be inspected. */
+  readonly others: readonly Host[];
+}
+
+/** The results of work on several hosts, and a line for each host on which it failed. */
+interface Outcomes<Result> {
+  readonly results: readonly Result[];
+  readonly failures: readonly string[];
+}
+
+/** Works on all hosts in parallel, and waits for all even if one fails. */
+export async function onEach<Item extends { readonly destination: string }, Result>(
+  items: readonly Item[],
+  work: (item: Item) => Promise<Result>,
+): Promise<Outcomes<Result>> {
+  const [results, failures]: [Result[], string[]] = [[], []];
+  for (const [index, outcome] of (await Promise.allSettled(items.map(work))).entries()) {
+    if (outcome.status === 'fulfilled') results.push(outcome.value);
+    else if (!(outcome.reason instanceof CliError)) throw outcome.reason;
+    else {
+      const prefix = `${printable(items[index]?.destination ?? '')}: `;
+      const cause = causeOf(outcome.reason);
+      failures.push(cause.startsWith(prefix) ? cause : prefix + cause);
+    }
+  }
+  return { results, failures };
+}
+
+export function causeOf(error: CliError): string {
+  return error instanceof DaemonError ? error.detail : error.message;
+}
+
+/** @param contextName the value of `--context` */
+export async function surveyHosts(
+  ports: ClusterPorts,
+  destinations: readonly string[],
+  contextName: string | undefined,
+  signal: AbortSignal,
+): Promise<Survey> {
+  const inspectAll = (all: readonly string[]): Promise<Outcomes<Host>> =>
+    onEach(
+      all.map((destination) => ({ destination })),
+      ({ destination }) => inspect(ports, destination, signal),
+    );
+  const { results: hosts, failures } = await inspectAll(destinations);
+  const cluster = await findCluster(ports, { hosts, destinations, contextName }, signal);
+  const record = cluster && ports.settings.records().get(cluster.id);
+  const unnamed = (cluster?.members ?? [])
+    .filter(({ id }) => !hosts.some(({ info }) => info?.nodeId === id))
+    .flatMap(({ id }) => record?.destinations.get(id) ?? [])
+    .filter((destination) => !destinations.includes(destination));
+  return { hosts, failures, cluster, record, others: (await inspectAll(unnamed)).results };
+}
+
+async function inspect(
+  { ssh }: ClusterPorts,
+  destination: string,
+  signal: AbortSignal,
+): Promise<Host> {
+  const facts = await inspectHost(ssh, destination, signal);
+  if (!facts.hasIdentity || facts.version === '') return { ...facts, info: undefined };
+  try {
+    const info = await ssh.api(destination).call({ method: 'GET', path: '/info' }, signal);
+    return { ...facts, info: readInfo(info) };
+  } catch (error) {
+    if (!(error instanceof SshError) || error.failure !== 'noDaemon') throw error;
+    return { ...facts, info: undefined };
+  }
+}
+
+interface Clues {
+  readonly hosts: readonly Host[];
+  readonly destinations: readonly string[];
+  readonly contextName: string | undefined;
+}
+
+/**
+ * Finds the cluster that gets the hosts: that of `--context`, of the first host, or one that the user has set up before.
+ * Any other cluster is a stranger, which must not receive hosts by accident.
+ */
+async function findCluster(
+  { ssh, settings }: ClusterPorts,
+  { hosts, destinations, contextName }: Clues,
+  signal: AbortSignal,
+): Promise<RunningCluster | undefined> {
+  const saved = contextName === undefined ? undefined : settings.context(contextName);
+  const savedAt = destinations.find((destination) => saved?.host === `ssh://${destination}`);
+  if (saved !== undefined && savedAt === undefined) {
+    return await readCluster(saved.api, signal).catch((error: unknown) => {
+      if (!(error instanceof CliError)) throw error;
+      throw new CliError(
+        `cannot read the cluster of context "${contextName ?? ''}": ${causeOf(error)}\nFor a new cluster, choose another name with --context`,
+      );
+    });
+  }
+  const first = hosts.find(({ destination }) => destination === (savedAt ?? destinations[0]));
+  const records = settings.records();
+  const managers = hosts.filter(({ info }) => info?.isManager === true);
+  for (const { destination } of new Set([
+    ...managers.filter((each) => each === first),
+    ...managers,
+  ])) {
+    const cluster = await readCluster(ssh.api(destination), signal).catch((error: unknown) => {
+      throw error instanceof DaemonError ? new CliError(`${destination}: ${error.detail}`) : error;
+    });
+    const isFirsts = cluster.members.some(({ id }) => id === first?.info?.nodeId);
+    if (isFirsts || (first?.hasIdentity !== true && records.has(cluster.id))) return cluster;
+  }
+  // Of a recorded cluster, only workers were named.
+  for (const [id, { context, destinations: known }] of records) {
+    if (!hosts.some(({ info }) => known.has(info?.nodeId ?? ''))) continue;
+    const api = settings.context(context)?.api;
+    const cluster = api && (await readCluster(api, signal));
+    if (cluster?.id === id) return cluster;
+  }
+  return undefined;
+}

@@ -1,0 +1,139 @@
+/** The third phase of `cluster up`: carries out the plan. A later run finds out from the hosts what is left to do. */
+import { rotateLogsLabel } from '../../../common/pure/labels.ts';
+import { defaultListenAddress } from '../../../common/pure/node-address.ts';
+import { printable } from '../../render/text.ts';
+import { type InfoView, readInfo } from '../../render/views.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { lastLine } from '../ssh-port.ts';
+import { installShoal } from './install.ts';
+import { readCluster, type RunningCluster } from './membership.ts';
+import type { ClusterPorts } from './ports.ts';
+import { causeOf, onEach } from './survey.ts';
+import type { HostPlan } from './up-plan.ts';
+
+const pollMs = 250;
+/** How long a daemon may take to start, and a node to become ready. */
+const waitMs = 90_000;
+
+export class ClusterBuilder {
+  readonly #context: CommandContext;
+  readonly #ports: ClusterPorts;
+  readonly #signal: AbortSignal;
+
+  constructor(context: CommandContext, ports: ClusterPorts, signal: AbortSignal) {
+    this.#context = context;
+    this.#ports = ports;
+    this.#signal = signal;
+  }
+
+  /** Installs, opens the firewalls and starts the daemons, on all hosts in parallel. */
+  async prepare(hosts: readonly HostPlan[]): Promise<void> {
+    // A package that cannot be built must not leave some hosts changed.
+    for (const { host } of hosts.filter(({ installs }) => installs))
+      await this.#ports.packages.read(host.architecture);
+    stopAt((await onEach(hosts, (plan) => this.#prepareHost(plan))).failures);
+  }
+
+  /** Makes the first host the manager of a new cluster. */
+  async create(hosts: readonly HostPlan[]): Promise<RunningCluster> {
+    const { results, failures } = await onEach(hosts.slice(0, 1), async (first) => {
+      const api = this.#ports.ssh.api(first.destination);
+      const body = { ...addressesOf(first), Spec: { Labels: { [rotateLogsLabel]: 'all' } } };
+      await api.call({ method: 'POST', path: '/swarm/init', body }, this.#signal);
+      this.#report(first, 'started the cluster');
+      return await readCluster(api, this.#signal);
+    });
+    return results[0] ?? stop(failures);
+  }
+
+  /** Joins the managers one at a time, then the workers in parallel. The token travels in the API request, on ssh's standard input. */
+  async join(cluster: RunningCluster, hosts: readonly HostPlan[]): Promise<void> {
+    const RemoteAddrs = cluster.members.flatMap(({ manager }) =>
+      manager?.reachability === 'reachable' ? manager.address : [],
+    );
+    const joinHost = async (plan: HostPlan): Promise<void> => {
+      const body = { ...addressesOf(plan), RemoteAddrs, JoinToken: cluster.tokens[plan.role] };
+      const request = { method: 'POST', path: '/swarm/join', body } as const;
+      await this.#ports.ssh.api(plan.destination).call(request, this.#signal);
+      const { nodeId } = await this.info(plan);
+      await this.#until('it has joined, but is not ready; see "shoal status" there', async () => {
+        const { members } = await readCluster(cluster.api, this.#signal);
+        const { state, manager } = members.find(({ id }) => id === nodeId) ?? {};
+        return (
+          state === 'ready' && (plan.role === 'worker' || manager?.reachability === 'reachable')
+        );
+      });
+      this.#report(plan, `joined as a ${plan.role}`);
+    };
+    const managers = hosts.filter(({ role }) => role === 'manager').map((plan) => [plan]);
+    const failures: string[] = [];
+    for (const batch of [...managers, hosts.filter(({ role }) => role === 'worker')])
+      failures.push(...(await onEach(batch, joinHost)).failures);
+    stopAt(failures);
+  }
+
+  async info({ destination }: HostPlan): Promise<InfoView> {
+    const api = this.#ports.ssh.api(destination);
+    return readInfo(await api.call({ method: 'GET', path: '/info' }, this.#signal));
+  }
+
+  async #prepareHost(plan: HostPlan): Promise<void> {
+    const { destination, host, firewallCommands } = plan;
+    if (plan.installs) {
+      const { architecture, hasEngine } = host;
+      this.#report(plan, 'installing');
+      const installation = { destination, architecture, withEngine: !hasEngine };
+      await installShoal(this.#ports, installation, this.#signal);
+      this.#report(plan, `installed Shoal ${this.#ports.packages.version}`);
+    }
+    if (firewallCommands.length > 0) {
+      await this.#run(plan, 'cannot open the firewall', firewallCommands.join(' &&\n'));
+      this.#report(plan, `admitted the other nodes in ${host.firewall?.kind ?? ''}`);
+    }
+    if (!plan.isNew) return;
+    // The unit also starts the engine.
+    await this.#run(plan, 'cannot start Shoal', 'systemctl -q enable --now shoal');
+    await this.#until(
+      'its Docker Engine does not respond; see "systemctl status docker" there',
+      async () => (await this.info(plan)).engineVersion !== '',
+    );
+  }
+
+  async #run({ destination }: HostPlan, failure: string, script: string): Promise<void> {
+    const { code, stderr } = await this.#ports.ssh.run(destination, { script }, this.#signal);
+    if (code !== 0) throw new CliError(`${failure}: ${lastLine(stderr)}`);
+  }
+
+  /** Polls `holds`. @throws CliError after `waitMs`, with the last error of `holds` or else with `failure` */
+  async #until(failure: string, holds: () => Promise<boolean>): Promise<void> {
+    const { clock } = this.#context;
+    for (const startMs = clock.nowMs(); ; await clock.sleep(pollMs, this.#signal)) {
+      let cause = failure;
+      try {
+        if (await holds()) return;
+      } catch (error) {
+        if (!(error instanceof CliError)) throw error;
+        cause = causeOf(error);
+      }
+      if (clock.nowMs() - startMs > waitMs) throw new CliError(cause);
+    }
+  }
+
+  #report({ destination }: HostPlan, text: string): void {
+    this.#context.err(`${printable(destination)}: ${text}\n`);
+  }
+}
+
+function addressesOf({ address }: HostPlan): Readonly<Record<string, string>> {
+  return { ListenAddr: defaultListenAddress, AdvertiseAddr: address };
+}
+
+function stopAt(failures: readonly string[]): void {
+  if (failures.length > 0) stop(failures);
+}
+
+function stop(failures: readonly string[]): never {
+  throw new CliError(
+    [...failures, 'Remove the cause and run the command again to continue.'].join('\n'),
+  );
+}

@@ -1,0 +1,155 @@
+import { parseCidr } from '../../../common/pure/ipv4.ts';
+import { printable } from '../../render/text.ts';
+import { confirm } from '../confirm.ts';
+import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
+import { runDoctor } from '../doctor.ts';
+import { parseCount } from '../spec/quantities.ts';
+import { parseDestination } from '../ssh-port.ts';
+import type { RunningCluster } from './membership.ts';
+import type { ClusterPorts } from './ports.ts';
+import { onEach, type Survey, surveyHosts } from './survey.ts';
+import { ClusterBuilder } from './up-apply.ts';
+import { type Plan, planCluster, refuseAny, renderPlan, stepsOf, type Wishes } from './up-plan.ts';
+
+export interface UpFlags {
+  readonly context?: string | undefined;
+  readonly managers?: string;
+  readonly nodeSubnet?: readonly string[];
+  readonly plan?: boolean;
+  readonly yes?: boolean;
+}
+
+/** The cluster's context. `host` is the address to save, if there is no such context yet. */
+interface ContextPlan {
+  readonly name: string;
+  readonly host: string | undefined;
+}
+
+const contextName = /^[a-z0-9][\w.-]{0,63}$/i;
+
+/** `cluster up`: makes the hosts nodes of one cluster. @throws CliError, also if the doctor finds a fault */
+export async function runClusterUp(
+  context: CommandContext,
+  ports: ClusterPorts,
+  { hosts, flags }: { readonly hosts: readonly string[]; readonly flags: UpFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  for (const host of hosts) parseDestination(host);
+  const wishes = parseWishes(flags);
+  const survey = await surveyHosts(ports, hosts, flags.context, signal);
+  const plan = planCluster(survey, ports.packages, wishes);
+  const saved = planContext(ports, survey, plan, flags.context);
+  const changes = plan.hosts.some((host) => stepsOf(host).length > 0);
+  context.out(`${headline(ports, survey, saved, changes)}\n\n${renderPlan(plan)}\n`);
+  if (flags.plan === true) return;
+  if (changes)
+    await confirm(context, { consequences: [], question: 'Continue?', yes: flags.yes }, signal);
+  try {
+    const { api } = await apply(context, ports, { survey, plan, saved }, signal);
+    await runDoctor({ ...context, api }, {}, signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    throw new CliError('interrupted: run the command again to continue', exitCodes.interrupted);
+  }
+}
+
+function parseWishes(flags: UpFlags): Wishes {
+  if (flags.context !== undefined && !contextName.test(flags.context))
+    throw usageError('a context name has up to 64 letters, digits, "_", "." and "-"');
+  const managers =
+    flags.managers === undefined ? undefined : parseCount('--managers', flags.managers, 99);
+  if (managers !== undefined && managers % 2 === 0)
+    throw usageError('--managers must be odd: one more manager tolerates no more failures');
+  const subnets = (flags.nodeSubnet ?? []).map((text) => {
+    const subnet = parseCidr(text);
+    if (subnet !== undefined) return subnet;
+    throw usageError(
+      `--node-subnet "${printable(text)}" is not an IPv4 subnet such as 10.0.0.0/24`,
+    );
+  });
+  return { managers, subnets };
+}
+
+function planContext(
+  { settings }: ClusterPorts,
+  { record }: Survey,
+  { hosts }: Plan,
+  given: string | undefined,
+): ContextPlan {
+  const manager = hosts.find(({ role }) => role === 'manager');
+  const hostname = manager?.host.hostname ?? '';
+  const name = given ?? record?.context ?? (contextName.test(hostname) ? hostname : 'cluster');
+  const present = settings.context(name)?.host;
+  const destinations = [
+    ...hosts.map(({ destination }) => destination),
+    ...(record?.destinations.values() ?? []),
+  ];
+  if (present === undefined && manager === undefined)
+    refuseAny([`context "${name}" does not exist; name a manager too`]);
+  // The survey has used a given context to find the cluster.
+  if (
+    present !== undefined &&
+    given === undefined &&
+    name !== record?.context &&
+    !destinations.some((each) => present === `ssh://${each}`)
+  )
+    refuseAny([
+      `context "${name}" exists, and leads to ${printable(present)}. Choose a name with --context, or run "shoal context rm ${name}"`,
+    ]);
+  return { name, host: present === undefined ? `ssh://${manager?.destination ?? ''}` : undefined };
+}
+
+function headline(
+  { settings, packages }: ClusterPorts,
+  { cluster }: Survey,
+  { name }: ContextPlan,
+  changes: boolean,
+): string {
+  if (cluster !== undefined)
+    return `The cluster of context "${name}" ${changes ? 'changes as follows' : 'needs no change'}.`;
+  const hint =
+    settings.records().size === 0
+      ? ''
+      : ' To add hosts to an existing cluster, give its --context.';
+  return `A new cluster of Shoal ${packages.version}, with the context "${name}".${hint}`;
+}
+
+async function apply(
+  context: CommandContext,
+  ports: ClusterPorts,
+  {
+    survey,
+    plan,
+    saved,
+  }: { readonly survey: Survey; readonly plan: Plan; readonly saved: ContextPlan },
+  signal: AbortSignal,
+): Promise<RunningCluster> {
+  const builder = new ClusterBuilder(context, ports, signal);
+  await builder.prepare(plan.hosts);
+  const fresh = plan.hosts.filter(({ isNew }) => isNew);
+  const cluster = survey.cluster ?? (await builder.create(fresh));
+  if (saved.host !== undefined) {
+    const isCurrent = await ports.settings.addContext(saved.name, saved.host);
+    const use = isCurrent
+      ? 'it is now the current one'
+      : `choose it with "shoal context use ${saved.name}"`;
+    context.err(`Saved the context "${saved.name}"; ${use}.\n`);
+  }
+  const destinations = new Map(survey.record?.destinations);
+  const record = async (): Promise<void> => {
+    const { results } = await onEach(plan.hosts, async (host) => {
+      const { nodeId } = host.host.info ?? (await builder.info(host));
+      return [nodeId, host.destination] as const;
+    });
+    for (const [id, destination] of results) if (id !== '') destinations.set(id, destination);
+    await ports.settings.saveRecord(cluster.id, { context: saved.name, destinations });
+  };
+  // The first record lets a run after an interruption recognise the cluster.
+  await record();
+  try {
+    await builder.join(cluster, survey.cluster === undefined ? fresh.slice(1) : fresh);
+  } finally {
+    if (fresh.length > 0 && !signal.aborted) await record();
+  }
+  return cluster;
+}
