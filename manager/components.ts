@@ -172,6 +172,7 @@ export class Components {
       ...imageDirectoryHandlers({
         findImage: (request, call) => this.api.images.findImage(request, call),
         findTag: (request, call) => this.api.images.findTag(request, call),
+        selectUnused: (request, call) => this.api.images.selectUnused(request, call),
         reportImage: (request, call) => this.api.images.reportImage(request, call),
       }),
       ...seedsHandlers({

@@ -3,6 +3,7 @@ import type { Commands } from '../common/ports/commands.ts';
 import type { Disk } from '../common/ports/disk.ts';
 import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { EngineImages } from '../common/ports/engine-images.ts';
+import type { ImageStore } from '../common/ports/image-store.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { Metrics } from '../common/ports/metrics.ts';
 import type { ResolverFiles } from '../common/ports/resolver-files.ts';
@@ -30,6 +31,8 @@ import { StoppedAttachments } from './attachments/stopped-attachments.ts';
 import { DockerExecutor, type DockerExecutorParts } from './executor/docker/docker-executor.ts';
 import { ResolverRedirects } from './executor/docker/resolver-redirects.ts';
 import { TaskResolvConf } from './executor/docker/task-resolv-conf.ts';
+import { ImageCollector } from './executor/pulled/image-collector.ts';
+import { PulledImages } from './executor/pulled/pulled-images.ts';
 import { HeldImages } from './executor/pushed/held-images.ts';
 import { imageServer, type ImageServer } from './executor/pushed/image-server.ts';
 import { Journal } from './journal/journal.ts';
@@ -68,6 +71,8 @@ export interface WorkerParts extends VolumePorts {
   readonly engine: EngineApi;
   /** Absent only where no image is ever pushed, as in the simulator. */
   readonly engineImages?: EngineImages | undefined;
+  /** Without it, the node removes no images. */
+  readonly imageStore?: ImageStore | undefined;
   readonly commands: Commands;
   /**
    * Sockets for peer probing. Without them the node neither probes other nodes nor exchanges
@@ -110,7 +115,7 @@ export interface WorkerParts extends VolumePorts {
  * is contacted.
  */
 export async function startWorker(parts: WorkerParts): Promise<Agent> {
-  const { nodeId, hostname, engine, clock, log } = parts;
+  const { nodeId, engine, clock, log } = parts;
   const random = parts.random.fork('worker');
   const journal = await Journal.open(parts.disk, `${parts.directory}/journal`, log);
   const statusChanged = (): void => {
@@ -124,17 +129,14 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   await networks.probe(new AbortController().signal);
   const servers = newServers(parts, journal, statusChanged, () => executor);
   const { pushed, volumes } = servers;
+  const { pulledImages, imageCollector } = await newImageCare(parts, journal, servers, () => agent);
   const executor: DockerExecutor = new DockerExecutor({
-    engine,
-    files: parts.files,
+    ...parts,
     ...newResolvers(parts, journal, networks),
     pushedImages: pushed?.images,
+    pulledImages,
     trees: volumes?.trees,
     networks,
-    clock,
-    log,
-    nodeId,
-    hostname,
     random: random.fork('executor'),
   });
   const agent: Agent = new Agent({
@@ -144,6 +146,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     audit: (signal) => auditDataPlane(networks, guard, signal),
     ingressPorts: ports,
     deadBackends,
+    imageCollector,
     volumes,
     executor,
     secrets: new TaskSecrets(parts.files, log, executor),
@@ -165,7 +168,8 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     ...newSessionServers(parts, ports, servers),
     connect: parts.connect,
     describe: (description) => {
-      const described = parts.describe(description);
+      const diskNearlyFull = imageCollector?.isNearlyFull === true;
+      const described = parts.describe({ ...description, diskNearlyFull });
       addressError = addressErrorOf(described);
       return withFeatures(described, networks, volumes);
     },
@@ -233,6 +237,30 @@ function newSessionServers(
   ];
   const heldImages = parts.engineImages && new HeldImages(parts.engineImages);
   return { calls: new CallServer({ streams, handlers, clock, log }), certificates, heldImages };
+}
+
+async function newImageCare(
+  parts: WorkerParts,
+  journal: Journal,
+  { streams }: Servers,
+  agent: () => Agent,
+): Promise<{ readonly pulledImages?: PulledImages; readonly imageCollector?: ImageCollector }> {
+  const { imageStore: store } = parts;
+  if (store === undefined) return {};
+  const pulled = await PulledImages.open({ ...parts, store });
+  const imageCollector = new ImageCollector({
+    ...parts,
+    store,
+    pulled,
+    labels: () => (agent().isEngineAvailable ? agent().labels : undefined),
+    assignedImages: () =>
+      [...journal.content.assignments.values()].flatMap(({ spec }) => spec?.container?.image ?? []),
+    manager: () => streams.manager(),
+    changed: () => {
+      agent().describeAgain();
+    },
+  });
+  return { pulledImages: pulled, imageCollector };
 }
 
 function newResolvers(

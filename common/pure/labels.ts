@@ -207,6 +207,18 @@ const groups = {
       renewExpired: { name: 'shoal.ca.renew-expired', values: ['true', 'false'], default: 'true' },
     },
   },
+  disk: {
+    page: 'operations.md#unused-images',
+    feature: 'diskCare',
+    on: 'node',
+    labels: {
+      threshold: {
+        name: 'shoal.disk.threshold',
+        values: 'a percentage from 10 to 99, or off',
+        default: '85',
+      },
+    },
+  },
   logs: {
     page: 'operations.md#container-logs',
     feature: 'diskCare',
@@ -238,6 +250,7 @@ export const ComposeLabel: Names<'compose'> = namesOf('compose');
 export const filesLabel: string = groups.files.labels.files.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
 export const renewExpiredLabel: string = groups.cluster.labels.renewExpired.name;
+export const diskThresholdLabel: string = groups.disk.labels.threshold.name;
 export const rotateLogsLabel: string = groups.logs.labels.rotate.name;
 
 export const knownLabels: readonly KnownLabel[] = Object.values<Group>(groups).flatMap(

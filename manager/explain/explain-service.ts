@@ -1,15 +1,17 @@
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
-import { JobRunState, TaskState, UpdateState } from '../../proto/gen/objects.ts';
+import { JobRunState, NodeState, TaskState, UpdateState } from '../../proto/gen/objects.ts';
+import { shortList } from '../../proto/http/doctor-report.ts';
 import type { ServiceExplanation, WaitingTasks } from '../../proto/http/explanation.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
 import { isWanted, slotsOf, type Slot } from '../orchestrator/slot/slot.ts';
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
+import { isNearlyFull } from '../scheduler/node-score.ts';
 import { latestRun } from '../specs/job.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { counted, taskName } from '../timeline/names.ts';
+import { counted, nodeName, taskName } from '../timeline/names.ts';
 import { dataPlaceOf, homeNotes } from './data-place.ts';
 import { explainPlacement } from './placement.ts';
 import {
@@ -66,10 +68,21 @@ export function explainService(
       isPaused || isUpdating || hasRolledBack ? message : '',
       endpointError,
       ...homeNotes(view, service),
+      fullDiskNote(view, service),
       omitted > 0 ? `not shown: ${counted(omitted, 'more group')} of tasks` : '',
     ].filter(Boolean),
     Waiting: groups.slice(0, maxExplainGroups),
   };
+}
+
+/** A global service has no choice of nodes. */
+function fullDiskNote(view: StoreView, { current }: ServiceRow): string {
+  const full = view
+    .nodes()
+    .filter((node) => isNearlyFull(node) && node.status.state === NodeState.nodeReady);
+  if (full.length === 0 || current.spec.mode?.mode?.kind.startsWith('global') === true) return '';
+  const names = shortList(full.map(nodeName).toSorted());
+  return `the disk is nearly full on ${names}: a new task goes there only if it can run nowhere else`;
 }
 
 /** The service's tasks that should run and do not. Unlike `explainService`, it judges no node. */

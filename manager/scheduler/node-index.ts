@@ -123,8 +123,7 @@ export class NodeIndex implements DerivedIndex {
   }
 
   /**
-   * Yields all nodes, best first for a task of the service (the order of `isBetter`, ignoring
-   * failures).
+   * Yields all nodes, best first for a task of the service (the order of `isLessLoaded`).
    *
    * Scores are computed lazily, so a caller that takes only the first node pays for no others.
    */

@@ -18,13 +18,30 @@ export interface NodeScore {
   readonly failedAtMs: number;
 }
 
-/**
- * True when `left` ranks before `right`: fewer failures, then fewer tasks of the service, then
- * fewer tasks overall, then the lower id. Among failing nodes, the one whose last failure is oldest
- * goes first.
- */
+export function isNearlyFull({ status }: NodeRow): boolean {
+  return status.description?.diskNearlyFull === true;
+}
+
+/** How much the scheduler avoids a node: 0 not at all, 1 for a nearly full disk, 2 for the service's failures there. */
+export type Reluctance = 0 | 1 | 2;
+
+export function reluctanceOf({ row, failures }: NodeScore): Reluctance {
+  if (failures > 0) return 2;
+  return isNearlyFull(row) ? 1 : 0;
+}
+
+/** True when `left` ranks before `right`: fewer failures, then room on the disk, then by `isLessLoaded`. */
 export function isBetter(left: NodeScore, right: NodeScore): boolean {
   if (left.failures !== right.failures) return left.failures < right.failures;
+  if (reluctanceOf(left) !== reluctanceOf(right)) return reluctanceOf(left) < reluctanceOf(right);
+  return isLessLoaded(left, right);
+}
+
+/**
+ * Ranks by fewer tasks of the service, then fewer tasks overall, then the lower id. Among failing
+ * nodes, the one whose last failure is oldest goes first.
+ */
+export function isLessLoaded(left: NodeScore, right: NodeScore): boolean {
   if (left.serviceTasks !== right.serviceTasks) return left.serviceTasks < right.serviceTasks;
   if (left.failedAtMs !== right.failedAtMs) return left.failedAtMs < right.failedAtMs;
   if (left.totalTasks !== right.totalTasks) return left.totalTasks < right.totalTasks;

@@ -9,7 +9,7 @@ import { withTasks, type NodeLoad } from './node-index.ts';
 import { confirm, placeGroup, type Nodes, type Placed } from './place-group.ts';
 import { placeWithVolumes } from './place-with-volumes.ts';
 import type { Failing } from './recent-failures.ts';
-import { isBetter, type NodeScore } from './node-score.ts';
+import { isBetter, isLessLoaded, isNearlyFull, type NodeScore } from './node-score.ts';
 import { isSticky } from './sticky-node.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
 
@@ -153,7 +153,7 @@ class PlacedOn implements Nodes {
   inOrder(specVersion: number): Iterable<NodeScore> {
     const { service, index, clusterMs } = this.#scope;
     const failing = index.failures.nodesOf({ id: service.id, specVersion }, clusterMs);
-    return failing.size === 0 ? this.#byLoad() : failingLast(this.#byLoad(), failing);
+    return avoidedLast(this.#byLoad(), failing);
   }
 
   /** Yields nodes in the index's order, re-sorting those that received tasks in this decision. */
@@ -161,11 +161,11 @@ class PlacedOn implements Nodes {
     const moved = [...this.#tasks.keys()]
       .map((id) => this.scoreOf(id))
       .filter((score) => score !== undefined)
-      .toSorted((left, right) => (isBetter(left, right) ? -1 : 1));
+      .toSorted((left, right) => (isLessLoaded(left, right) ? -1 : 1));
     let next = 0;
     for (const score of this.#scope.index.inOrderFor(this.#scope.service.id)) {
       if (this.#tasks.has(score.row.id)) continue;
-      for (let one = moved[next]; one !== undefined && isBetter(one, score);) {
+      for (let one = moved[next]; one !== undefined && isLessLoaded(one, score);) {
         yield one;
         next += 1;
         one = moved[next];
@@ -207,17 +207,17 @@ class PlacedOn implements Nodes {
 }
 
 /**
- * Moves the nodes on which the service's tasks keep failing to the end, so they are used only if no
- * other node fits.
+ * Moves nearly full nodes, and those on which the service's tasks keep failing, to the end, so they
+ * are used only if no other node fits.
  */
-function* failingLast(
+function* avoidedLast(
   nodes: Iterable<NodeScore>,
   failing: ReadonlyMap<string, Failing>,
 ): Generator<NodeScore, undefined> {
   const last: NodeScore[] = [];
   for (const score of nodes) {
     const failed = failing.get(score.row.id);
-    if (failed === undefined) yield score;
+    if (failed === undefined && !isNearlyFull(score.row)) yield score;
     else last.push({ ...score, ...failed });
   }
   yield* last.toSorted((left, right) => (isBetter(left, right) ? -1 : 1));

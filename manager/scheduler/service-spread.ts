@@ -6,6 +6,7 @@ import type { Demand } from './filters/filter.ts';
 import { FilterPipeline } from './filters/pipeline.ts';
 import { readyFilter } from './filters/ready.ts';
 import { noLoad, withTasks, type NodeIndex, type NodeLoad } from './node-index.ts';
+import { isNearlyFull } from './node-score.ts';
 import { demandOf } from './place-group.ts';
 import { addTo } from './service-counts.ts';
 import { labelValue } from './spread.ts';
@@ -143,6 +144,7 @@ export class ServiceSpread {
 
   /** True when the scheduler would place one more task of the service on the node. */
   fits(node: NodeRow): boolean {
+    if (isNearlyFull(node)) return false;
     return !this.#failing.has(node.id) && this.#pipeline.admits(this.#offer(node));
   }
 
@@ -155,6 +157,7 @@ export class ServiceSpread {
   explain(node: NodeRow): string {
     const pipeline = new FilterPipeline(this.#demand);
     if (!pipeline.admits(this.#offer(node))) return pipeline.explain();
+    if (isNearlyFull(node)) return 'the disk of the node that could take a task is nearly full';
     return 'its tasks failed recently on the node that could take one';
   }
 

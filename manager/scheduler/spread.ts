@@ -1,6 +1,6 @@
 import type { NodeRow } from '../store/rows.ts';
 import type { Candidate } from './candidate.ts';
-import { isBetter, type NodeScore } from './node-score.ts';
+import { isBetter, reluctanceOf, type NodeScore, type Reluctance } from './node-score.ts';
 
 /**
  * A subtree of the placement-preference tree.
@@ -13,10 +13,10 @@ export interface Branch {
   /** Tasks of the service in this branch. */
   readonly tasks: number;
   /**
-   * Places one task and returns its node, or undefined if no node in the branch fits. Nodes with
-   * recent failures are used only if `lastResort` is true.
+   * Places one task and returns its node, or undefined if no node in the branch fits. Nodes whose
+   * reluctance is above `tolerated` are not used.
    */
-  place(lastResort: boolean): Candidate | undefined;
+  place(tolerated: Reluctance): Candidate | undefined;
 }
 
 /**
@@ -89,23 +89,18 @@ export function labelValue(node: NodeRow, path: string): string {
 
 class Fork implements Branch {
   tasks: number;
-  /**
-   * `#sound` holds the branches that may still have a usable node without recent failures; `#open`
-   * those that may have any usable node.
-   */
-  readonly #sound: Set<Branch>;
-  readonly #open: Set<Branch>;
+  /** For each tolerated reluctance, the branches that may still have a usable node. */
+  readonly #open: Readonly<Record<Reluctance, Set<Branch>>>;
 
   constructor(branches: Branch[]) {
-    this.#sound = new Set(branches);
-    this.#open = new Set(branches);
+    this.#open = [new Set(branches), new Set(branches), new Set(branches)] as const;
     this.tasks = branches.reduce((sum, branch) => sum + branch.tasks, 0);
   }
 
-  place(lastResort: boolean): Candidate | undefined {
-    const open = lastResort ? this.#open : this.#sound;
+  place(tolerated: Reluctance): Candidate | undefined {
+    const open = this.#open[tolerated];
     for (let branch = this.#emptiest(open); branch !== undefined; branch = this.#emptiest(open)) {
-      const placed = branch.place(lastResort);
+      const placed = branch.place(tolerated);
       if (placed !== undefined) {
         this.tasks += 1;
         return placed;
@@ -143,12 +138,12 @@ class Leaf implements Branch {
     this.#others = nodes[Symbol.iterator]();
   }
 
-  place(lastResort: boolean): Candidate | undefined {
+  place(tolerated: Reluctance): Candidate | undefined {
     this.#other ??= this.#nextOther();
     const taken = this.#heap[0];
     const other = this.#other;
     const best = taken === undefined || (other && isBetter(other, taken)) ? other : taken;
-    if (best === undefined || (best.failures > 0 && !lastResort)) return undefined;
+    if (best === undefined || reluctanceOf(best) > tolerated) return undefined;
     best.place();
     this.tasks += 1;
     const isOpen = this.#offers.stillAdmits(best);

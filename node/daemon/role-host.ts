@@ -9,6 +9,7 @@ import type { Disk } from '../../common/ports/disk.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { EngineImages } from '../../common/ports/engine-images.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
+import type { ImageStore } from '../../common/ports/image-store.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { Metrics } from '../../common/ports/metrics.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
@@ -61,6 +62,7 @@ export interface RoleHostParts {
   readonly room: DiskWatch;
   readonly engine: EngineApi & {
     readonly images?: EngineImages;
+    readonly imageStore?: ImageStore;
     readonly volumes?: EngineVolumeClient;
     readonly connection?: EngineConnection;
   };
@@ -120,6 +122,7 @@ export async function startHostWorker(
     hostname: parts.hostname,
     engine,
     engineImages: engine.images,
+    imageStore: engine.imageStore,
     ...hostVolumePorts(parts),
     commands: parts.commands,
     peerSockets: new NodePeerSockets(),

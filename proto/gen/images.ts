@@ -6,6 +6,127 @@ import {
 } from './specs.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
+/** Also the content of a node's file `worker/pulled-images`. */
+export interface ImageList {
+  readonly images: readonly NamedImage[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImageList of `fields`, with defaults for the rest. */
+export function newImageList(fields: Partial<ImageList> = {}): ImageList {
+  const value: ImageList = {
+    images: fields.images ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImageList(value: ImageList): Uint8Array {
+  const writer = new Writer();
+  writeImageList(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImageList(bytes: Uint8Array): ImageList {
+  return readImageList(new Reader(bytes, 'ImageList'));
+}
+
+export function writeImageList(writer: Writer, value: ImageList): void {
+  for (const item of value.images) {
+    const mark = writer.begin(10);
+    writeNamedImage(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imageListFields: readonly number[] = [1];
+
+export function readImageList(reader: Reader): ImageList {
+  const value: Draft<ImageList> = {
+    images: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('images');
+        value.images = reader.added('images', value.images, readNamedImage(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, imageListFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface NamedImage {
+  /** The engine's id. */
+  readonly id: string;
+  /** Tags and `name@digest` references. */
+  readonly names: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A NamedImage of `fields`, with defaults for the rest. */
+export function newNamedImage(fields: Partial<NamedImage> = {}): NamedImage {
+  const value: NamedImage = {
+    id: fields.id ?? '',
+    names: fields.names ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeNamedImage(value: NamedImage): Uint8Array {
+  const writer = new Writer();
+  writeNamedImage(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeNamedImage(bytes: Uint8Array): NamedImage {
+  return readNamedImage(new Reader(bytes, 'NamedImage'));
+}
+
+export function writeNamedImage(writer: Writer, value: NamedImage): void {
+  if (value.id !== '') writer.string(10, value.id);
+  for (const item of value.names) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const namedImageFields: readonly number[] = [1, 2];
+
+export function readNamedImage(reader: Reader): NamedImage {
+  const value: Draft<NamedImage> = {
+    id: '',
+    names: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18:
+        value.names = reader.added('names', value.names, reader.string('names'));
+        break;
+      default:
+        unknown = reader.skip(tag, namedImageFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface FindImageRequest {
   readonly imageId: string;
   /** Unknown fields, preserved as encoded bytes. */

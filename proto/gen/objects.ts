@@ -1270,6 +1270,8 @@ export interface NodeDescription {
   readonly shoalVersion: string;
   /** Absent while the node cannot list its volumes. The managers then keep the last inventory. */
   readonly volumes: VolumeInventory | undefined;
+  /** The disk of the engine's images is nearly full, so the scheduler prefers other nodes. */
+  readonly diskNearlyFull: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1302,6 +1304,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     genericResources: fields.genericResources ?? noItems,
     shoalVersion: fields.shoalVersion ?? '',
     volumes: fields.volumes,
+    diskNearlyFull: fields.diskNearlyFull ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1368,10 +1371,11 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writeVolumeInventory(writer, value.volumes);
     writer.finish(mark);
   }
+  if (value.diskNearlyFull) writer.bool(384, value.diskNearlyFull);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -1400,6 +1404,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     genericResources: noItems,
     shoalVersion: '',
     volumes: undefined,
+    diskNearlyFull: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1498,6 +1503,9 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         reader.leave(outerEnd);
         break;
       }
+      case 384:
+        value.diskNearlyFull = reader.bool('diskNearlyFull');
+        break;
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
     }

@@ -15,6 +15,7 @@ import {
   decodeFindImageResponse,
   decodeFindTagRequest,
   decodeFindTagResponse,
+  decodeImageList,
   decodeReportImageRequest,
   decodeReportImageResponse,
   type DescribeImageRequest,
@@ -29,22 +30,34 @@ import {
   encodeFindImageResponse,
   encodeFindTagRequest,
   encodeFindTagResponse,
+  encodeImageList,
   encodeReportImageRequest,
   encodeReportImageResponse,
   type FindImageRequest,
   type FindImageResponse,
   type FindTagRequest,
   type FindTagResponse,
+  type ImageList,
   type ReportImageRequest,
   type ReportImageResponse,
 } from '../gen/images.ts';
 
 /** The methods of ImageDirectory: names, roles and codecs. */
 export const imageDirectoryMethods: {
+  readonly selectUnused: RpcMethod<ImageList, ImageList>;
   readonly findImage: RpcMethod<FindImageRequest, FindImageResponse>;
   readonly reportImage: RpcMethod<ReportImageRequest, ReportImageResponse>;
   readonly findTag: RpcMethod<FindTagRequest, FindTagResponse>;
 } = {
+  selectUnused: {
+    name: 'ImageDirectory/selectUnused',
+    kind: 'unary',
+    roles: ['worker', 'manager'],
+    encodeRequest: encodeImageList,
+    decodeRequest: decodeImageList,
+    encodeResponse: encodeImageList,
+    decodeResponse: decodeImageList,
+  },
   findImage: {
     name: 'ImageDirectory/findImage',
     kind: 'unary',
@@ -76,6 +89,8 @@ export const imageDirectoryMethods: {
 
 /** Served by every manager. */
 export interface ImageDirectoryServer {
+  /** Returns those of the images that no service runs or can roll back to. Managers of 0.2.0 do not serve it. */
+  selectUnused(request: ImageList, call: ServerCall): Promise<ImageList>;
   /** The nodes that hold an image. Fails with `notFound` if it is not a pushed image. */
   findImage(request: FindImageRequest, call: ServerCall): Promise<FindImageResponse>;
   /** Records that the calling node has a copy of an image, or has lost it. */
@@ -86,6 +101,11 @@ export interface ImageDirectoryServer {
 
 /** Served by every manager. */
 export interface ImageDirectoryClient {
+  /** Returns those of the images that no service runs or can roll back to. Managers of 0.2.0 do not serve it. */
+  selectUnused(
+    request: ImageList,
+    options: CallOptions,
+  ): Promise<ImageList>;
   /** The nodes that hold an image. Fails with `notFound` if it is not a pushed image. */
   findImage(
     request: FindImageRequest,
@@ -106,6 +126,8 @@ export interface ImageDirectoryClient {
 /** Calls ImageDirectory over `channel`. */
 export function imageDirectoryClient(channel: RpcChannel): ImageDirectoryClient {
   return {
+    selectUnused: (request, options) =>
+      channel.unary(imageDirectoryMethods.selectUnused, request, options),
     findImage: (request, options) =>
       channel.unary(imageDirectoryMethods.findImage, request, options),
     reportImage: (request, options) =>
@@ -120,6 +142,12 @@ export function imageDirectoryHandlers(
   server: ImageDirectoryServer,
 ): readonly RpcHandler[] {
   return [
+    {
+      kind: 'unary',
+      method: imageDirectoryMethods.selectUnused,
+      handle: (request, call) =>
+        server.selectUnused(request as ImageList, call),
+    },
     {
       kind: 'unary',
       method: imageDirectoryMethods.findImage,

@@ -20,6 +20,7 @@ import { newJournalRecord } from '../../proto/gen/node.ts';
 import type { JournalMark, PortFailure } from '../../proto/gen/node.ts';
 import type { NodeAttachments } from '../attachments/node-attachments.ts';
 import type { Executor } from '../executor/contract.ts';
+import type { ImageCollector } from '../executor/pulled/image-collector.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { DeadBackends } from '../probes/dead-backends.ts';
@@ -88,6 +89,7 @@ export interface AgentParts {
   readonly calls?: SessionServer | undefined;
   /** Receives the certificates of HTTP routes. */
   readonly certificates?: SessionServer | undefined;
+  readonly imageCollector?: Pick<ImageCollector, 'warnings' | 'run'> | undefined;
   readonly heldImages?: HeldImages | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
   readonly attachments?: NodeAttachments;
@@ -127,6 +129,7 @@ export class Agent implements AsyncDisposable {
   #followedVersion = 0;
   #session: Session | undefined;
   #description: NodeDescription | undefined;
+  #labels: ReadonlyMap<string, string> | undefined;
   #isAskingAgain = false;
 
   constructor(parts: AgentParts, parent?: AbortSignal) {
@@ -184,7 +187,8 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('data plane', async (signal) => await this.#parts.dataPlane?.run(signal));
     this.#group.spawn('ports', async (signal) => await this.#parts.ingressPorts?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
-    const { attachments, deadBackends } = this.#parts;
+    const { attachments, deadBackends, imageCollector } = this.#parts;
+    if (imageCollector) this.#group.spawn('unused images', (signal) => imageCollector.run(signal));
     if (deadBackends) this.#group.spawn('dead backends', (signal) => deadBackends.run(signal));
     if (attachments) this.#group.spawn('attachments', (signal) => attachments.run(signal));
     for (const job of this.#parts.volumes?.jobs ?? []) this.#group.spawn('volumes', job);
@@ -230,10 +234,19 @@ export class Agent implements AsyncDisposable {
     return [...new Map(all.map((network) => [network.id, network])).values()];
   }
 
-  /** Data plane and published port warnings, shown by `docker info`. */
+  /** Disk, data plane and published port warnings, shown by `docker info`. */
   get warnings(): readonly string[] {
-    const { dataPlane, ingressPorts } = this.#parts;
-    return [...(dataPlane?.warnings ?? []), ...(ingressPorts?.warnings ?? [])];
+    const { imageCollector, dataPlane, ingressPorts } = this.#parts;
+    return [imageCollector, dataPlane, ingressPorts].flatMap((part) => part?.warnings ?? []);
+  }
+
+  /** The node's labels as a manager last sent them; undefined before the first session. */
+  get labels(): ReadonlyMap<string, string> | undefined {
+    return this.#labels;
+  }
+
+  get isEngineAvailable(): boolean {
+    return this.#description?.engineAvailable === true;
   }
 
   /** The published ports that this node does not serve, and why. */
@@ -434,6 +447,7 @@ export class Agent implements AsyncDisposable {
       heard: (message) => {
         this.#mark({ managers: message.managers });
         this.#checkDescription(message.node?.status?.description);
+        this.#labels = message.node?.spec?.labels ?? this.#labels;
         this.#parts.heard?.(message);
       },
       unknownTask: (taskId) => {

@@ -42,6 +42,7 @@ import {
   readPlugin,
   readVersion,
 } from './decode.ts';
+import { ImageStoreClient } from './image-store-client.ts';
 import { jsonLines } from './lines.ts';
 import { containerLogLines } from './log-lines.ts';
 import { member, numberOf, parseEngineJson, textOf } from './parse.ts';
@@ -66,6 +67,7 @@ const engineLogSilenceMs = 60_000;
  */
 export class EngineClient implements EngineApi, AsyncDisposable {
   readonly images: EngineImageClient;
+  readonly imageStore: ImageStoreClient;
   readonly volumes: EngineVolumeClient;
   /** For clients of further calls. It closes with this client. */
   readonly connection: EngineConnection;
@@ -77,6 +79,7 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     this.#transport = new EngineTransport(socketPath);
     this.connection = { transport: this.#transport, socketPath };
     this.images = new EngineImageClient(this.#transport);
+    this.imageStore = new ImageStoreClient(this.#transport);
     this.volumes = new EngineVolumeClient(this.#transport);
   }
 

@@ -5,12 +5,15 @@ import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { imageUseTest } from '../../../common/pure/image-use.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
   newDescribeImageRequest,
   newDropImageRequest,
   newFindImageResponse,
   newFindTagResponse,
+  newImageList,
+  type ImageList,
   newReportImageResponse,
   type DescribeImageResponse,
   type FindImageRequest,
@@ -28,6 +31,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copyImage, fetchOn, obstacleOf, platformOf, platformText } from './image-copies.ts';
 import { findNode } from '../nodes/node.ts';
+import { neededImages } from './needed-images.ts';
 import {
   holderOf,
   holdersOf,
@@ -156,6 +160,11 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     if (holdingChange(await this.#viewFor(call), holding).ops.length > 0)
       await submitChange(this.#parts, context, (view) => holdingChange(view, holding));
     return newReportImageResponse();
+  }
+
+  async selectUnused({ images }: ImageList, call: ServerCall): Promise<ImageList> {
+    const isNeeded = imageUseTest(neededImages(await this.#viewFor(call)));
+    return newImageList({ images: images.filter((image) => !isNeeded(image)) });
   }
 
   /** Every task of a service fails the same pull, so the callers share a search. */

@@ -1,7 +1,8 @@
+import { checkDiskThreshold } from '../../../common/pure/disk-threshold.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import type { Filters } from '../../../common/ports/cluster-api.ts';
-import { keepVolumesLabel } from '../../../common/pure/labels.ts';
+import { diskThresholdLabel, keepVolumesLabel } from '../../../common/pure/labels.ts';
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
@@ -99,6 +100,8 @@ export function updateNodeChange(
   const isPromotion = spec.role === NodeRole.manager && row.spec.role === NodeRole.worker;
   if (isPromotion && description !== undefined && !canManage(description.levelMax, view.level))
     throw tooOldToManage();
+  if (spec.labels.get(diskThresholdLabel) !== row.spec.labels.get(diskThresholdLabel))
+    checkDiskThreshold(spec.labels);
   const isDemotion = spec.role === NodeRole.worker && row.spec.role === NodeRole.manager;
   const staying = isDemotion ? managersWithout(view, row, canGo) : [];
   const facet = { table: Table.nodes, key: row.id, facet: Facet.spec };

@@ -31,7 +31,7 @@ import { EngineWatch } from './engine-watch.ts';
 import { ExecutorEventQueue } from './executor-event-queue.ts';
 import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
-import { Images } from './images.ts';
+import { Images, type ImagesParts } from './images.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { LogRotation } from './log-rotation.ts';
 import { taskName } from './names.ts';
@@ -47,7 +47,7 @@ const maxEngineInspectFanOut = 16;
 /** Timeout of the engine's `/info` request, in milliseconds. */
 const infoDeadlineMs = 1_000;
 
-export interface DockerExecutorParts {
+export interface DockerExecutorParts extends Pick<ImagesParts, 'pulledImages'> {
   readonly engine: EngineApi;
   readonly pushedImages?: Pick<PushedImages, 'ensure' | 'withPushHint'> | undefined;
   readonly trees?: TaskTrees | undefined;

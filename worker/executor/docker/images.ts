@@ -3,12 +3,17 @@ import type { EngineApi, ImageDetails, PullProgress } from '../../../common/port
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { isFromRegistry } from '../../../common/pure/image-reference.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
+import type { PulledImages } from '../pulled/pulled-images.ts';
 import { pullFailure } from './pull-failure.ts';
 import { PullProgressText } from './pull-progress.ts';
 import { TagRefresh, type TagRefreshParts } from './tag-refresh.ts';
 import { engineImageSeenMs, maxEngineImagesSeen } from './limits.ts';
 
 type Progress = (message: string) => void;
+
+export interface ImagesParts extends TagRefreshParts {
+  readonly pulledImages?: Pick<PulledImages, 'record' | 'afterRemoval'> | undefined;
+}
 
 interface ImageRequest {
   readonly image: string;
@@ -40,13 +45,15 @@ interface Audience {
 export class Images {
   readonly #engine: EngineApi;
   readonly #clock: Clock;
+  readonly #pulled: ImagesParts['pulledImages'];
   readonly #tags: TagRefresh;
   /** By image, oldest first. */
   readonly #seen = new Map<string, Sighting>();
   readonly #looking = new SingleFlight<void>();
   readonly #audiences = new Map<string, Audience>();
 
-  constructor(parts: TagRefreshParts) {
+  constructor(parts: ImagesParts) {
+    this.#pulled = parts.pulledImages;
     this.#engine = parts.engine;
     this.#clock = parts.clock;
     this.#tags = new TagRefresh(parts);
@@ -60,6 +67,7 @@ export class Images {
    */
   async ensure(request: ImageRequest, progress: Progress, signal: AbortSignal): Promise<void> {
     const { image, registryAuth, refresh } = request;
+    if (this.#pulled !== undefined) await this.#pulled.afterRemoval(signal);
     const seen = this.#seen.get(image);
     const isRecent = seen !== undefined && this.#clock.nowMs() - seen.atMs < engineImageSeenMs;
     if (isRecent && !(refresh && seen.mayMove)) return;
@@ -93,15 +101,19 @@ export class Images {
     const mayMove =
       !image.includes('@') &&
       (local === undefined || isFromRegistry(image, local.PulledFrom ?? local.RepoDigests));
+    const recorded = (pull: () => Promise<boolean>): Promise<unknown> =>
+      this.#pulled?.record(image, pull, signal) ?? pull();
     if (local === undefined) {
       if (registryAuth === undefined)
         throw new ShoalError(
           'unavailable',
           'cannot pull the image until a manager resends the registry credentials',
         );
-      await this.#pull(image, registryAuth, progress, signal);
+      await recorded(() => this.#pull(image, registryAuth, progress, signal));
     } else if (refresh && mayMove && registryAuth !== undefined) {
-      await this.#tags.pull(image, registryAuth, this.#follow(image, progress), signal);
+      await recorded(() =>
+        this.#tags.pull(image, registryAuth, this.#follow(image, progress), signal),
+      );
     }
     this.#seen.delete(image);
     this.#seen.set(image, { atMs: this.#clock.nowMs(), mayMove });
@@ -132,20 +144,21 @@ export class Images {
   }
 
   /**
-   * Pulls an image. A failed pull is not an error if the image was loaded or built in the meantime.
+   * Pulls an image. After a failed pull it returns false if the image was loaded or built in the meantime.
    */
   async #pull(
     image: string,
     registryAuth: string,
     progress: Progress,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const onLine = this.#follow(image, progress);
     try {
       for await (const line of this.#engine.pullImage(image, registryAuth, signal)) onLine(line);
+      return true;
     } catch (error) {
       if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
-      if ((await this.#local(image, signal)) !== undefined) return;
+      if ((await this.#local(image, signal)) !== undefined) return false;
       const { fields, message } = error;
       throw new ShoalError('notFound', pullFailure(image, message), { fields, cause: error });
     }

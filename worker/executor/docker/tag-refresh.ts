@@ -29,17 +29,17 @@ export class TagRefresh {
     this.#parts = parts;
   }
 
-  /** @throws ShoalError `engineUnavailable` */
+  /** Returns true if the pull succeeded. @throws ShoalError `engineUnavailable` */
   async pull(
     image: string,
     registryAuth: string,
     onLine: (line: PullProgress) => void,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { engine, clock, log } = this.#parts;
     const registry = registryOf(image);
     const beganMs = clock.nowMs();
-    if (beganMs < (this.#silentUntilMs.get(registry) ?? 0)) return;
+    if (beganMs < (this.#silentUntilMs.get(registry) ?? 0)) return false;
     this.#silentUntilMs.delete(registry);
     const ending = new AbortController();
     const pull = engine.pullImage(image, registryAuth, AbortSignal.any([signal, ending.signal]));
@@ -53,12 +53,14 @@ export class TagRefresh {
       });
       hasAnswered = true;
       for (; next.done !== true; next = await lines.next()) onLine(next.value);
+      return true;
     } catch (error) {
       signal.throwIfAborted();
       if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
       log.at('warn', 'cannot pull the image; using the local copy', { image, error });
       if (!hasAnswered && clock.nowMs() - beganMs >= limits.apiDistributionMs)
         this.#silentUntilMs.set(registry, clock.nowMs() + tagRefreshPauseMs);
+      return false;
     }
   }
 }

@@ -14,6 +14,8 @@ import {
   Table,
   TaskState,
   newRegistryLogin,
+  newReleasePart,
+  newReleasePartSpec,
   newRegistryLoginSpec,
 } from '../../../../proto/gen/objects.ts';
 import { newContainerSpec, newPlatform, newTaskSpec } from '../../../../proto/gen/specs.ts';
@@ -129,6 +131,31 @@ describe('pushed images', () => {
     for (const digit of [2, 3, 4]) await push(digit);
     expect(dropped).toEqual([]);
     await expect(images.remove(context, 'app')).rejects.toThrow('roll back to it: web');
+  });
+
+  test('a pulled image is unused unless a service, its previous spec, a task or a release names it', async () => {
+    const { rig, images } = pushing();
+    const serviceId = await rig.create(running('app:task'));
+    rig.proposer.fixture.task('t', { serviceId });
+    for (const image of ['app:old', 'app:previous', 'app:current']) {
+      const { meta } = await rig.api.getService(context, 'web');
+      await rig.api.updateService(context, 'web', meta.version, running(image));
+    }
+    await rig.create(running('app:idle', '', 'idle'));
+    const part = newReleasePartSpec({
+      stack: 's',
+      releaseId: 'r',
+      service: running('app:released'),
+    });
+    const value = newReleasePart({ id: 'r/0', spec: part });
+    rig.proposer.fixture.change({ ops: [createOp({ kind: 'releasePart', value })] });
+    const tags = ['task', 'old', 'previous', 'current', 'idle', 'released', 'never'];
+    const request = { images: tags.map((id) => ({ id, names: [`app:${id}`] })) };
+    const unused = await images.selectUnused(request, {
+      peer: { nodeId: 'n1' },
+      signal: context.signal,
+    });
+    expect(unused.images.map(({ id }) => id)).toEqual(['old', 'never']);
   });
 
   test('the holders follow the reports of the nodes', async () => {

@@ -1,0 +1,64 @@
+import { statfs } from 'node:fs/promises';
+import type { ImageDisk, ImageStore, StoredImage } from '../../ports/image-store.ts';
+import { limits } from '../../pure/limits.ts';
+import { imageDirectoryOf } from './image-directory.ts';
+import { parseEngineJson, textOf, textsOf } from './parse.ts';
+import type { EngineTransport } from './transport.ts';
+
+/** How many readings of the disk share one `/info` request. */
+const readingsPerInfo = 60;
+const ordinary = { pool: 'call', limitMs: limits.engineWorkMs } as const;
+
+/** The calls carry no API version, because they mean the same in all of them. */
+export class ImageStoreClient implements ImageStore {
+  readonly #transport: EngineTransport;
+  #directory = '';
+  #readings = 0;
+
+  constructor(transport: EngineTransport) {
+    this.#transport = transport;
+  }
+
+  async disk(signal: AbortSignal): Promise<ImageDisk | undefined> {
+    if (this.#readings === 0)
+      this.#directory = await imageDirectoryOf(await this.#get('/info', signal));
+    this.#readings = (this.#readings + 1) % readingsPerInfo;
+    const directory = this.#directory;
+    const {
+      blocks = 0,
+      bfree = 0,
+      bavail = 0,
+    } = (await statfs(directory).catch(() => undefined)) ?? {};
+    const used = blocks - bfree;
+    return blocks === 0 ? undefined : { directory, usedPercent: (100 * used) / (used + bavail) };
+  }
+
+  async list(signal: AbortSignal): Promise<readonly StoredImage[]> {
+    return (await this.#all('images', signal)).map((image) => {
+      const names = new Set([...textsOf(image, 'RepoTags'), ...textsOf(image, 'RepoDigests')]);
+      return {
+        id: textOf(image, 'Id'),
+        names: [...names].filter((name) => !name.startsWith('<none>')),
+      };
+    });
+  }
+
+  async idsOfContainers(signal: AbortSignal): Promise<readonly string[]> {
+    return (await this.#all('containers', signal)).map((one) => textOf(one, 'ImageID'));
+  }
+
+  async remove(reference: string, signal: AbortSignal): Promise<void> {
+    const path = `/images/${reference.split('/').map(encodeURIComponent).join('/')}?noprune=1`;
+    await this.#transport.request({ ...ordinary, method: 'DELETE', path, accept: [404] }, signal);
+  }
+
+  async #all(kind: string, signal: AbortSignal): Promise<readonly unknown[]> {
+    const all = await this.#get(`/${kind}/json?all=1`, signal);
+    return Array.isArray(all) ? (all as unknown[]) : [];
+  }
+
+  async #get(path: string, signal: AbortSignal): Promise<unknown> {
+    const { text } = await this.#transport.request({ ...ordinary, method: 'GET', path }, signal);
+    return parseEngineJson(text);
+  }
+}

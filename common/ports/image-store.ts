@@ -1,0 +1,23 @@
+export interface StoredImage {
+  readonly id: string;
+  /** Its tags and its `name@digest` references. */
+  readonly names: readonly string[];
+}
+
+export interface ImageDisk {
+  /** The directory that holds the engine's images. */
+  readonly directory: string;
+  /** As `df` computes it: blocks that are reserved for root count as neither used nor free. */
+  readonly usedPercent: number;
+}
+
+/** The engine's images as users of disk space. The calls fail as those of `EngineApi` do. */
+export interface ImageStore {
+  /** Undefined if this process cannot see the directory, as beside an engine in a virtual machine. */
+  disk(signal: AbortSignal): Promise<ImageDisk | undefined>;
+  list(signal: AbortSignal): Promise<readonly StoredImage[]>;
+  /** The ids of the images of all containers, running or not. */
+  idsOfContainers(signal: AbortSignal): Promise<readonly string[]>;
+  /** Removes a name or an id without force. An image goes with its last name. Succeeds if there is no such image. */
+  remove(reference: string, signal: AbortSignal): Promise<void>;
+}

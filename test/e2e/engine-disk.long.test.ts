@@ -1,0 +1,172 @@
+/** Shows that logs and unused images do not fill the engine's disk, which is a small file system here. */
+import { randomBytes } from 'node:crypto';
+import { mkdtemp, readFile, rm, truncate, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
+import { Registry } from '../integration/lib/registry.ts';
+import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
+import { outputOf, runCommand } from './lib/clients.ts';
+import { eventually, ShoalNode } from './lib/shoal-node.ts';
+
+const app = '127.0.0.1:5000/app';
+const engineArgs: string[] = [];
+
+let folder: string;
+let engine: Dockerd;
+let registry: Registry;
+let node: ShoalNode;
+
+beforeAll(async () => {
+  folder = await mkdtemp(`${tmpdir()}/shoal-disk-`);
+  engine = await startDockerd({
+    directory: `${folder}/engine`,
+    args: engineArgs,
+  });
+  await engine.halt('SIGTERM');
+  await writeFile(`${folder}/ext4`, '');
+  await truncate(`${folder}/ext4`, 400 * 1024 * 1024);
+  await engine.exec('mkfs.ext4', ['-q', '-F', '-m', '0', `${folder}/ext4`]);
+  await engine.exec('mount', ['-o', 'loop', `${folder}/ext4`, `${folder}/engine/data`]);
+  await engine.start();
+  await loadTestImage(engine.socketPath);
+  registry = await Registry.start(engine, { address: '127.0.0.1:5000' });
+  node = await ShoalNode.start(engine);
+  await shoal('init --rotate-logs all');
+}, 120_000);
+
+afterAll(async () => {
+  await node?.[Symbol.asyncDispose]();
+  await registry?.[Symbol.asyncDispose]();
+  await engine?.halt('SIGTERM');
+  await engine?.exec('umount', ['--lazy', `${folder}/engine/data`]).catch(() => undefined);
+  await engine?.stop();
+  await rm(folder, { recursive: true, force: true });
+}, 60_000);
+
+async function shoal(command: string): Promise<string> {
+  return outputOf(await node.shoal(...command.split(' ')));
+}
+
+async function onEngine(command: string): Promise<string> {
+  const host = `unix://${engine.socketPath}`;
+  return outputOf(await runCommand(['docker', '-H', host, ...command.split(' ')], {}));
+}
+
+async function until(what: string, holds: () => Promise<boolean>): Promise<void> {
+  await eventually(what, async () => (await holds()) || undefined, 90_000);
+}
+
+/** Pushes an image with a layer of its own, removes the local copy, and returns its digest reference. */
+async function push(tag: string): Promise<string> {
+  const container = await onEngine(`create ${testImage}`);
+  await writeFile(`${folder}/data`, randomBytes(1_000_000));
+  await onEngine(`cp ${folder}/data ${container}:/data`);
+  await onEngine(`commit ${container} ${app}:${tag}`);
+  await onEngine(`rm ${container}`);
+  const digest = /(?<=digest: )sha256:\w+/.exec(await onEngine(`push ${app}:${tag}`))?.[0];
+  await onEngine(`rmi ${app}:${tag}`);
+  return `${app}@${digest}`;
+}
+
+async function startedContainer(name: string): Promise<string> {
+  await shoal(`service create --name ${name} ${testImage}`);
+  return await onEngine(`ps -q --filter name=^${name}.1`);
+}
+
+test('a log rotates, and `service logs` shows its end', { timeout: 120_000 }, async () => {
+  const container = await startedContainer('noisy');
+  const [pid = '', path = ''] = (
+    await onEngine(`inspect -f {{.State.Pid}},{{.LogPath}} ${container}`)
+  ).split(',');
+  const flood = '(yes "$(printf %01000d 0)" | head -n 45000; echo last line) > "/proc/$1/fd/1"';
+  await engine.exec('sh', ['-c', flood, 'flood', pid]);
+  await until('the last line is logged', async () =>
+    (await shoal('service logs --tail 1 noisy')).includes('last line'),
+  );
+  const { stdout } = await engine.exec('sh', ['-c', 'cat "$1"* | wc -c', 'size', path]);
+  expect(Number(stdout)).toBeGreaterThan(19e6);
+  expect(Number(stdout)).toBeLessThan(31e6);
+  await shoal('service rm noisy');
+});
+
+test(
+  'a full disk loses the unused images that Shoal pulled, and no others',
+  { timeout: 300_000 },
+  async () => {
+    const images = new Map<string, string>();
+    for (const tag of ['pinned', 'unpinned', 'own', 'tagged', 'previous', 'idle'])
+      images.set(tag, await push(tag));
+    await onEngine(`pull ${app}:own`);
+    const ids = new Map<string, string>();
+    for (const [tag, reference] of images) {
+      const unpinned = tag === 'unpinned' ? '--no-resolve-image ' : '';
+      await shoal(`service create --name ${tag} ${unpinned}${app}:${tag}`);
+      ids.set(await onEngine(`image inspect -f {{.Id}} ${reference}`), tag);
+    }
+    await onEngine(`tag ${images.get('tagged')} mine:1`);
+    await shoal('service rm pinned unpinned own tagged');
+    await shoal('service scale --detach idle=0 previous=0');
+    await shoal(`service update --detach --image ${testImage} previous`);
+    await until('no container is left', async () => (await onEngine('ps -aq')) === '');
+    await node.end('SIGKILL');
+    await node.start();
+
+    const fill = 'fallocate -l "$(($(df --output=avail -B 1M "$1" | tail -1) - 30))M" "$1/filler"';
+    await engine.exec('sh', ['-c', fill, 'fill', `${folder}/engine/data`]);
+    await until('the scheduler avoids the node', async () =>
+      (await node.shoal('explain', 'idle')).stdout.includes('the disk is nearly full on'),
+    );
+    const held = await onEngine('images -aq --no-trunc');
+    expect([...ids].flatMap(([id, tag]) => (held.includes(id) ? [tag] : []))).toEqual([
+      'own',
+      'tagged',
+      'previous',
+      'idle',
+    ]);
+    expect((await readFile(node.logPath, 'utf8')).match(/removed an unused image/g)).toHaveLength(
+      2,
+    );
+    expect((await node.shoal('status')).stdout).toMatch(/the disk that holds \S+ is nearly full/);
+    await until('the managers have the warning', async () => {
+      const summary = await engine.exec('curl', [
+        '-s',
+        '--unix-socket',
+        node.socketPath,
+        'http://localhost/shoal/summary',
+      ]);
+      return /"Nodes":.*is nearly full/.test(summary.stdout);
+    });
+    await shoal(`service create --name again ${app}:pinned`);
+
+    expect(
+      await node.shoal(
+        'node',
+        'update',
+        '--label-add',
+        'shoal.disk.threshold=most',
+        engine.hostname,
+      ),
+    ).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('must be a percentage from 10 to 99, or off') as unknown,
+    });
+    await shoal(`node update --label-add shoal.disk.threshold=off ${engine.hostname}`);
+    await until(
+      'the node counts as before',
+      async () => !(await shoal('explain idle')).includes('nearly full'),
+    );
+    await shoal('service rm again');
+  },
+);
+
+test("the engine's own log options stay", { timeout: 120_000 }, async () => {
+  await engine.halt('SIGTERM');
+  engineArgs.push('--log-opt', 'max-size=1m');
+  await engine.start();
+  const container = await startedContainer('quiet');
+  expect(await onEngine(`inspect -f {{.HostConfig.LogConfig.Config}} ${container}`)).toBe(
+    'map[max-size:1m]',
+  );
+});
