@@ -196,7 +196,15 @@ const groups = {
     feature: 'volumes',
     on: 'node',
     labels: {
-      keepVolumes: { name: 'shoal.keep-volumes', values: ['true', 'false'], default: 'false' },
+      keepVolumes: {
+        name: 'shoal.keep-volumes',
+        values: ['true', 'false', 'reboot'],
+        default: 'false',
+      },
+      reboot: {
+        name: 'shoal.reboot',
+        values: 'the progress of shoal cluster reboot, which sets and removes it',
+      },
     },
   },
   cluster: {
@@ -249,6 +257,7 @@ export const HostOptionLabel: Names<'hostOptions'> = namesOf('hostOptions');
 export const ComposeLabel: Names<'compose'> = namesOf('compose');
 export const filesLabel: string = groups.files.labels.files.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
+export const rebootLabel: string = groups.node.labels.reboot.name;
 export const renewExpiredLabel: string = groups.cluster.labels.renewExpired.name;
 export const diskThresholdLabel: string = groups.disk.labels.threshold.name;
 export const rotateLogsLabel: string = groups.logs.labels.rotate.name;

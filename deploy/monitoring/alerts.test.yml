@@ -381,7 +381,15 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="node-warning", node="w1"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="reboot-unfinished", node="w1"}
+        values: 1x70
     alert_rule_test:
+      - alertname: ShoalRebootUnfinished
+        eval_time: 30m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: reboot-unfinished, node: w1 }
+            exp_annotations:
+              summary: Node w1 is still drained for a reboot. Run shoal cluster reboot again.
       - alertname: ShoalNodeWarning
         eval_time: 10m
         exp_alerts:

@@ -40,6 +40,13 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} reports a warning, such as a nearly full disk. Run shoal status.
 
+      - alert: ShoalRebootUnfinished
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="reboot-unfinished"}[45s]))
+        for: 30m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.node }} is still drained for a reboot. Run shoal cluster reboot again.
+
       - alert: ShoalDiskFull
         expr: shoal_node_disk_short == 1
         for: 1m

@@ -16,6 +16,7 @@ import { newerCopy, twinsOfLostHome, type Adoption } from './adoption.ts';
 import { activeOperation } from './changes.ts';
 import { copiesOf, copyOn, homeName, homeNode, isDown, isReporting, nodeName } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
+import { asksForReboot } from './reboot.ts';
 
 /** Why a volume keeps a task from running. */
 export interface VolumeHold {
@@ -163,10 +164,10 @@ export function isStranded({ operation }: VolumeRow): boolean {
   return operation?.automatic === true && operation.state === VolumeOperationState.operationFailed;
 }
 
-/** True when the node is drained with `--keep-volumes`. */
+/** True when the node is drained with `--keep-volumes`, or for a reboot. */
 export function keepsVolumes({ spec }: NodeRow): boolean {
   const isAsked = spec.labels.get(keepVolumesLabel)?.trim().toLowerCase() === 'true';
-  return isAsked && spec.availability === NodeAvailability.drain;
+  return (isAsked && spec.availability === NodeAvailability.drain) || asksForReboot(spec);
 }
 
 /** The way out that takes the volume to another node. */

@@ -4,6 +4,7 @@ import { NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import { reviveNode } from '../explain/remedies.ts';
 import { isDown, nodeName } from '../homes/copies.ts';
+import { asksForReboot } from '../homes/reboot.ts';
 import { shownStatus } from '../store/node-status.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
@@ -50,6 +51,7 @@ export function nodeFindings(sources: ProblemSources): readonly Finding[] {
   );
   return nodes.flatMap((node) => [
     ...notReady(node, nowMs, readyNames),
+    ...drainedForReboot(node),
     // This manager knows its own warnings sooner, and also while it cannot write.
     ...warned(node, node.id === nodeId ? warnings : reportedWarnings(node)),
   ]);
@@ -64,6 +66,14 @@ function warned(node: NodeRow, warnings: readonly string[]): readonly Finding[] 
 /** The last report of a node that is not ready may be out of date. */
 function reportedWarnings({ status: { state, description } }: NodeRow): readonly string[] {
   return state === NodeState.nodeReady ? (description?.warnings ?? []) : [];
+}
+
+function drainedForReboot(node: NodeRow): readonly Finding[] {
+  if (!asksForReboot(node.spec)) return [];
+  const name = nodeName(node);
+  const cause = `node ${name} is drained for a reboot, and its tasks with local data wait for it`;
+  const remedy = `if "shoal cluster reboot" was interrupted, run it again, or run "shoal node update --availability active ${name}"`;
+  return [{ kind: 'reboot-unfinished', subject: nodeSubject(node), cause, remedy }];
 }
 
 function notReady(

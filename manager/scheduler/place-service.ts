@@ -1,5 +1,6 @@
 import { newUnplacedTasks, type UnplacedTasks } from '../../proto/gen/objects.ts';
 import { needsHome, usesOfTask } from '../homes/mounts.ts';
+import { returnNodeOf, writesLocally } from '../homes/reboot.ts';
 import type { Hold } from '../specs/dependencies.ts';
 import type { Budget } from '../store/decider.ts';
 import type { SpecRevisionRow, TaskRow } from '../store/rows.ts';
@@ -52,10 +53,7 @@ export function placeService(
         return { placed, explained, unplaced: undefined };
       continue;
     }
-    if (
-      first !== undefined &&
-      (isSticky(scope.service) || usesOfTask(scope.view, first).length > 0)
-    ) {
+    if (first !== undefined && mayBeTied(scope, group, first)) {
       if (!placeEach(nodes, group, { explained, unplaced, budget }))
         return { placed, explained, unplaced: undefined };
       continue;
@@ -72,6 +70,13 @@ export function placeService(
     unplaced.push(newUnplacedTasks({ specVersion: group.specVersion, explanation }));
   }
   return { placed, explained, unplaced };
+}
+
+/** True when tasks of the group may have to run on a particular node. */
+function mayBeTied({ view, service }: ServiceScope, group: UnplacedGroup, first: TaskRow): boolean {
+  if (isSticky(service) || usesOfTask(view, first).length > 0) return true;
+  const returns = (task: TaskRow): boolean => returnNodeOf(view, task) !== undefined;
+  return writesLocally(first.revision.spec) && Iterator.from(group.tasks.rows()).some(returns);
 }
 
 interface Results {

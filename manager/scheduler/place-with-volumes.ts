@@ -4,6 +4,7 @@ import { gateOf, homedRows, type Gate } from '../homes/gate.ts';
 import { holdText } from '../homes/holds.ts';
 import { firstSlotOf, isBound, usesOfTask, type VolumeUse } from '../homes/mounts.ts';
 import { describeVolume } from '../homes/policy.ts';
+import { returnNodeOf } from '../homes/reboot.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -30,6 +31,12 @@ function placeAt(nodes: Nodes, task: TaskRow, { anchor, preferred }: Gate): Grou
     return { placed: [], explanation: `${where}: ${atHome.explanation}` };
   }
   if (task.nodeId !== '') return confirm(nodes, task);
+  const own = returnNodeOf(view, task);
+  if (own !== undefined) {
+    const { placed, explanation } = confirm(nodes, task, own.id);
+    const why = `the task returns to its data on ${nodeName(own)} after the reboot`;
+    return { placed, explanation: explanation && `${why}: ${explanation}` };
+  }
   const sticky = stickyNodeOf(view, task);
   if (sticky === undefined) return placeAnywhere(nodes, task, preferred);
   const { placed, explanation } = confirm(nodes, task, sticky.id);

@@ -61,6 +61,8 @@ export const featureLevel = {
   pushedImages: 2,
   /** A new task changes the buckets of the secrets, configs and networks that it uses. */
   referenceBuckets: 2,
+  /** A drain for a reboot keeps every task with local data on its node. */
+  reboots: 3,
   registryLogins: 2,
   /** Stacks and their releases. */
   releases: 3,

@@ -5977,6 +5977,8 @@ export interface TaskMove {
   readonly sinceMs: number;
   /** False for a move off a drained node. */
   readonly byRebalance: boolean;
+  /** True when the task stopped for a reboot of its node, and the slot's next task must run there too. */
+  readonly returns: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5986,6 +5988,7 @@ export function newTaskMove(fields: Partial<TaskMove> = {}): TaskMove {
   const value: TaskMove = {
     sinceMs: fields.sinceMs ?? 0,
     byRebalance: fields.byRebalance ?? false,
+    returns: fields.returns ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6005,15 +6008,17 @@ export function decodeTaskMove(bytes: Uint8Array): TaskMove {
 export function writeTaskMove(writer: Writer, value: TaskMove): void {
   if (value.sinceMs !== 0) writer.uint64(8, value.sinceMs, 'TaskMove.sinceMs');
   if (value.byRebalance) writer.bool(16, value.byRebalance);
+  if (value.returns) writer.bool(424, value.returns);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskMoveFields: readonly number[] = [1, 2];
+const taskMoveFields: readonly number[] = [1, 2, 53];
 
 export function readTaskMove(reader: Reader): TaskMove {
   const value: Draft<TaskMove> = {
     sinceMs: 0,
     byRebalance: false,
+    returns: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6024,6 +6029,9 @@ export function readTaskMove(reader: Reader): TaskMove {
         break;
       case 16:
         value.byRebalance = reader.bool('byRebalance');
+        break;
+      case 424:
+        value.returns = reader.bool('returns');
         break;
       default:
         unknown = reader.skip(tag, taskMoveFields, unknown);

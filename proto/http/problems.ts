@@ -12,6 +12,7 @@ export const problemKinds = {
   'quorum-at-risk': 'warning',
   'node-down': 'warning',
   'node-warning': 'warning',
+  'reboot-unfinished': 'warning',
   'allocation-failed': 'warning',
   'service-degraded': 'warning',
   'global-service-empty': 'warning',

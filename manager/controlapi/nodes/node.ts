@@ -7,10 +7,11 @@ import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
+import { asksForReboot } from '../../homes/reboot.ts';
 import { nodeName } from '../../timeline/names.ts';
 import { nodeUpdateReason, reasonWith } from '../../timeline/reasons.ts';
 import { nodeBucket } from '../../store/buckets.ts';
-import { canManage, tooOldToManage } from '../../store/levels.ts';
+import { canManage, hasFeature, tooOldToManage } from '../../store/levels.ts';
 import { deleteOp, giveBack, homeOf, putOp, readBucket, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -87,6 +88,8 @@ export function updateNodeChange(
   const row = findNode(view, ref);
   if (row.specVersion !== version) throw new ShoalError('outOfSequence', 'update out of sequence');
   checkSpecSize({ kind: 'node', bytes: encodeNodeSpec(spec).length, fields: 'Labels or Name' });
+  if (asksForReboot(spec) && !hasFeature(view, 'reboots'))
+    throw new ShoalError('levelTooLow', 'upgrade all managers to drain a node for a reboot');
   // Cancelling the demotion would leave the node in the Raft group with the log that the demotion
   // should discard.
   if (spec.role === NodeRole.manager && isLeavingManagers(view, row.id) && !isReachable(row)) {

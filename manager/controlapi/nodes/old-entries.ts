@@ -1,7 +1,7 @@
 // A node that joins again gets a new id, and its old entry stays until an admin removes it. A node chooses its own
 // hostname, so a shared name never passes labels to the newcomer and never removes an entry.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { keepVolumesLabel } from '../../../common/pure/labels.ts';
+import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import { copyOn, isDown } from '../../homes/copies.ts';
@@ -32,7 +32,9 @@ export function checkSuperseded(view: StoreView, old: NodeRow, current: NodeRow)
     );
   };
   const labels = [...old.spec.labels]
-    .filter(([name]) => name !== keepVolumesLabel && !current.spec.labels.has(name))
+    .filter(
+      ([name]) => ![keepVolumesLabel, rebootLabel].includes(name) && !current.spec.labels.has(name),
+    )
     .map(([name, value]) => `${name}=${value}`);
   if (labels.length > 0)
     refuse(`the labels ${labels.join(', ')}`, 'add them with "shoal node update --label-add"');

@@ -57,7 +57,8 @@ export function whyStopsFirst(view: StoreView, task: TaskRow): string | undefine
   if (service === undefined) return 'service removed';
   const why = whyNoExtraTask(view, service);
   if (why !== undefined) return why;
-  if (tieOf(view, task) !== 'free') return storageOf(task.revision.spec);
+  if (tieOf(view, task) !== 'free' || nodeLoss(view, task) === 'reboot')
+    return storageOf(task.revision.spec);
   if (task.reportedState !== TaskState.running) return 'not running';
   const isStopFirst =
     settingsOf(service.current.spec, service.lifecycle).order === UpdateOrder.stopFirst;

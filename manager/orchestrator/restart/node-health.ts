@@ -1,6 +1,7 @@
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { isDown } from '../../homes/copies.ts';
+import { isRebooting, writesLocally } from '../../homes/reboot.ts';
 import { tieOf } from '../../homes/tie.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
@@ -11,8 +12,9 @@ import { isExcludedBy, isUnfit } from './fitness.ts';
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
  * meets the constraints; or a volume of the task is being moved or restored, or has another home.
+ * With `reboot` it stops, and its successor waits for the same node.
  */
-export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit' | 'volume';
+export type NodeLoss = 'gone' | 'down' | 'drained' | 'unfit' | 'volume' | 'reboot';
 
 /** Returns why the task must leave its node, or undefined if it may stay or is unassigned. */
 export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
@@ -20,6 +22,8 @@ export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
   const node = view.node(task.nodeId);
   if (node === undefined) return 'gone';
   const tie = tieOf(view, task);
+  if (isRebooting(view, node) && isPlaced(task) && writesLocally(task.revision.spec))
+    return 'reboot';
   if (tie === 'displaced') return 'volume';
   if (tie === 'anchored') return undefined;
   if (isDown(node)) return tie === 'free' ? 'down' : undefined;

@@ -1,6 +1,7 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { isDown } from '../../homes/copies.ts';
+import { isRebooting } from '../../homes/reboot.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
@@ -158,14 +159,22 @@ function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartSt
     ];
   }
   const endedAtMs = loss === undefined ? task.appliedAtMs : now.clusterMs;
-  // A task that stops for the sake of its volume has not failed, so the restart policy does not apply.
   const isOwed =
-    loss === 'volume' ||
+    isPlannedStop(view, task, loss) ||
     (loss !== undefined && replacesLost(input.service)) ||
     shouldRestart(slot, task, endedAtMs);
   const isReplaced = !isTakenOver(input, task) && canHold(view, slot) && isOwed;
   const replacement = isReplaced ? replacementOf(input, task, now) : undefined;
   return [{ kind: 'restart', task, loss, replacement }];
+}
+
+/**
+ * A task that stops for the sake of its volume or for a reboot has not failed, so the restart policy
+ * does not apply. A job without local data runs again only if its policy says so.
+ */
+export function isPlannedStop(view: StoreView, task: TaskRow, loss: NodeLoss | undefined): boolean {
+  if (loss !== 'drained') return loss === 'volume' || loss === 'reboot';
+  return isRebooting(view, view.node(task.nodeId)) && !isJobSpec(task.revision.spec);
 }
 
 /** A job's task may complete while it is being stopped. Its waiting replacement must not run then. */

@@ -35,7 +35,7 @@ import { Freshness } from '../slot/freshness.ts';
 import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { nodeLoss, readSilence } from './node-health.ts';
-import { needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
+import { isPlannedStop, needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
 
 /**
  * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or
@@ -160,7 +160,9 @@ function draftOf(input: DraftInput): Draft {
   }
   const { task } = step;
   // A task that is marked as moved does not count as a restart attempt.
-  const moved = step.loss === 'volume' && { move: newTaskMove({ sinceMs: input.now.clusterMs }) };
+  const moved = isPlannedStop(view, task, step.loss) && {
+    move: newTaskMove({ sinceMs: input.now.clusterMs, returns: step.loss === 'reboot' }),
+  };
   return {
     reason: reasonOf(step),
     reads: [
@@ -216,6 +218,7 @@ function replacementOf({ service, slot, step, placeholder, now }: DraftInput): O
 
 function reasonOf(step: Extract<RestartStep, { kind: 'restart' }>): string {
   if (step.loss === 'drained') return 'node is drained';
+  if (step.loss === 'reboot') return 'node reboots';
   if (step.loss === 'volume') return 'volume is moved, restored or backed up';
   if (step.loss === 'down') return 'node is down';
   if (step.loss === 'gone') return 'node is gone';
