@@ -41,6 +41,7 @@ import { auditDataPlane } from './network/audit.ts';
 import { connectionActivity } from './network/connection-activity.ts';
 import { NodeNetworks, type NodeNetworksParts } from './network/node-networks.ts';
 import { type HostNetworks, SubnetGuard } from './network/subnet-guard.ts';
+import { TrialNetwork } from './network/trial-network.ts';
 import { DeadBackends } from './probes/dead-backends.ts';
 import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/port.ts';
@@ -144,6 +145,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     networkSinks: [networks, parts.serviceNames.namesSink(nodeId)],
     dataPlane: networks,
     audit: (signal) => auditDataPlane(networks, guard, signal),
+    trial: new TrialNetwork(networks, clock),
     ingressPorts: ports,
     deadBackends,
     imageCollector,

@@ -9,6 +9,7 @@ export type Program =
   | 'nsenter'
   | 'setsid'
   | 'sysctl'
+  | 'unshare'
   | 'wg'
   | 'wireguard-go';
 

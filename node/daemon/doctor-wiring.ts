@@ -1,3 +1,4 @@
+import { namespaceRunner } from '../doctor/host/namespace-runner.ts';
 import { createHash, X509Certificate } from 'node:crypto';
 
 import type { RpcHandler } from '../../common/ports/rpc.ts';
@@ -12,19 +13,22 @@ import { Doctor, type DoctorParts } from '../doctor/doctor.ts';
 import { udpHost } from '../doctor/host/udp-host.ts';
 import { Inspector, type InspectorParts } from '../doctor/inspector.ts';
 import { localDiagnosis } from '../doctor/local-diagnosis.ts';
-import { PathProber, type PathProberParts } from '../doctor/path-prober.ts';
+import { PathProber } from '../doctor/path-prober.ts';
+import { Recordings, type RecordingsParts } from '../doctor/recordings.ts';
+import { TrafficProber, type TrafficProberParts } from '../doctor/traffic-prober.ts';
 import type { Node } from './node.ts';
 
 export interface DoctorWiringParts
   extends
-    Omit<InspectorParts, 'udp' | 'status' | 'auditDataPlane'>,
-    Pick<PathProberParts, 'log'>,
+    Omit<InspectorParts, 'udp' | 'engine' | 'status' | 'auditDataPlane'>,
+    Pick<RecordingsParts, 'log'>,
     Pick<DoctorParts, 'hostname' | 'random'> {
   /**
    * Returns the node. It is a getter because the node's constructor needs the doctor's RPC handlers
    * first.
    */
   readonly node: () => Node;
+  readonly engine: InspectorParts['engine'] & TrafficProberParts['engine'];
   readonly publishedPorts: PublishedPorts;
 }
 
@@ -33,13 +37,19 @@ export interface DoctorWiring extends AsyncDisposable {
   readonly doctor: Doctor;
   /** The diagnosis RPCs that managers call on this node. */
   readonly handlers: readonly RpcHandler[];
-  readonly prober: Pick<PathProber, 'removeLeftovers'>;
+  readonly recordings: Pick<Recordings, 'removeLeftovers'>;
 }
 
 export function wireDoctor(parts: DoctorWiringParts): DoctorWiring {
   const { node, publishedPorts } = parts;
   const owner = createHash('sha256').update(parts.dataRoot).digest('hex').slice(0, 8);
-  const prober = new PathProber({ ...parts, udp: udpHost, owner });
+  const recordings = new Recordings({ ...parts, owner });
+  const probing = { ...parts, udp: udpHost, recordings };
+  const traffic = new TrafficProber({
+    ...probing,
+    runInNamespace: namespaceRunner(parts.commands),
+    trial: () => node().agent?.trialNetwork,
+  });
   const inspector = new Inspector({
     ...parts,
     udp: udpHost,
@@ -59,13 +69,16 @@ export function wireDoctor(parts: DoctorWiringParts): DoctorWiring {
       };
     },
   });
-  const local = localDiagnosis(inspector, prober);
+  const local = localDiagnosis(inspector, new PathProber(probing), traffic);
   const control = { facts: () => node().facts(), cluster: () => node().cluster() };
   return {
     doctor: new Doctor({ ...parts, control, local, random: parts.random.fork('doctor') }),
     handlers: diagnosisHandlers(local),
-    prober,
-    [Symbol.asyncDispose]: () => prober[Symbol.asyncDispose](),
+    recordings,
+    async [Symbol.asyncDispose]() {
+      await traffic[Symbol.asyncDispose]();
+      await recordings[Symbol.asyncDispose]();
+    },
   };
 }
 

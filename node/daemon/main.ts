@@ -192,7 +192,7 @@ async function serve(
   group.spawn('proxy', (signal) => proxy.run(signal));
   await room.poll();
   group.spawn('disk', (signal) => room.run(signal));
-  group.spawn('doctor leftovers', (signal) => doctor.prober.removeLeftovers(signal));
+  group.spawn('doctor leftovers', (signal) => doctor.recordings.removeLeftovers(signal));
   await node.open();
   await api.listen(socket.path, socket);
   await using _remote = await serveRemoteApi(config, { ...served, control: node, clock }, group);

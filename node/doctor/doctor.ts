@@ -8,20 +8,25 @@ import {
   newProbeRun,
   newProbeTarget,
   newSendProbesRequest,
+  newTraceTrafficRequest,
   type ProbeTarget,
 } from '../../proto/gen/diagnosis.ts';
 import type { DoctorReport } from '../../proto/http/doctor-report.ts';
 import { diagnosisClient, type DiagnosisClient } from '../../proto/rpc/diagnosis.ts';
 import { attempt } from './attempt.ts';
 import { inspectionPartMs } from './inspector.ts';
-import type { Attempt, Inspection, NodeObservation, Scope } from './judge/observation.ts';
+import type { Attempt, Inspection, NodeObservation, Scope, Traffic } from './judge/observation.ts';
 import { reportOf } from './judge/report.ts';
+import { trafficObstacle } from './judge/traffic-checks.ts';
 import { planCluster, planLocal, type Plan, type PlannedNode } from './plan.ts';
+import { trafficPartMs } from './traffic-prober.ts';
 
 // Deadlines in milliseconds. A run reads the cluster, then inspects the nodes while it probes the paths in three steps: 10.5 s at most.
+// It then tests containers' traffic in three more steps, on the nodes that have answered.
 const clusterReadMs = 3000;
 const inspectMs = inspectionPartMs + 1500;
 const probeStepMs = 2500;
+const trafficStepMs = trafficPartMs + 1000;
 
 export interface DoctorParts {
   readonly control: Pick<NodeControl, 'facts' | 'cluster'>;
@@ -39,7 +44,7 @@ type Ask = <Value>(
   call: (client: DiagnosisClient, options: CallOptions) => Promise<Value>,
 ) => Promise<Attempt<Value>>;
 
-type Probed = Pick<NodeObservation, 'sent' | 'received'>;
+type Probed = Pick<NodeObservation, 'sent' | 'received' | 'sources'>;
 
 /** Runs `shoal doctor`: gathers facts from every node that it can reach, and turns them into a report. */
 export class Doctor {
@@ -72,7 +77,13 @@ export class Doctor {
       ),
       this.#probe(plan, ask),
     ]);
-    const nodes = inspected.map((node) => ({ ...node, ...probed.get(node.id) }));
+    const able = inspected.filter((node) => trafficObstacle(node) === undefined);
+    const traffic = await this.#testTraffic(plan.scope.kind === 'cluster' ? able : [], ask);
+    const nodes = inspected.map((node) => ({
+      ...node,
+      ...probed.get(node.id),
+      traffic: traffic.get(node.id),
+    }));
     return reportOf({ ...plan, nodes, nowMs: clock.wallMs() });
   }
 
@@ -140,11 +151,52 @@ export class Doctor {
     const results = peers.map(async (node, index): Promise<[string, Probed]> => {
       const error = started[index]?.error;
       if (error !== undefined) return [node.id, { sent: sent[index], received: { error } }];
-      const received = await ask(node, probeStepMs, async (client, options) => {
-        return (await client.collectProbes(run, options)).arrivals;
-      });
-      return [node.id, { sent: sent[index], received }];
+      const collected = await ask(node, probeStepMs, (client, options) =>
+        client.collectProbes(run, options),
+      );
+      const received =
+        collected.error === undefined ? { value: collected.value.arrivals } : collected;
+      return [node.id, { sent: sent[index], received, sources: collected.value?.sources }];
     });
+    return new Map(await Promise.all(results));
+  }
+
+  /** Every node starts tracing, sends probes as its containers would, then reports how far probes got. @returns results by node id */
+  async #testTraffic(
+    nodes: readonly PlannedNode[],
+    ask: Ask,
+  ): Promise<Map<string, Attempt<Traffic>>> {
+    const run = newProbeRun({ token: this.#parts.random.u32() });
+    const request = newTraceTrafficRequest({ ...run, nodeIds: nodes.map(({ id }) => id) });
+    const started = await Promise.all(
+      nodes.map(async (node) => ({
+        node,
+        start: await ask(node, trafficStepMs, (client, options) =>
+          client.traceTraffic(request, options),
+        ),
+      })),
+    );
+    const sending = started.map(async ({ node, start }) => ({
+      node,
+      start,
+      sent:
+        start.error === undefined
+          ? await ask(node, trafficStepMs, (client, options) => client.sendTraffic(run, options))
+          : start,
+    }));
+    const results = (await Promise.all(sending)).map(
+      async ({ node, start, sent }): Promise<[string, Attempt<Traffic>]> => {
+        if (start.error !== undefined) return [node.id, start];
+        const { probes, omissions } = sent.value ?? { probes: [], omissions: [sent.error] };
+        const traffic = await ask(node, probeStepMs, async (client, options) => {
+          const { traces } = await client.collectTraffic(run, options);
+          const { trialError } = start.value;
+          const counted = probes.filter(({ network }) => network !== '' || trialError === '');
+          return { trialError, probes: counted, omissions, traces };
+        });
+        return [node.id, traffic];
+      },
+    );
     return new Map(await Promise.all(results));
   }
 }

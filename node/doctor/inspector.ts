@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands, Program } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';
-import type { EngineApi } from '../../common/ports/engine-api.ts';
+import type { EngineApi, EngineInfo } from '../../common/ports/engine-api.ts';
 import type { Net } from '../../common/ports/net.ts';
 import { routedBridgePrefix, tunnelDevice, wireGuardPrefix } from '../../common/pure/data-plane.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
@@ -11,6 +11,7 @@ import {
   newDiskFacts,
   newFirewallFacts,
   newHostFacts,
+  type ConntrackFacts,
   type DataPlaneFacts,
   type DialResult,
   type DiskFacts,
@@ -30,6 +31,9 @@ import type { UdpHost } from './port.ts';
 export const inspectionPartMs = 5000;
 /** TCP connect timeout, long enough for one retransmitted SYN. */
 const dialMs = 2500;
+
+/** The least time that the engine's disks get after a slow engine has named them. */
+const lateDiskMs = 1000;
 
 const optionalPrograms: readonly Program[] = ['conntrack', 'nsenter'];
 
@@ -68,19 +72,22 @@ export class Inspector {
   async inspect(request: InspectRequest, signal: AbortSignal): Promise<HostFacts> {
     const { clock, engine, status, auditDataPlane, dataRoot } = this.#parts;
     const receivedAtMs = clock.wallMs();
+    const endsAtMs = clock.nowMs() + inspectionPartMs;
     const part = <Value>(work: (inner: AbortSignal) => Promise<Value>): Promise<Attempt<Value>> =>
       attempt({ clock, durationMs: inspectionPartMs, signal }, work);
-    const [dials, kernel, info, ownDisk, firewall, dataPlane, held] = await Promise.all([
-      Promise.all(request.dial.map((address) => this.#dial(address, signal))),
-      part((inner) => this.#kernel(inner)),
-      part((inner) => engine.info(inner)),
-      this.#disk(dataRoot, signal),
-      part((inner) => this.#firewall(inner)),
-      part(auditDataPlane),
-      part((inner) => this.#isHeld(request.vxlanPort, inner)),
-    ]);
-    const engineRoot = info.value?.DockerRootDir ?? '';
-    const engineDisks = engineRoot === '' ? [] : [await this.#disk(engineRoot, signal)];
+    const asked = part((inner) => engine.info(inner));
+    const [dials, kernel, info, ownDisk, engineDisks, firewall, dataPlane, held, conntrack] =
+      await Promise.all([
+        Promise.all(request.dial.map((address) => this.#dial(address, signal))),
+        part((inner) => this.#kernel(inner)),
+        asked,
+        this.#disk(dataRoot, inspectionPartMs, signal),
+        asked.then(({ value }) => this.#engineDisks(value, endsAtMs, signal)),
+        part((inner) => this.#firewall(inner)),
+        part(auditDataPlane),
+        part((inner) => this.#isHeld(request.vxlanPort, inner)),
+        part((inner) => this.#conntrack(inner)),
+      ]);
     return newHostFacts({
       ...status(),
       ...kernel.value,
@@ -93,6 +100,8 @@ export class Inspector {
       dataPlane: dataPlane.value,
       dataPlaneError: dataPlane.error ?? '',
       vxlanPortHeld: held.value === true,
+      tracesTraffic: true,
+      conntrack: conntrack.value,
       receivedAtMs,
       answeredAtMs: clock.wallMs(),
     });
@@ -121,9 +130,26 @@ export class Inspector {
     return { overlayError: await probeOverlay(commands, signal), missingPrograms };
   }
 
-  async #disk(path: string, signal: AbortSignal): Promise<DiskFacts> {
+  async #conntrack(signal: AbortSignal): Promise<ConntrackFacts | undefined> {
+    const names = ['count', 'max'].map((name) => `net.netfilter.nf_conntrack_${name}`);
+    const settings = await this.#tools.sysctls(names, signal);
+    const [entries = 0, entriesMax = 0] = names.map((name) => Number(settings.get(name) ?? 0));
+    return entriesMax > 0 ? { entries, entriesMax } : undefined;
+  }
+
+  async #engineDisks(
+    info: EngineInfo | undefined,
+    endsAtMs: number,
+    signal: AbortSignal,
+  ): Promise<DiskFacts[]> {
+    const durationMs = Math.max(lateDiskMs, endsAtMs - this.#parts.clock.nowMs());
+    const paths = [info?.DockerRootDir ?? ''].filter((path) => path !== '');
+    return await Promise.all(paths.map((path) => this.#disk(path, durationMs, signal)));
+  }
+
+  async #disk(path: string, durationMs: number, signal: AbortSignal): Promise<DiskFacts> {
     const { clock, disk } = this.#parts;
-    const free = await attempt({ clock, durationMs: 500, signal }, () => disk.freeBytes(path));
+    const free = await attempt({ clock, durationMs, signal }, () => disk.freeBytes(path));
     const error = free.error === undefined ? '' : `${path}: ${free.error}`;
     return newDiskFacts({ path, freeBytes: free.value ?? 0, error });
   }
@@ -145,6 +171,7 @@ export class Inspector {
       jumpsToUserChain: /^-A FORWARD .*-j DOCKER-USER$/m.test(rules),
       jumpsToEngine: jumpsToEngine(rules),
       hasEngineTable: tableLines.includes('table ip docker-bridges'),
+      frontend: frontendOf(rules, tableLines),
       ipForward: settings.get(forwarding) !== '0',
       objects: [
         ...devices.map(({ name }) => `device ${name}`),
@@ -163,4 +190,10 @@ export class Inspector {
     const isOfDevice = links.some(({ vxlan, isUp }) => isUp && vxlan?.port === port);
     return !isOfDevice && (await this.#parts.udp.isBound(port));
   }
+}
+
+/** A disabled ufw leaves its chains, but empty. */
+function frontendOf(iptablesRules: string, nftTables: readonly string[]): string {
+  if (nftTables.includes('table inet firewalld')) return 'firewalld';
+  return iptablesRules.includes('\n-A ufw-before-input ') ? 'ufw' : '';
 }

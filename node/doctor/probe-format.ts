@@ -6,6 +6,10 @@ import { newProbeArrival, type ProbeArrival } from '../../proto/gen/diagnosis.ts
 import { at, listAt, parseOutput, textAt } from '../../worker/dataplane/kernel/json-output.ts';
 import { vni } from '../../worker/dataplane/kernel/nft-table.ts';
 
+/** Every probe is sent this often, so that a lost packet is not taken for a closed path. */
+export const rounds = 3;
+export const roundGapMs = 100;
+
 /** Size of the IPv4 and UDP headers. */
 const headerBytes = 28;
 const smallestBytes = 100;
@@ -67,6 +71,7 @@ export function recordingLines(table: string, token: number): string[] {
     `table ip ${table} {`,
     `set arrived { ${set} }`,
     `set fragmented { ${set} }`,
+    'set sources { type ipv4_addr; flags dynamic; size 65535; }',
     'chain label {',
     ...labels,
     '}',
@@ -82,6 +87,7 @@ export function recordingLines(table: string, token: number): string[] {
     '}',
     'chain before_reassembly {',
     'type filter hook prerouting priority -450;',
+    `${isProbe} add @sources { ip saddr }`,
     `ip frag-off & 0x3fff == 0x2000 ${isProbe} jump note_fragment`,
     '}',
     'chain after_firewall {',
@@ -94,15 +100,11 @@ export function recordingLines(table: string, token: number): string[] {
 
 /** Reads the output of `nft -j list table`. @throws ShoalError when it is not JSON */
 export function readArrivals(output: string): ProbeArrival[] {
-  const objects = listAt(parseOutput(output), 'nftables');
   const elements = (name: string): { path: string; label: number }[] =>
-    objects
-      .filter((object) => at(object, 'set', 'name') === name)
-      .flatMap((object) => listAt(object, 'set', 'elem'))
-      .map((element) => {
-        const [source, port, label] = listAt(element, 'concat').map((part) => textAt(part));
-        return { path: `${source} ${port}`, label: Number(label) };
-      });
+    setElements(output, name).map((element) => {
+      const [source, port, label] = listAt(element, 'concat').map((part) => textAt(part));
+      return { path: `${source} ${port}`, label: Number(label) };
+    });
   const fragmented = new Set(elements('fragmented').map(({ path, label }) => `${path} ${label}`));
   return [...Map.groupBy(elements('arrived'), ({ path }) => path)].map(([path, group]) => {
     const [source = '', port] = path.split(' ');
@@ -115,4 +117,15 @@ export function readArrivals(output: string): ProbeArrival[] {
       largestUnfragmentedBytes: Math.max(0, ...whole),
     });
   });
+}
+
+export function readSources(output: string): string[] {
+  return setElements(output, 'sources').map((element) => textAt(element));
+}
+
+/** The elements of one set in the output of `nft -j list table`. @throws ShoalError when it is not JSON */
+export function setElements(output: string, name: string): unknown[] {
+  return listAt(parseOutput(output), 'nftables')
+    .filter((object) => at(object, 'set', 'name') === name)
+    .flatMap((object) => listAt(object, 'set', 'elem'));
 }

@@ -1,6 +1,41 @@
 // Generated from proto/diagnosis.proto by `npm run generate`: change that, not this.
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
+/** In the order in which a packet passes them. */
+export const TraceStage = {
+  traceUnseen: 0,
+  /** It came from a bridge or the tunnel. */
+  traceEntered: 1,
+  tracePastRaw: 2,
+  /** It is about to enter FORWARD, or INPUT on its way to the DNS port. */
+  traceRouted: 3,
+  /** It passed the firewall, towards a bridge or the DNS server. */
+  traceDelivered: 4,
+  /** It passed the firewall, towards the tunnel. */
+  traceTunnelled: 5,
+} as const;
+export type TraceStage = (typeof TraceStage)[keyof typeof TraceStage];
+
+/** Key of `traceStage` in `TraceStage`; the number itself when this version does not know it. */
+export function traceStageName(traceStage: number): string {
+  switch (traceStage) {
+    case 0:
+      return 'traceUnseen';
+    case 1:
+      return 'traceEntered';
+    case 2:
+      return 'tracePastRaw';
+    case 3:
+      return 'traceRouted';
+    case 4:
+      return 'traceDelivered';
+    case 5:
+      return 'traceTunnelled';
+    default:
+      return String(traceStage);
+  }
+}
+
 export interface InspectRequest {
   /** host:port of each TCP port of a manager that the node must reach. */
   readonly dial: readonly string[];
@@ -91,6 +126,10 @@ export interface HostFacts {
   /** Ids of the nodes that have stopped answering this node's probes through the tunnel. */
   readonly silentPeers: readonly string[];
   readonly locked: boolean;
+  /** The node serves `TraceTraffic`. */
+  readonly tracesTraffic: boolean;
+  /** Absent when it cannot be read. */
+  readonly conntrack: ConntrackFacts | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -116,6 +155,8 @@ export function newHostFacts(fields: Partial<HostFacts> = {}): HostFacts {
     dataPlaneError: fields.dataPlaneError ?? '',
     silentPeers: fields.silentPeers ?? noItems,
     locked: fields.locked ?? false,
+    tracesTraffic: fields.tracesTraffic ?? false,
+    conntrack: fields.conntrack,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -175,10 +216,16 @@ export function writeHostFacts(writer: Writer, value: HostFacts): void {
   if (value.dataPlaneError !== '') writer.string(130, value.dataPlaneError);
   for (const item of value.silentPeers) writer.string(138, item);
   if (value.locked) writer.bool(144, value.locked);
+  if (value.tracesTraffic) writer.bool(352, value.tracesTraffic);
+  if (value.conntrack !== undefined) {
+    const mark = writer.begin(362);
+    writeConntrackFacts(writer, value.conntrack);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18];
+const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45];
 
 export function readHostFacts(reader: Reader): HostFacts {
   const value: Draft<HostFacts> = {
@@ -200,6 +247,8 @@ export function readHostFacts(reader: Reader): HostFacts {
     dataPlaneError: '',
     silentPeers: noItems,
     locked: false,
+    tracesTraffic: false,
+    conntrack: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -277,8 +326,76 @@ export function readHostFacts(reader: Reader): HostFacts {
       case 144:
         value.locked = reader.bool('locked');
         break;
+      case 352:
+        value.tracesTraffic = reader.bool('tracesTraffic');
+        break;
+      case 362: {
+        const outerEnd = reader.enter('conntrack');
+        value.conntrack = readConntrackFacts(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, hostFactsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ConntrackFacts {
+  readonly entries: number;
+  readonly entriesMax: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ConntrackFacts of `fields`, with defaults for the rest. */
+export function newConntrackFacts(fields: Partial<ConntrackFacts> = {}): ConntrackFacts {
+  const value: ConntrackFacts = {
+    entries: fields.entries ?? 0,
+    entriesMax: fields.entriesMax ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeConntrackFacts(value: ConntrackFacts): Uint8Array {
+  const writer = new Writer();
+  writeConntrackFacts(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeConntrackFacts(bytes: Uint8Array): ConntrackFacts {
+  return readConntrackFacts(new Reader(bytes, 'ConntrackFacts'));
+}
+
+export function writeConntrackFacts(writer: Writer, value: ConntrackFacts): void {
+  if (value.entries !== 0) writer.uint32(8, value.entries, 'ConntrackFacts.entries');
+  if (value.entriesMax !== 0) writer.uint32(16, value.entriesMax, 'ConntrackFacts.entriesMax');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const conntrackFactsFields: readonly number[] = [1, 2];
+
+export function readConntrackFacts(reader: Reader): ConntrackFacts {
+  const value: Draft<ConntrackFacts> = {
+    entries: 0,
+    entriesMax: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.entries = reader.uint32('entries');
+        break;
+      case 16:
+        value.entriesMax = reader.uint32('entriesMax');
+        break;
+      default:
+        unknown = reader.skip(tag, conntrackFactsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -439,6 +556,8 @@ export interface FirewallFacts {
   readonly ipForward: boolean;
   /** Shoal's devices and nftables tables that exist, such as `device shvx`. */
   readonly objects: readonly string[];
+  /** `ufw` or `firewalld` if its rules are loaded; otherwise empty. */
+  readonly frontend: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -453,6 +572,7 @@ export function newFirewallFacts(fields: Partial<FirewallFacts> = {}): FirewallF
     hasEngineTable: fields.hasEngineTable ?? false,
     ipForward: fields.ipForward ?? false,
     objects: fields.objects ?? noItems,
+    frontend: fields.frontend ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -477,10 +597,11 @@ export function writeFirewallFacts(writer: Writer, value: FirewallFacts): void {
   if (value.hasEngineTable) writer.bool(40, value.hasEngineTable);
   if (value.ipForward) writer.bool(48, value.ipForward);
   for (const item of value.objects) writer.string(58, item);
+  if (value.frontend !== '') writer.string(354, value.frontend);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const firewallFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const firewallFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 44];
 
 export function readFirewallFacts(reader: Reader): FirewallFacts {
   const value: Draft<FirewallFacts> = {
@@ -491,6 +612,7 @@ export function readFirewallFacts(reader: Reader): FirewallFacts {
     hasEngineTable: false,
     ipForward: false,
     objects: noItems,
+    frontend: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -516,6 +638,9 @@ export function readFirewallFacts(reader: Reader): FirewallFacts {
         break;
       case 58:
         value.objects = reader.added('objects', value.objects, reader.string('objects'));
+        break;
+      case 354:
+        value.frontend = reader.string('frontend');
         break;
       default:
         unknown = reader.skip(tag, firewallFactsFields, unknown);
@@ -1173,6 +1298,8 @@ export function readSendProbesResponse(reader: Reader): SendProbesResponse {
 
 export interface CollectProbesResponse {
   readonly arrivals: readonly ProbeArrival[];
+  /** The source addresses of all probes that reached the host, before its firewall. */
+  readonly sources: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1181,6 +1308,7 @@ export interface CollectProbesResponse {
 export function newCollectProbesResponse(fields: Partial<CollectProbesResponse> = {}): CollectProbesResponse {
   const value: CollectProbesResponse = {
     arrivals: fields.arrivals ?? noItems,
+    sources: fields.sources ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1203,14 +1331,16 @@ export function writeCollectProbesResponse(writer: Writer, value: CollectProbesR
     writeProbeArrival(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.sources) writer.string(18, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const collectProbesResponseFields: readonly number[] = [1];
+const collectProbesResponseFields: readonly number[] = [1, 2];
 
 export function readCollectProbesResponse(reader: Reader): CollectProbesResponse {
   const value: Draft<CollectProbesResponse> = {
     arrivals: noItems,
+    sources: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1222,6 +1352,9 @@ export function readCollectProbesResponse(reader: Reader): CollectProbesResponse
         reader.leave(outerEnd);
         break;
       }
+      case 18:
+        value.sources = reader.added('sources', value.sources, reader.string('sources'));
+        break;
       default:
         unknown = reader.skip(tag, collectProbesResponseFields, unknown);
     }
@@ -1301,6 +1434,404 @@ export function readProbeArrival(reader: Reader): ProbeArrival {
         break;
       default:
         unknown = reader.skip(tag, probeArrivalFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface TraceTrafficRequest {
+  readonly token: number;
+  /** The nodes that take part. Each probes its successors, and its position gives its address on the trial network. */
+  readonly nodeIds: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TraceTrafficRequest of `fields`, with defaults for the rest. */
+export function newTraceTrafficRequest(fields: Partial<TraceTrafficRequest> = {}): TraceTrafficRequest {
+  const value: TraceTrafficRequest = {
+    token: fields.token ?? 0,
+    nodeIds: fields.nodeIds ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTraceTrafficRequest(value: TraceTrafficRequest): Uint8Array {
+  const writer = new Writer();
+  writeTraceTrafficRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTraceTrafficRequest(bytes: Uint8Array): TraceTrafficRequest {
+  return readTraceTrafficRequest(new Reader(bytes, 'TraceTrafficRequest'));
+}
+
+export function writeTraceTrafficRequest(writer: Writer, value: TraceTrafficRequest): void {
+  if (value.token !== 0) writer.uint32(8, value.token, 'TraceTrafficRequest.token');
+  for (const item of value.nodeIds) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const traceTrafficRequestFields: readonly number[] = [1, 2];
+
+export function readTraceTrafficRequest(reader: Reader): TraceTrafficRequest {
+  const value: Draft<TraceTrafficRequest> = {
+    token: 0,
+    nodeIds: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.token = reader.uint32('token');
+        break;
+      case 18:
+        value.nodeIds = reader.added('nodeIds', value.nodeIds, reader.string('nodeIds'));
+        break;
+      default:
+        unknown = reader.skip(tag, traceTrafficRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface TraceTrafficResponse {
+  /** Why the node has no trial network, or empty. */
+  readonly trialError: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TraceTrafficResponse of `fields`, with defaults for the rest. */
+export function newTraceTrafficResponse(fields: Partial<TraceTrafficResponse> = {}): TraceTrafficResponse {
+  const value: TraceTrafficResponse = {
+    trialError: fields.trialError ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTraceTrafficResponse(value: TraceTrafficResponse): Uint8Array {
+  const writer = new Writer();
+  writeTraceTrafficResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTraceTrafficResponse(bytes: Uint8Array): TraceTrafficResponse {
+  return readTraceTrafficResponse(new Reader(bytes, 'TraceTrafficResponse'));
+}
+
+export function writeTraceTrafficResponse(writer: Writer, value: TraceTrafficResponse): void {
+  if (value.trialError !== '') writer.string(10, value.trialError);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const traceTrafficResponseFields: readonly number[] = [1];
+
+export function readTraceTrafficResponse(reader: Reader): TraceTrafficResponse {
+  const value: Draft<TraceTrafficResponse> = {
+    trialError: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.trialError = reader.string('trialError');
+        break;
+      default:
+        unknown = reader.skip(tag, traceTrafficResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface SendTrafficResponse {
+  readonly probes: readonly TrafficProbe[];
+  /** Why some probes were not sent. */
+  readonly omissions: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SendTrafficResponse of `fields`, with defaults for the rest. */
+export function newSendTrafficResponse(fields: Partial<SendTrafficResponse> = {}): SendTrafficResponse {
+  const value: SendTrafficResponse = {
+    probes: fields.probes ?? noItems,
+    omissions: fields.omissions ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSendTrafficResponse(value: SendTrafficResponse): Uint8Array {
+  const writer = new Writer();
+  writeSendTrafficResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSendTrafficResponse(bytes: Uint8Array): SendTrafficResponse {
+  return readSendTrafficResponse(new Reader(bytes, 'SendTrafficResponse'));
+}
+
+export function writeSendTrafficResponse(writer: Writer, value: SendTrafficResponse): void {
+  for (const item of value.probes) {
+    const mark = writer.begin(10);
+    writeTrafficProbe(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.omissions) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const sendTrafficResponseFields: readonly number[] = [1, 2];
+
+export function readSendTrafficResponse(reader: Reader): SendTrafficResponse {
+  const value: Draft<SendTrafficResponse> = {
+    probes: noItems,
+    omissions: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('probes');
+        value.probes = reader.added('probes', value.probes, readTrafficProbe(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18:
+        value.omissions = reader.added('omissions', value.omissions, reader.string('omissions'));
+        break;
+      default:
+        unknown = reader.skip(tag, sendTrafficResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A probe that a node has sent to a container's address on a peer, or to its own DNS server. */
+export interface TrafficProbe {
+  /** The network's name; empty for the trial network. */
+  readonly network: string;
+  readonly source: string;
+  readonly destination: string;
+  /** The id of the receiving node; empty for a probe of DNS. */
+  readonly nodeId: string;
+  /** The host itself sent the probe, as its proxy does. */
+  readonly fromHost: boolean;
+  /** For DNS: why the container could not resolve its own name, or empty. */
+  readonly lookupError: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TrafficProbe of `fields`, with defaults for the rest. */
+export function newTrafficProbe(fields: Partial<TrafficProbe> = {}): TrafficProbe {
+  const value: TrafficProbe = {
+    network: fields.network ?? '',
+    source: fields.source ?? '',
+    destination: fields.destination ?? '',
+    nodeId: fields.nodeId ?? '',
+    fromHost: fields.fromHost ?? false,
+    lookupError: fields.lookupError ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTrafficProbe(value: TrafficProbe): Uint8Array {
+  const writer = new Writer();
+  writeTrafficProbe(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTrafficProbe(bytes: Uint8Array): TrafficProbe {
+  return readTrafficProbe(new Reader(bytes, 'TrafficProbe'));
+}
+
+export function writeTrafficProbe(writer: Writer, value: TrafficProbe): void {
+  if (value.network !== '') writer.string(10, value.network);
+  if (value.source !== '') writer.string(18, value.source);
+  if (value.destination !== '') writer.string(26, value.destination);
+  if (value.nodeId !== '') writer.string(34, value.nodeId);
+  if (value.fromHost) writer.bool(40, value.fromHost);
+  if (value.lookupError !== '') writer.string(50, value.lookupError);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const trafficProbeFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readTrafficProbe(reader: Reader): TrafficProbe {
+  const value: Draft<TrafficProbe> = {
+    network: '',
+    source: '',
+    destination: '',
+    nodeId: '',
+    fromHost: false,
+    lookupError: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.network = reader.string('network');
+        break;
+      case 18:
+        value.source = reader.string('source');
+        break;
+      case 26:
+        value.destination = reader.string('destination');
+        break;
+      case 34:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 40:
+        value.fromHost = reader.bool('fromHost');
+        break;
+      case 50:
+        value.lookupError = reader.string('lookupError');
+        break;
+      default:
+        unknown = reader.skip(tag, trafficProbeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CollectTrafficResponse {
+  readonly traces: readonly ProbeTrace[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CollectTrafficResponse of `fields`, with defaults for the rest. */
+export function newCollectTrafficResponse(fields: Partial<CollectTrafficResponse> = {}): CollectTrafficResponse {
+  const value: CollectTrafficResponse = {
+    traces: fields.traces ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCollectTrafficResponse(value: CollectTrafficResponse): Uint8Array {
+  const writer = new Writer();
+  writeCollectTrafficResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCollectTrafficResponse(bytes: Uint8Array): CollectTrafficResponse {
+  return readCollectTrafficResponse(new Reader(bytes, 'CollectTrafficResponse'));
+}
+
+export function writeCollectTrafficResponse(writer: Writer, value: CollectTrafficResponse): void {
+  for (const item of value.traces) {
+    const mark = writer.begin(10);
+    writeProbeTrace(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const collectTrafficResponseFields: readonly number[] = [1];
+
+export function readCollectTrafficResponse(reader: Reader): CollectTrafficResponse {
+  const value: Draft<CollectTrafficResponse> = {
+    traces: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('traces');
+        value.traces = reader.added('traces', value.traces, readProbeTrace(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, collectTrafficResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** How far a `TrafficProbe` got on one node. */
+export interface ProbeTrace {
+  readonly source: string;
+  readonly destination: string;
+  readonly stage: TraceStage;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProbeTrace of `fields`, with defaults for the rest. */
+export function newProbeTrace(fields: Partial<ProbeTrace> = {}): ProbeTrace {
+  const value: ProbeTrace = {
+    source: fields.source ?? '',
+    destination: fields.destination ?? '',
+    stage: fields.stage ?? TraceStage.traceUnseen,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProbeTrace(value: ProbeTrace): Uint8Array {
+  const writer = new Writer();
+  writeProbeTrace(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProbeTrace(bytes: Uint8Array): ProbeTrace {
+  return readProbeTrace(new Reader(bytes, 'ProbeTrace'));
+}
+
+export function writeProbeTrace(writer: Writer, value: ProbeTrace): void {
+  if (value.source !== '') writer.string(10, value.source);
+  if (value.destination !== '') writer.string(18, value.destination);
+  if (value.stage !== TraceStage.traceUnseen) writer.int32(24, value.stage, 'ProbeTrace.stage');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const probeTraceFields: readonly number[] = [1, 2, 3];
+
+export function readProbeTrace(reader: Reader): ProbeTrace {
+  const value: Draft<ProbeTrace> = {
+    source: '',
+    destination: '',
+    stage: TraceStage.traceUnseen,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.source = reader.string('source');
+        break;
+      case 18:
+        value.destination = reader.string('destination');
+        break;
+      case 24:
+        value.stage = reader.int32('stage') as TraceStage;
+        break;
+      default:
+        unknown = reader.skip(tag, probeTraceFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

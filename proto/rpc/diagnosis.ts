@@ -8,26 +8,38 @@ import type {
 } from '../../common/ports/rpc.ts';
 import {
   type CollectProbesResponse,
+  type CollectTrafficResponse,
   decodeCollectProbesResponse,
+  decodeCollectTrafficResponse,
   decodeHostFacts,
   decodeInspectRequest,
   decodeProbeRun,
   decodeRecordProbesResponse,
   decodeSendProbesRequest,
   decodeSendProbesResponse,
+  decodeSendTrafficResponse,
+  decodeTraceTrafficRequest,
+  decodeTraceTrafficResponse,
   encodeCollectProbesResponse,
+  encodeCollectTrafficResponse,
   encodeHostFacts,
   encodeInspectRequest,
   encodeProbeRun,
   encodeRecordProbesResponse,
   encodeSendProbesRequest,
   encodeSendProbesResponse,
+  encodeSendTrafficResponse,
+  encodeTraceTrafficRequest,
+  encodeTraceTrafficResponse,
   type HostFacts,
   type InspectRequest,
   type ProbeRun,
   type RecordProbesResponse,
   type SendProbesRequest,
   type SendProbesResponse,
+  type SendTrafficResponse,
+  type TraceTrafficRequest,
+  type TraceTrafficResponse,
 } from '../gen/diagnosis.ts';
 
 /** The methods of Diagnosis: names, roles and codecs. */
@@ -36,6 +48,9 @@ export const diagnosisMethods: {
   readonly recordProbes: RpcMethod<ProbeRun, RecordProbesResponse>;
   readonly sendProbes: RpcMethod<SendProbesRequest, SendProbesResponse>;
   readonly collectProbes: RpcMethod<ProbeRun, CollectProbesResponse>;
+  readonly traceTraffic: RpcMethod<TraceTrafficRequest, TraceTrafficResponse>;
+  readonly sendTraffic: RpcMethod<ProbeRun, SendTrafficResponse>;
+  readonly collectTraffic: RpcMethod<ProbeRun, CollectTrafficResponse>;
 } = {
   inspect: {
     name: 'Diagnosis/inspect',
@@ -73,6 +88,33 @@ export const diagnosisMethods: {
     encodeResponse: encodeCollectProbesResponse,
     decodeResponse: decodeCollectProbesResponse,
   },
+  traceTraffic: {
+    name: 'Diagnosis/traceTraffic',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeTraceTrafficRequest,
+    decodeRequest: decodeTraceTrafficRequest,
+    encodeResponse: encodeTraceTrafficResponse,
+    decodeResponse: decodeTraceTrafficResponse,
+  },
+  sendTraffic: {
+    name: 'Diagnosis/sendTraffic',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeProbeRun,
+    decodeRequest: decodeProbeRun,
+    encodeResponse: encodeSendTrafficResponse,
+    decodeResponse: decodeSendTrafficResponse,
+  },
+  collectTraffic: {
+    name: 'Diagnosis/collectTraffic',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeProbeRun,
+    decodeRequest: decodeProbeRun,
+    encodeResponse: encodeCollectTrafficResponse,
+    decodeResponse: decodeCollectTrafficResponse,
+  },
 };
 
 /** Served by every node, through `NodeCalls`. */
@@ -85,6 +127,14 @@ export interface DiagnosisServer {
   sendProbes(request: SendProbesRequest, call: ServerCall): Promise<SendProbesResponse>;
   /** Ends the recording. Fails with `notFound` when it has ended already. */
   collectProbes(request: ProbeRun, call: ServerCall): Promise<CollectProbesResponse>;
+  /**
+   * Sets up the trial network and starts to trace the probes that take the path of containers' packets. Both end with `CollectTraffic`, or
+   * after `doctorRecordingMs`.
+   */
+  traceTraffic(request: TraceTrafficRequest, call: ServerCall): Promise<TraceTrafficResponse>;
+  /** Sends the probes from the trial network and from the node's containers. */
+  sendTraffic(request: ProbeRun, call: ServerCall): Promise<SendTrafficResponse>;
+  collectTraffic(request: ProbeRun, call: ServerCall): Promise<CollectTrafficResponse>;
 }
 
 /** Served by every node, through `NodeCalls`. */
@@ -109,6 +159,23 @@ export interface DiagnosisClient {
     request: ProbeRun,
     options: CallOptions,
   ): Promise<CollectProbesResponse>;
+  /**
+   * Sets up the trial network and starts to trace the probes that take the path of containers' packets. Both end with `CollectTraffic`, or
+   * after `doctorRecordingMs`.
+   */
+  traceTraffic(
+    request: TraceTrafficRequest,
+    options: CallOptions,
+  ): Promise<TraceTrafficResponse>;
+  /** Sends the probes from the trial network and from the node's containers. */
+  sendTraffic(
+    request: ProbeRun,
+    options: CallOptions,
+  ): Promise<SendTrafficResponse>;
+  collectTraffic(
+    request: ProbeRun,
+    options: CallOptions,
+  ): Promise<CollectTrafficResponse>;
 }
 
 /** Calls Diagnosis over `channel`. */
@@ -122,6 +189,12 @@ export function diagnosisClient(channel: RpcChannel): DiagnosisClient {
       channel.unary(diagnosisMethods.sendProbes, request, options),
     collectProbes: (request, options) =>
       channel.unary(diagnosisMethods.collectProbes, request, options),
+    traceTraffic: (request, options) =>
+      channel.unary(diagnosisMethods.traceTraffic, request, options),
+    sendTraffic: (request, options) =>
+      channel.unary(diagnosisMethods.sendTraffic, request, options),
+    collectTraffic: (request, options) =>
+      channel.unary(diagnosisMethods.collectTraffic, request, options),
   };
 }
 
@@ -153,6 +226,24 @@ export function diagnosisHandlers(
       method: diagnosisMethods.collectProbes,
       handle: (request, call) =>
         server.collectProbes(request as ProbeRun, call),
+    },
+    {
+      kind: 'unary',
+      method: diagnosisMethods.traceTraffic,
+      handle: (request, call) =>
+        server.traceTraffic(request as TraceTrafficRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: diagnosisMethods.sendTraffic,
+      handle: (request, call) =>
+        server.sendTraffic(request as ProbeRun, call),
+    },
+    {
+      kind: 'unary',
+      method: diagnosisMethods.collectTraffic,
+      handle: (request, call) =>
+        server.collectTraffic(request as ProbeRun, call),
     },
   ];
 }

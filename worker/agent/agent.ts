@@ -23,6 +23,7 @@ import type { Executor } from '../executor/contract.ts';
 import type { ImageCollector } from '../executor/pulled/image-collector.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
 import type { Journal } from '../journal/journal.ts';
+import type { TrialNetwork } from '../network/trial-network.ts';
 import type { DeadBackends } from '../probes/dead-backends.ts';
 import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
 import type { NodeVolumes } from '../volumes/node-volumes.ts';
@@ -75,6 +76,7 @@ export interface AgentParts {
   };
   /** Reports on the data plane for `shoal doctor`. */
   readonly audit?: (signal: AbortSignal) => Promise<DataPlaneFacts>;
+  readonly trial?: TrialNetwork;
   readonly ingressPorts?: Pick<IngressPorts, 'failures' | 'warnings' | 'run'>;
   /** Removes dead containers and the tasks of unresponsive nodes from load balancing. */
   readonly deadBackends?: DeadBackends;
@@ -252,6 +254,10 @@ export class Agent implements AsyncDisposable {
   /** The published ports that this node does not serve, and why. */
   get portFailures(): readonly PortFailure[] {
     return this.#parts.ingressPorts?.failures ?? [];
+  }
+
+  get trialNetwork(): TrialNetwork | undefined {
+    return this.#parts.trial;
   }
 
   async auditDataPlane(signal: AbortSignal): Promise<DataPlaneFacts | undefined> {

@@ -72,6 +72,11 @@ export class BridgeReconciler {
     this.#outdated.add(engineId);
   }
 
+  /** Undoes `touch`. */
+  release(networkId: string): void {
+    this.#usedAtMs.delete(networkId);
+  }
+
   async ensure(network: NodeNetwork, signal: AbortSignal): Promise<void> {
     await this.#serial.run(() => this.#create(network, signal), signal);
     this.touch(network.id);

@@ -36,6 +36,7 @@ import { probeOverlay } from './probe.ts';
 import { StaleState } from './stale-state.ts';
 import type { SubnetGuard } from './subnet-guard.ts';
 import { bridgeSpareMs, networkRulesCheckMs } from './limits.ts';
+import type { AppliedNetworks } from './trial-network.ts';
 
 /** Shortest pause between two network reconcile passes. */
 const networkPassGapMs = 100;
@@ -80,6 +81,7 @@ export class NodeNetworks implements NetworkSink {
   readonly #firstUpdate = Promise.withResolvers<void>();
   #topology: Topology | undefined;
   #hasUpdate = false;
+  #running: AbortSignal | undefined;
   #overlayError = 'the host has not been probed yet';
   /** Why the last reconcile pass failed, or empty. */
   #failure = '';
@@ -214,6 +216,7 @@ export class NodeNetworks implements NetworkSink {
   /** Reconciles at once, after changes, and periodically, until `signal` aborts. Kernel state and bridges stay when it ends. */
   async run(signal: AbortSignal): Promise<void> {
     const { metrics = noMetrics } = this.#parts;
+    this.#running = signal;
     const connections = kernelConnections({
       ...this.#parts,
       sets: this.#sets,
@@ -283,6 +286,22 @@ export class NodeNetworks implements NetworkSink {
     if (!this.#isCapable) throw new ShoalError('failedPrecondition', this.#overlayError);
     const reconcile = this.#kernel.rehearse.bind(this.#kernel);
     return { failure: '', repairs: await pendingRepairs({ ...this.#parts, reconcile }, signal) };
+  }
+
+  get isRunning(): boolean {
+    return this.#running?.aborted === false;
+  }
+
+  /** What the kernel's state follows; undefined before the first update and after a failure. */
+  get applied(): AppliedNetworks | undefined {
+    const [{ plan }, topology] = [this.#kernel, this.#topology];
+    return plan && topology && { plan, topology, sets: this.#sets };
+  }
+
+  /** Removes the bridge of a network outside the topology now, instead of a moment after its last `ensure`. */
+  async release(networkId: string, signal: AbortSignal): Promise<void> {
+    this.#bridgeReconciler.release(networkId);
+    await this.#reconcile(signal);
   }
 
   /** The name that the network has on the engine. */

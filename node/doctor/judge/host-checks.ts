@@ -6,6 +6,7 @@ import {
   eachNode,
   fail,
   localOnly,
+  olderRelease,
   onCluster,
   skip,
   warn,
@@ -16,6 +17,8 @@ import {
 
 const mebibyte = 1024 * 1024;
 const diskWarnBytes = 1024 * mebibyte;
+
+const conntrackWarnPercent = 80;
 
 const packages: ReadonlyMap<string, string> = new Map([
   ['bridge', 'iproute2'],
@@ -63,6 +66,19 @@ function overlayFix(error: string): string {
 
 function installText(program: string): string {
   return `install the package ${packages.get(program) ?? program}`;
+}
+
+export function judgeConntrack(seen: Observation): Finding[] {
+  return eachNode(seen, ({ conntrack, tracesTraffic }) => {
+    if (!tracesTraffic) return [olderRelease];
+    // The kernel has no table until a rule needs one.
+    if (conntrack === undefined) return [];
+    const { entries, entriesMax } = conntrack;
+    if (entries * 100 < entriesMax * conntrackWarnPercent) return [];
+    const message = `over ${conntrackWarnPercent}% of the ${entriesMax} conntrack entries are in use; a full table drops new connections`;
+    const fix = `run "sysctl -w net.netfilter.nf_conntrack_max=${entriesMax * 4}", and keep the setting in /etc/sysctl.d`;
+    return [warn(message, fix)];
+  });
 }
 
 export function judgeSubnets(seen: Observation): Finding[] {

@@ -1,4 +1,10 @@
-import type { HostFacts, ProbeArrival } from '../../../proto/gen/diagnosis.ts';
+import type {
+  CollectTrafficResponse,
+  HostFacts,
+  ProbeArrival,
+  SendTrafficResponse,
+  TraceTrafficResponse,
+} from '../../../proto/gen/diagnosis.ts';
 import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
 
 /** A value, or the error text if it could not be obtained. */
@@ -30,6 +36,9 @@ export interface Inspection {
   readonly returnedAtMs: number;
 }
 
+/** One node's part in the test of containers' traffic. */
+export type Traffic = TraceTrafficResponse & SendTrafficResponse & CollectTrafficResponse;
+
 export interface NodeObservation extends NodeInfo {
   readonly inspection: Attempt<Inspection>;
   /**
@@ -39,6 +48,10 @@ export interface NodeObservation extends NodeInfo {
   readonly sent?: Attempt<number> | undefined;
   /** The probes that the node received. Absent if the node was not asked to record. */
   readonly received?: Attempt<readonly ProbeArrival[]> | undefined;
+  /** The source addresses of the probes that reached the node, before its firewall. */
+  readonly sources?: readonly string[] | undefined;
+  /** Absent if the node did not take part. */
+  readonly traffic?: Attempt<Traffic> | undefined;
 }
 
 /** A TCP port of a manager. */
@@ -100,6 +113,8 @@ export function onCluster({ Status, Message, Fix }: Verdict): Finding {
 }
 
 export const noAnswer: Verdict = skip('the node did not answer');
+
+export const olderRelease: Verdict = skip('the node runs an older release', 'upgrade Shoal on it');
 
 /** Explains why the doctor checks only this node. */
 export function localOnly({ kind }: Scope): Verdict {

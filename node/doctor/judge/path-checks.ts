@@ -2,6 +2,7 @@
 import { peerPort, tunnelDevice } from '../../../common/pure/data-plane.ts';
 import type { ProbeArrival } from '../../../proto/gen/diagnosis.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
+import { isMixed, natVerdict } from './nat.ts';
 import {
   eachNode,
   fail,
@@ -28,21 +29,28 @@ export function judgeManagerPorts(seen: Observation): Finding[] {
   const isUnknown = seen.scope.kind !== 'cluster' && seen.managerPorts.length === 0;
   if (isUnknown) return [onCluster(localOnly(seen.scope))];
   const closed = seen.managerPorts.flatMap(({ address, manager, isConsensus }) => {
-    const dials = seen.nodes.flatMap(({ name, inspection }) => {
+    const dials = seen.nodes.flatMap(({ name, inspection, dataPathAddress }) => {
       const dial = inspection.value?.facts.dials.find((one) => one.address === address);
-      return dial === undefined ? [] : [{ name, ...dial }];
+      return dial === undefined ? [] : [{ name, dataPathAddress, ...dial }];
     });
     const port = `${address.slice(address.lastIndexOf(':') + 1)}/tcp`;
     const open = `allow ${port} from all ${isConsensus ? 'managers' : 'nodes'} in every firewall on the way`;
     const failed = dials.filter(({ error }) => error !== '');
     return [...Map.groupBy(failed, ({ refused }) => refused)].map(([isRefused, group]) => {
       const from = group.map(({ name }) => name);
+      const host = address.slice(0, address.lastIndexOf(':'));
+      const nat = group.every(({ dataPathAddress }) => isMixed(dataPathAddress, host))
+        ? '; the nodes mix public and private addresses, so with NAT between them, give the manager an --advertise-addr that all reach'
+        : '';
       const verdict = isRefused
         ? fail(
             `${port} refuses connections from ${shortList(from)}`,
             `start the manager, or ${open}`,
           )
-        : fail(`${port} is not reachable from ${shortList(from)}`, `if the machine is up, ${open}`);
+        : fail(
+            `${port} is not reachable from ${shortList(from)}`,
+            `if the machine is up, ${open}${nat}`,
+          );
       return on(manager, verdict, from);
     });
   });
@@ -56,7 +64,8 @@ export function judgeDataPorts({ scope, nodes }: Observation): Finding[] {
   return nodes.flatMap((node) => {
     const blocked = ports.flatMap((port) => {
       const paths = pathsTo(node, nodes, port);
-      const from = paths.filter(({ arrival }) => arrival === undefined);
+      const lost = paths.filter(({ arrival }) => arrival === undefined);
+      const from = lost.filter(({ sender }) => natVerdict(sender, node, nodes) === undefined);
       if (from.length === 0) return [];
       const use = port === vxlanPort ? 'VXLAN' : 'WireGuard';
       const message = `${port}/udp (${use}) is blocked from ${sendersText(from, paths)}`;
@@ -66,9 +75,26 @@ export function judgeDataPorts({ scope, nodes }: Observation): Finding[] {
     const own = [...ownPortVerdicts(node, vxlanPort), ...gaps(node, nodes)];
     return [
       ...blocked,
+      ...behindNat(node, nodes, vxlanPort),
       ...silence(node, nodes, vxlanPort),
       ...own.map((one) => on(node.name, one)),
     ];
+  });
+}
+
+function behindNat(
+  node: NodeObservation,
+  nodes: readonly NodeObservation[],
+  port: number,
+): Finding[] {
+  const paths = pathsTo(node, nodes, port);
+  const lost = paths.filter(({ arrival }) => arrival === undefined);
+  const byCause = Map.groupBy(lost, ({ sender }) => natVerdict(sender, node, nodes)?.Message);
+  return [...byCause.values()].flatMap((group) => {
+    const verdict = group[0] && natVerdict(group[0].sender, node, nodes);
+    if (verdict === undefined) return [];
+    const Message = `${port}/udp (VXLAN) does not arrive from ${sendersText(group, paths)}: ${verdict.Message}`;
+    return [on(node.name, { ...verdict, Message }, namesOf(group))];
   });
 }
 

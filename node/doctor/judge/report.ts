@@ -1,6 +1,7 @@
 import type { DoctorCheck, DoctorReport, DoctorStatus } from '../../../proto/http/doctor-report.ts';
 import { judgeCertificates, judgeClocks, judgeNodeStates } from './cluster-checks.ts';
 import {
+  judgeConntrack,
   judgeDisks,
   judgeEngines,
   judgeKernels,
@@ -10,6 +11,7 @@ import {
 } from './host-checks.ts';
 import type { Finding, Observation } from './observation.ts';
 import { judgeDataPorts, judgeManagerPorts, judgeMtu } from './path-checks.ts';
+import { judgeDns, judgeOverlay } from './traffic-checks.ts';
 
 type Check = readonly [name: string, description: string, (seen: Observation) => Finding[]];
 
@@ -18,8 +20,11 @@ const checks: readonly Check[] = [
   ['manager-ports', "the managers' TCP ports are reachable", judgeManagerPorts],
   ['data-ports', 'UDP for overlay networks passes between all nodes', judgeDataPorts],
   ['mtu', 'full-size packets pass between all nodes unfragmented', judgeMtu],
+  ['overlay', "containers' packets reach task addresses on other nodes", judgeOverlay],
+  ['dns', "containers' queries pass the firewall, and running tasks resolve a name", judgeDns],
   ['clock', 'the clocks agree', judgeClocks],
   ['kernel', 'kernel modules and programs are present', judgeKernels],
+  ['conntrack', 'the connection tracking table has room', judgeConntrack],
   ['subnets', 'no overlay subnet overlaps a host network', judgeSubnets],
   ['rules', 'routes and firewall rules are as they should be', judgeRules],
   ['proxy', 'the proxy runs where needed, and no published port is taken', judgeProxies],

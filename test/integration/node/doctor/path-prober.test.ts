@@ -1,4 +1,5 @@
 /** The doctor's UDP probes on a real kernel: a sender and a receiver in network namespaces, with a router between them. */
+import { Recordings } from '../../../../node/doctor/recordings.ts';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { NodeClock } from '../../../../common/platform/clock.ts';
@@ -40,12 +41,15 @@ async function onUdpHost(host: Namespaces, call: string): Promise<string> {
   return (await host.exec(process.execPath, ['-e', script])).stdout.trim();
 }
 
-function proberOf(host: Namespaces): PathProber {
+function partsOf(host: Namespaces) {
+  const commands = new ProcessCommands(process.env['PATH'], host.inside);
+  return { owner: 'a', commands, clock: new NodeClock(), log: new KeptLog() };
+}
+
+function proberOf(host: Namespaces, recordings: Recordings): PathProber {
   return new PathProber({
-    owner: 'a',
-    commands: new ProcessCommands(process.env['PATH'], host.inside),
-    clock: new NodeClock(),
-    log: new KeptLog(),
+    ...partsOf(host),
+    recordings,
     udp: {
       isBound: () => Promise.resolve(false),
       send: async (route, datagrams) => {
@@ -57,14 +61,15 @@ function proberOf(host: Namespaces): PathProber {
   });
 }
 
-async function probe(mtuBytesMax = 0) {
-  await using from = proberOf(sender);
-  await using to = proberOf(receiver);
+async function probe(mtuBytesMax = 0, seenSource = source) {
+  await using recordings = new Recordings(partsOf(receiver));
+  const [from, to] = [proberOf(sender, recordings), proberOf(receiver, recordings)];
   const token = 0xfedc_ba98;
   const targets = [newProbeTarget({ address, port, measureMtu: true })];
   await to.record(token);
   await from.send(newSendProbesRequest({ token, source, targets, mtuBytesMax }), signal);
-  const arrivals = await to.collect(token, signal);
+  const { arrivals, sources } = await to.collect(token, signal);
+  expect(sources).toEqual([seenSource]);
   expect(await sh(receiver, 'nft list tables')).not.toContain('doctor');
   return arrivals;
 }
@@ -90,17 +95,23 @@ test('a narrow route shows although the fragments arrive, also with connection t
   expect(await probe(1400)).toEqual(arrival(full, full));
 });
 
+test('the source address that NAT gives the probes is noted before the firewall', async () => {
+  await sh(router, 'iptables -t nat -A POSTROUTING -o to2 -j MASQUERADE');
+  await sh(receiver, `iptables -A INPUT ! -s ${source} -j DROP`);
+  expect(await probe(0, '10.98.2.1')).toEqual([]);
+});
+
 test('an interface with a smaller MTU loses the large probes', async () => {
   await sh(receiver, 'ip link set eth0 mtu 1450');
   expect(await probe()).toEqual(arrival(1450, 1450));
 });
 
 test('a table goes when the daemon stops, or at its next start if it was killed', async () => {
-  const prober = proberOf(receiver);
+  const recordings = new Recordings(partsOf(receiver));
   await sh(receiver, 'nft add table ip shoal_doctor_a_1; nft add table ip shoal_doctor_b_1');
-  await prober.record(2);
-  await prober.removeLeftovers(signal);
+  await proberOf(receiver, recordings).record(2);
+  await recordings.removeLeftovers(signal);
   expect(await sh(receiver, 'nft list tables')).toMatch(/^[^\n]*_b_1\n[^\n]*_a_2\n$/);
-  await prober[Symbol.asyncDispose]();
+  await recordings[Symbol.asyncDispose]();
   expect(await sh(receiver, 'nft list tables')).toBe('table ip shoal_doctor_b_1\n');
 });

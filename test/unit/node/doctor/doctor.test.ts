@@ -1,4 +1,6 @@
 /** Whole runs of the doctor on a virtual clock, over the model of the kernel. */
+import { Recordings } from '../../../../node/doctor/recordings.ts';
+import { TrafficProber } from '../../../../node/doctor/traffic-prober.ts';
 import { expect, test } from 'vitest';
 
 import type { ClusterApi } from '../../../../common/ports/cluster-api.ts';
@@ -31,12 +33,15 @@ async function run(facts: Partial<NodeFacts>, api: object = {}) {
   commands.missing.add('nft');
   const udp = { send: hang, isBound: () => Promise.resolve(false) };
   const host = { clock, commands, udp };
-  await using prober = new PathProber({ ...host, owner: 'a', log: new KeptLog() });
+  await using recordings = new Recordings({ ...host, owner: 'a', log: new KeptLog() });
+  const prober = new PathProber({ ...host, recordings });
+  const idle = { trial: () => undefined, engine: { inspectContainer: hang }, runInNamespace: hang };
+  await using traffic = new TrafficProber({ ...host, ...idle, recordings });
   const inspector = new Inspector({
     ...host,
     engine: { info: hang },
     net: { dial: hang },
-    disk: { freeBytes: () => Promise.resolve(2 ** 40) },
+    disk: { freeBytes: () => clock.sleep(3000, signal).then(() => 2 ** 20) },
     dataRoot: '/data',
     status: () => newHostFacts(),
     auditDataPlane: hang,
@@ -44,7 +49,7 @@ async function run(facts: Partial<NodeFacts>, api: object = {}) {
   const own = { swarmState: 'active', nodeId: 'id1', managers: [], ...facts } as NodeFacts;
   const doctor = new Doctor({
     control: { facts: () => own, cluster: () => api as ClusterApi },
-    local: localDiagnosis(inspector, prober),
+    local: localDiagnosis(inspector, prober, traffic),
     hostname: 'n1',
     clock,
     random: seededRandom(1),
@@ -93,6 +98,11 @@ test('a missing nft is named with its node and its package, also outside a swarm
   expect(of('rules')).toMatchObject([{ Status: 'skipped' }]);
   expect(of('mtu')).toMatchObject([{ Message: 'not checked: this node is not in a swarm' }]);
   expect(report).toMatchObject({ Status: 'fail', Scope: 'node' });
+});
+
+test('a disk that takes seconds to answer is still checked', async () => {
+  const { of } = await run({ swarmState: 'inactive' });
+  expect(of('disk')?.[0]?.Message).toBe('less than 80 MiB is free at /data');
 });
 
 test('a run ends in time when nodes hang, and names an old one', async () => {

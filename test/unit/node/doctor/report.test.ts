@@ -11,6 +11,8 @@ import {
   newFirewallFacts,
   newHostFacts,
   newProxyFacts,
+  newTrafficProbe,
+  TraceStage,
   type HostFacts,
   type ProbeArrival,
 } from '../../../../proto/gen/diagnosis.ts';
@@ -28,6 +30,8 @@ const healthy = newHostFacts({
   answeredAtMs: nowMs,
   engineVersion: '20.10.24+dfsg1',
   firewall,
+  tracesTraffic: true,
+  conntrack: { entries: 799, entriesMax: 1000 },
   dataPlane: newDataPlaneFacts(),
   proxy: newProxyFacts(),
   certificate: { notBeforeMs: nowMs - 70 * dayMs, notAfterMs: nowMs + 20 * dayMs },
@@ -42,9 +46,36 @@ interface Damage {
    */
   readonly path?: (from: number, to: number, port: number) => Partial<ProbeArrival> | null;
   readonly wireGuardPort?: number;
+  /** By node: the last stage of its own probe to the next node, of the previous node's probe, and of its DNS query. */
+  readonly stages?: Readonly<Record<number, Partial<Record<'out' | 'in' | 'dns', TraceStage>>>>;
+  /** The network of all those probes; by default the trial network. */
+  readonly network?: string;
+  readonly lookupError?: string;
 }
 
-function clusterOf(size: number, { facts, nodes, path, wireGuardPort }: Damage = {}): Observation {
+function trafficOf(n: number, size: number, { stages, network = '', lookupError = '' }: Damage) {
+  const [next, previous] = [(n % size) + 1, ((n + size - 2) % size) + 1];
+  const { traceDelivered: delivered, traceTunnelled: tunnelled } = TraceStage;
+  const own = { out: tunnelled, in: delivered, dns: delivered, ...stages?.[n] };
+  const isSent = (stages?.[previous]?.out ?? tunnelled) === tunnelled;
+  const source = `task${n}`;
+  return {
+    trialError: '',
+    omissions: [],
+    probes: [
+      newTrafficProbe({ network, source, destination: 'gateway', lookupError }),
+      newTrafficProbe({ network, source, destination: `task${next}`, nodeId: `id${next}` }),
+    ],
+    traces: [
+      { source, destination: 'gateway', stage: own.dns },
+      { source, destination: `task${next}`, stage: own.out },
+      ...(isSent ? [{ source: `task${previous}`, destination: source, stage: own.in }] : []),
+    ],
+  };
+}
+
+function clusterOf(size: number, damage: Damage = {}): Observation {
+  const { facts, nodes, path, wireGuardPort } = damage;
   const numbers = Array.from({ length: size }, (_, index) => index + 1);
   const arrivals = (to: number) =>
     numbers.flatMap((from) =>
@@ -75,6 +106,7 @@ function clusterOf(size: number, { facts, nodes, path, wireGuardPort }: Damage =
       },
       sent: { value: 1500 },
       received: { value: arrivals(n) },
+      traffic: { value: trafficOf(n, size, damage) },
       ...nodes?.[n],
     })),
   };
@@ -86,7 +118,12 @@ function findings(size: number, damage: Damage): string[] {
   );
 }
 
-const silent = { inspection: { error: 'gone' }, sent: { error: '-' }, received: { error: '-' } };
+const silent = {
+  inspection: { error: 'gone' },
+  sent: { error: '-' },
+  received: { error: '-' },
+  traffic: undefined,
+};
 const clockAt = (ms: number) => ({ receivedAtMs: nowMs + ms, answeredAtMs: nowMs + ms });
 const disk = (mebibytes: number) => ({
   disks: [newDiskFacts({ path: '/data', freeBytes: mebibytes * 2 ** 20 })],
@@ -112,6 +149,10 @@ test.for<[Partial<HostFacts>, string]>([
   [clockAt(-5000), 'warn clock n2: the clock is 5 s behind the other nodes'],
   [clockAt(7_200_000), 'fail clock n2: the clock is 7200 s ahead of the other nodes'],
   [{ missingPrograms: ['conntrack'] }, 'warn kernel n2: conntrack is not installed'],
+  [
+    { conntrack: { entries: 800, entriesMax: 1000 } },
+    'warn conntrack n2: over 80% of the 1000 conntrack entries',
+  ],
   [{ kernelError: 'too slow' }, 'skipped kernel n2: not checked: too slow'],
   [
     {
@@ -206,12 +247,92 @@ describe('paths', () => {
     ]);
   });
 
+  test('NAT is told from a firewall', () => {
+    const path = (from: number, to: number) => (from === 1 || to === 1 ? null : {});
+    const ports = (nodes: Damage['nodes'] & {}) =>
+      findings(2, { path, nodes }).filter((line) => line.includes('data-ports'));
+    const outside = { dataPathAddress: '203.0.113.1' };
+    expect(ports({ 1: { ...outside, sources: ['198.51.100.7'] } })).toEqual([
+      'fail data-ports n1: 4789/udp (VXLAN) does not arrive from n2: NAT changes the source address to 198.51.100.7',
+      'fail data-ports n2: 4789/udp (VXLAN) does not arrive from n1: one address is public and the other private, so NAT is the likely cause',
+    ]);
+    expect(
+      ports({ 1: { ...outside, sources: ['10.0.0.2'] }, 2: { sources: ['203.0.113.1'] } }),
+    ).toEqual([
+      'fail data-ports n1: 4789/udp (VXLAN) is blocked from n2',
+      'fail data-ports n2: 4789/udp (VXLAN) is blocked from n1',
+    ]);
+  });
+
   test('a node that could not send is not taken for blocked', () => {
     const nodes = { 1: { sent: { error: 'no socket' } } };
     expect(findings(2, { nodes, path: (from) => (from === 1 ? null : {}) })).toEqual([
       'skipped data-ports n1: not checked: no socket',
       'skipped mtu n1: not checked: no socket',
     ]);
+  });
+});
+
+describe("containers' traffic", () => {
+  const { traceUnseen, traceEntered, tracePastRaw, traceRouted } = TraceStage;
+  const ufw = { 2: { firewall: { ...firewall, frontend: 'ufw' } } };
+
+  test.for<[Damage, string]>([
+    [
+      { stages: { 2: { in: traceEntered } }, network: 'back' },
+      'fail overlay n2: packets from other nodes on back are dropped in the raw table',
+    ],
+    [
+      { stages: { 2: { in: traceRouted } } },
+      'fail overlay n2: packets from other nodes are blocked in FORWARD',
+    ],
+    [
+      { stages: { 2: { out: traceRouted } } },
+      'fail overlay n2: packets to other nodes are blocked in FORWARD',
+    ],
+    [
+      { stages: { 2: { in: tracePastRaw } } },
+      'fail overlay n2: packets from other nodes are not routed',
+    ],
+    [
+      { stages: { 2: { in: traceUnseen } } },
+      'fail overlay n2: packets from other nodes are lost in the tunnel',
+    ],
+    [
+      { stages: { 2: { out: traceUnseen } } },
+      'skipped overlay n2: not checked: the probes did not reach the bridge',
+    ],
+    [
+      { stages: { 2: { dns: traceRouted } }, facts: ufw },
+      'fail dns n2: DNS queries of containers are blocked in INPUT, probably by ufw',
+    ],
+    [
+      { stages: { 2: { dns: tracePastRaw } } },
+      'fail dns n2: DNS queries of containers are dropped or redirected before INPUT',
+    ],
+    [
+      { lookupError: 'ETIMEOUT', network: 'back' },
+      'fail dns n1,n2,n3: DNS queries of containers on back reach the server, but no name resolves (ETIMEOUT)',
+    ],
+  ])('the last stage of a probe names the node and the cause, %#', ([damage, line]) => {
+    expect(findings(3, damage)).toEqual([line]);
+  });
+
+  test('a node of an older release is not blamed, and neither is its successor', () => {
+    const damage = { facts: { 2: { tracesTraffic: false } }, nodes: { 2: { traffic: undefined } } };
+    expect(findings(3, damage)).toEqual([
+      'skipped overlay n2: not checked: the node runs an older release',
+      'skipped overlay n3: not checked: no other node could send probes to it',
+      'skipped dns n2: not checked: the node runs an older release',
+      'skipped conntrack n2: not checked: the node runs an older release',
+    ]);
+  });
+
+  test('probes to a node without the trial network do not count', () => {
+    const value = { trialError: 'no bridge', probes: [], omissions: [], traces: [] };
+    const lines = findings(3, { nodes: { 2: { traffic: { value } } } });
+    expect(lines).toContain('skipped overlay n2: not checked: no bridge');
+    expect(lines.filter((line) => !line.startsWith('skipped'))).toEqual([]);
   });
 });
 
