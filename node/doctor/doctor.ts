@@ -188,7 +188,7 @@ export class Doctor {
       async ({ node, start, sent }): Promise<[string, Attempt<Traffic>]> => {
         if (start.error !== undefined) return [node.id, start];
         const { probes, omissions } = sent.value ?? { probes: [], omissions: [sent.error] };
-        const traffic = await ask(node, probeStepMs, async (client, options) => {
+        const traffic = await ask(node, trafficStepMs, async (client, options) => {
           const { traces } = await client.collectTraffic(run, options);
           const { trialError } = start.value;
           const counted = probes.filter(({ network }) => network !== '' || trialError === '');

@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands, Program } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { EngineApi, EngineInfo } from '../../common/ports/engine-api.ts';
+import type { ImageStore } from '../../common/ports/image-store.ts';
 import type { Net } from '../../common/ports/net.ts';
 import { routedBridgePrefix, tunnelDevice, wireGuardPrefix } from '../../common/pure/data-plane.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
@@ -33,13 +34,13 @@ export const inspectionPartMs = 5000;
 const dialMs = 2500;
 
 /** The least time that the engine's disks get after a slow engine has named them. */
-const lateDiskMs = 1000;
+const lateDiskMs = 500;
 
 const optionalPrograms: readonly Program[] = ['conntrack', 'nsenter'];
 
 export interface InspectorParts {
   readonly commands: Commands;
-  readonly engine: Pick<EngineApi, 'info'>;
+  readonly engine: Pick<EngineApi, 'info'> & { readonly imageStore: Pick<ImageStore, 'disk'> };
   readonly disk: Pick<Disk, 'freeBytes'>;
   readonly net: Pick<Net, 'dial'>;
   readonly udp: UdpHost;
@@ -76,13 +77,13 @@ export class Inspector {
     const part = <Value>(work: (inner: AbortSignal) => Promise<Value>): Promise<Attempt<Value>> =>
       attempt({ clock, durationMs: inspectionPartMs, signal }, work);
     const asked = part((inner) => engine.info(inner));
-    const [dials, kernel, info, ownDisk, engineDisks, firewall, dataPlane, held, conntrack] =
+    const [dials, kernel, info, ownDisk, storage, firewall, dataPlane, held, conntrack] =
       await Promise.all([
         Promise.all(request.dial.map((address) => this.#dial(address, signal))),
         part((inner) => this.#kernel(inner)),
         asked,
         this.#disk(dataRoot, inspectionPartMs, signal),
-        asked.then(({ value }) => this.#engineDisks(value, endsAtMs, signal)),
+        asked.then(({ value }) => this.#storage(value, endsAtMs, signal)),
         part((inner) => this.#firewall(inner)),
         part(auditDataPlane),
         part((inner) => this.#isHeld(request.vxlanPort, inner)),
@@ -95,7 +96,8 @@ export class Inspector {
       dials,
       engineVersion: info.value?.ServerVersion ?? '',
       engineError: info.error ?? '',
-      disks: [{ ...ownDisk, dataRoot: true }, ...engineDisks],
+      disks: [{ ...ownDisk, dataRoot: true }, ...storage.disks],
+      imageStore: storage.imageStore,
       firewall: firewall.error === undefined ? firewall.value : newFirewallFacts(firewall),
       dataPlane: dataPlane.value,
       dataPlaneError: dataPlane.error ?? '',
@@ -137,14 +139,31 @@ export class Inspector {
     return entriesMax > 0 ? { entries, entriesMax } : undefined;
   }
 
-  async #engineDisks(
+  /** Only the containerd image store keeps images elsewhere than in the engine's root directory. */
+  async #storage(
     info: EngineInfo | undefined,
     endsAtMs: number,
     signal: AbortSignal,
-  ): Promise<DiskFacts[]> {
-    const durationMs = Math.max(lateDiskMs, endsAtMs - this.#parts.clock.nowMs());
-    const paths = [info?.DockerRootDir ?? ''].filter((path) => path !== '');
-    return await Promise.all(paths.map((path) => this.#disk(path, durationMs, signal)));
+  ): Promise<Pick<HostFacts, 'disks' | 'imageStore'>> {
+    const { clock, engine } = this.#parts;
+    const root = info?.DockerRootDir ?? '';
+    if (root === '') return { disks: [], imageStore: '' };
+    const leftMs = (): number => Math.max(lateDiskMs, endsAtMs - clock.nowMs());
+    const [ofRoot, { value, error }] = await Promise.all([
+      this.#disk(root, leftMs(), signal),
+      attempt({ clock, durationMs: leftMs(), signal }, (inner) => engine.imageStore.disk(inner)),
+    ]);
+    if (value === undefined) {
+      const unread = newDiskFacts({
+        error: `the directory of the engine's images: ${error ?? 'it is not visible'}`,
+      });
+      return { disks: ofRoot.error === '' ? [ofRoot, unread] : [ofRoot], imageStore: '' };
+    }
+    if (value.directory === root) return { disks: [ofRoot], imageStore: 'classic' };
+    return {
+      disks: [ofRoot, await this.#disk(value.directory, leftMs(), signal)],
+      imageStore: 'containerd',
+    };
   }
 
   async #disk(path: string, durationMs: number, signal: AbortSignal): Promise<DiskFacts> {

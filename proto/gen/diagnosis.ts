@@ -130,6 +130,8 @@ export interface HostFacts {
   readonly tracesTraffic: boolean;
   /** Absent when it cannot be read. */
   readonly conntrack: ConntrackFacts | undefined;
+  /** `classic` or `containerd`; empty when it is not known. */
+  readonly imageStore: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -157,6 +159,7 @@ export function newHostFacts(fields: Partial<HostFacts> = {}): HostFacts {
     locked: fields.locked ?? false,
     tracesTraffic: fields.tracesTraffic ?? false,
     conntrack: fields.conntrack,
+    imageStore: fields.imageStore ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -222,10 +225,11 @@ export function writeHostFacts(writer: Writer, value: HostFacts): void {
     writeConntrackFacts(writer, value.conntrack);
     writer.finish(mark);
   }
+  if (value.imageStore !== '') writer.string(370, value.imageStore);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45];
+const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45, 46];
 
 export function readHostFacts(reader: Reader): HostFacts {
   const value: Draft<HostFacts> = {
@@ -249,6 +253,7 @@ export function readHostFacts(reader: Reader): HostFacts {
     locked: false,
     tracesTraffic: false,
     conntrack: undefined,
+    imageStore: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -335,6 +340,9 @@ export function readHostFacts(reader: Reader): HostFacts {
         reader.leave(outerEnd);
         break;
       }
+      case 370:
+        value.imageStore = reader.string('imageStore');
+        break;
       default:
         unknown = reader.skip(tag, hostFactsFields, unknown);
     }
@@ -473,7 +481,7 @@ export interface DiskFacts {
   readonly path: string;
   readonly freeBytes: number;
   readonly error: string;
-  /** False for the engine's directory. */
+  /** False for the engine's directories. */
   readonly dataRoot: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

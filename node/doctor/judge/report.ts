@@ -9,11 +9,16 @@ import {
   judgeRules,
   judgeSubnets,
 } from './host-checks.ts';
+import { describeImageStores, judgeImageStores } from './image-stores.ts';
 import type { Finding, Observation } from './observation.ts';
 import { judgeDataPorts, judgeManagerPorts, judgeMtu } from './path-checks.ts';
 import { judgeDns, judgeOverlay } from './traffic-checks.ts';
 
-type Check = readonly [name: string, description: string, (seen: Observation) => Finding[]];
+type Check = readonly [
+  name: string,
+  description: string | ((seen: Observation) => string),
+  (seen: Observation) => Finding[],
+];
 
 const checks: readonly Check[] = [
   ['nodes', 'every node is ready and answers', judgeNodeStates],
@@ -29,6 +34,7 @@ const checks: readonly Check[] = [
   ['rules', 'routes and firewall rules are as they should be', judgeRules],
   ['proxy', 'the proxy runs where needed, and no published port is taken', judgeProxies],
   ['engine', 'the Docker Engine answers and is recent enough', judgeEngines],
+  ['images', describeImageStores, judgeImageStores],
   ['disk', 'there is free disk space', judgeDisks],
   ['certificates', 'node certificates are valid and renewed in time', judgeCertificates],
 ];
@@ -41,7 +47,8 @@ const statuses: readonly DoctorStatus[] = ['ok', 'skipped', 'warn', 'fail'];
  * first.
  */
 export function reportOf(seen: Observation): DoctorReport {
-  const judged = checks.map(([Name, Description, judge]): DoctorCheck => {
+  const judged = checks.map(([Name, text, judge]): DoctorCheck => {
+    const Description = typeof text === 'string' ? text : text(seen);
     const findings = grouped(judge(seen));
     return { Name, Description, Status: worstOf(findings), Findings: findings };
   });

@@ -91,9 +91,10 @@ function overlayFindings(group: readonly Loss[]): Finding[] {
 
 function overlayCause({ node, direction, stage }: Loss): [fate: string, fix: string] {
   if (stage === TraceStage.traceEntered) {
+    const device = direction === 'from' ? `${tunnelDevice}+` : bridges;
     return [
       'are dropped in the raw table',
-      'find the rule with "iptables -t raw -vnL PREROUTING". If it is the engine\'s, as after an upgrade from below 28.2, drain the node and remove its networks shoal_* with "docker network rm"',
+      `run "iptables -t raw -I PREROUTING -i ${device} -j ACCEPT" (an engine that was upgraded from below 28.2 has such rules), or find the rule with "nft list ruleset"`,
     ];
   }
   if (stage === TraceStage.traceRouted) {

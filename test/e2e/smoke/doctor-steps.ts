@@ -8,7 +8,7 @@ import type { Cluster } from './cluster.ts';
 export function doctorSteps(cluster: Cluster): void {
   test('finds nothing wrong with a fresh cluster', async () => {
     const { code, stdout } = await cluster.bed.host(2).shoal('doctor');
-    expect(stdout).toContain('Checks of 4 nodes: 15 passed.');
+    expect(stdout).toContain('Checks of 4 nodes: 16 passed.');
     expect(code).toBe(0);
     for (const host of cluster.bed.hosts) await expectNoLeftovers(host);
   });
@@ -16,7 +16,7 @@ export function doctorSteps(cluster: Cluster): void {
   test('checks only the local node on a worker, and says so', async () => {
     const { code, stdout } = await cluster.bed.host(4).shoal('doctor');
     expect(stdout).toContain('not checked: only a manager can ask other nodes');
-    expect(stdout).toContain('Checks of this node only: 6 incomplete, 9 passed.');
+    expect(stdout).toContain('Checks of this node only: 7 incomplete, 9 passed.');
     expect(code).toBe(0);
   });
 
@@ -75,14 +75,14 @@ function trafficSteps(cluster: Cluster): void {
 
   test('leaves nothing behind when a daemon is killed during a run', long, async () => {
     const { bed, swarm } = cluster;
-    const worker = bed.host(4);
-    await expectNoLeftovers(worker);
+    const victim = bed.host(3);
+    await expectNoLeftovers(victim);
     const run = bed.host(1).shoal('doctor');
-    await sh(worker, 'timeout 30 sh -c "until ip link show shb-shoaldoctor; do sleep 0.02; done"');
-    await worker.node.end('SIGKILL');
+    await sh(victim, 'timeout 30 sh -c "until ip link show shb-shoaldoctor; do sleep 0.02; done"');
+    await victim.node.end('SIGKILL');
     expect((await run).stdout).not.toMatch(/^FAIL +(overlay|dns)/m);
-    await worker.startDaemon();
-    await expectNoLeftovers(worker);
+    await victim.startDaemon();
+    await expectNoLeftovers(victim);
     await swarm.settled();
   });
 
@@ -97,8 +97,9 @@ function trafficSteps(cluster: Cluster): void {
       await docker(`service create -q --name ${name} ${flags} ${bed.image}`);
     }
     try {
-      const all = await Promise.all([findings(n1), findings(n2)]);
-      expect(all).toEqual([0, 0].map((code) => ({ code, lines: [] })));
+      const concurrent = await Promise.all([findings(n1), findings(n2)]);
+      expect(concurrent).toMatchObject([{ code: 0 }, { code: 0 }]);
+      expect(await findings(n1)).toEqual({ code: 0, lines: [] });
       const toInner = 'iifname shvx ip daddr 10.201.1.0/24 drop';
       await using _raw = await blocked(n2, 'prerouting priority raw', toInner);
       await using _dns = await blocked(

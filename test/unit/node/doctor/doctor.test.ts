@@ -1,4 +1,5 @@
 /** Whole runs of the doctor on a virtual clock, over the model of the kernel. */
+import type { EngineInfo } from '../../../../common/ports/engine-api.ts';
 import { Recordings } from '../../../../node/doctor/recordings.ts';
 import { TrafficProber } from '../../../../node/doctor/traffic-prober.ts';
 import { expect, test } from 'vitest';
@@ -7,7 +8,7 @@ import type { ClusterApi } from '../../../../common/ports/cluster-api.ts';
 import type { NodeFacts } from '../../../../common/ports/node-control.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { Doctor } from '../../../../node/doctor/doctor.ts';
-import { Inspector } from '../../../../node/doctor/inspector.ts';
+import { Inspector, type InspectorParts } from '../../../../node/doctor/inspector.ts';
 import { localDiagnosis } from '../../../../node/doctor/local-diagnosis.ts';
 import { PathProber } from '../../../../node/doctor/path-prober.ts';
 import { newHostFacts } from '../../../../proto/gen/diagnosis.ts';
@@ -27,7 +28,11 @@ const hang = () => new Promise<never>(() => undefined);
 const signal = new AbortController().signal;
 
 /** Runs the doctor on a host without `nft`, while the engine and all other hosts hang. */
-async function run(facts: Partial<NodeFacts>, api: object = {}) {
+async function run(
+  facts: Partial<NodeFacts>,
+  api: object = {},
+  engine: InspectorParts['engine'] = { info: hang, imageStore: { disk: hang } },
+) {
   const clock = new VirtualClock();
   const commands = new FakeKernel({ address: '10.0.0.1' });
   commands.missing.add('nft');
@@ -39,9 +44,9 @@ async function run(facts: Partial<NodeFacts>, api: object = {}) {
   await using traffic = new TrafficProber({ ...host, ...idle, recordings });
   const inspector = new Inspector({
     ...host,
-    engine: { info: hang },
+    engine,
     net: { dial: hang },
-    disk: { freeBytes: () => clock.sleep(3000, signal).then(() => 2 ** 20) },
+    disk: { freeBytes: () => clock.sleep(2000, signal).then(() => 2 ** 20) },
     dataRoot: '/data',
     status: () => newHostFacts(),
     auditDataPlane: hang,
@@ -100,9 +105,22 @@ test('a missing nft is named with its node and its package, also outside a swarm
   expect(report).toMatchObject({ Status: 'fail', Scope: 'node' });
 });
 
-test('a disk that takes seconds to answer is still checked', async () => {
-  const { of } = await run({ swarmState: 'inactive' });
-  expect(of('disk')?.[0]?.Message).toBe('less than 80 MiB is free at /data');
+test("disks that take seconds to answer are checked, containerd's among them", async () => {
+  const { of } = await run(
+    { swarmState: 'inactive' },
+    {},
+    {
+      info: () => Promise.resolve({ DockerRootDir: '/var/lib/docker' } as EngineInfo),
+      imageStore: {
+        disk: () => Promise.resolve({ directory: '/var/lib/containerd', usedPercent: 100 }),
+      },
+    },
+  );
+  expect(of('disk')?.map(({ Message }) => Message)).toEqual(
+    ['/data', '/var/lib/docker', '/var/lib/containerd'].map(
+      (path) => `less than 80 MiB is free at ${path}`,
+    ),
+  );
 });
 
 test('a run ends in time when nodes hang, and names an old one', async () => {

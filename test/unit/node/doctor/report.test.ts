@@ -31,6 +31,7 @@ const healthy = newHostFacts({
   engineVersion: '20.10.24+dfsg1',
   firewall,
   tracesTraffic: true,
+  imageStore: 'classic',
   conntrack: { entries: 799, entriesMax: 1000 },
   dataPlane: newDataPlaneFacts(),
   proxy: newProxyFacts(),
@@ -203,6 +204,22 @@ test.for<[Partial<HostFacts>, string[]]>([
   [{ dataPlane: undefined, dataPlaneError: 'too slow' }, ['skipped subnets', 'skipped rules']],
 ])('a part that was not read passes no check that needs it, %#', ([facts, starts]) => {
   expect(findings(3, { facts: { 2: facts } }).map((line) => line.split(' n2')[0])).toEqual(starts);
+});
+
+test('mixed image stores are named, and are a warning only on a node of an older release', () => {
+  const containerd = { imageStore: 'containerd' };
+  const images = (facts: Damage['facts'] & {}) =>
+    reportOf(clusterOf(3, { facts })).Checks.find(({ Name }) => Name === 'images');
+  expect(images({ 2: containerd })).toMatchObject({
+    Status: 'ok',
+    Description: expect.stringContaining('classic on n1, n3; containerd on n2'),
+  });
+  const old = { tracesTraffic: false, imageStore: '' };
+  expect(images({ 3: old })?.Status).toBe('ok');
+  expect(images({ 2: containerd, 3: old })?.Findings).toMatchObject([
+    { Status: 'warn', Nodes: ['n3'] },
+  ]);
+  expect(images({ 3: { ...old, engineVersion: '29.0.1' } })?.Status).toBe('warn');
 });
 
 describe('clocks', () => {
