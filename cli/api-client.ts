@@ -188,7 +188,7 @@ export class ApiClient implements DaemonApi, Disposable {
     }
     if (['ENOENT', 'ECONNREFUSED', 'ENOTSOCK', 'EPROTOTYPE'].includes(code)) {
       return new CliError(
-        `cannot connect to the Shoal daemon at ${this.#host}. Is it running? Start it with: shoal daemon`,
+        `cannot connect to the Shoal daemon at ${this.#host}. Start it with "systemctl start shoal", and see "journalctl -u shoal" if that fails. Without the systemd unit, run "shoal daemon"`,
         undefined,
         error,
       );

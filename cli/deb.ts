@@ -125,6 +125,7 @@ async function addHostFiles(tree: string, root: string): Promise<void> {
   const read = (path: string): Promise<Uint8Array> => fs.readFile(paths.join(root, path));
   const files = {
     'lib/systemd/system/shoal.service': await read('deploy/systemd/shoal.service'),
+    'usr/lib/sysctl.d/99-zz-shoal.conf': await read('deploy/systemd/shoal.sysctl'),
     'etc/default/shoal': await read('deploy/systemd/shoal.default'),
     [`${docs}/copyright`]: await read('LICENSE'),
     'usr/share/bash-completion/completions/shoal': completionScript('bash'),

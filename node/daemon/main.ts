@@ -1,3 +1,4 @@
+import { ActivationGuard } from '../../common/platform/engine/activation-guard.ts';
 import { writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 
@@ -34,6 +35,7 @@ import { loadEventBroker } from './event-broker.ts';
 import { GrpcNets } from './grpc-nets.ts';
 import { daemonMetrics } from './metrics.ts';
 import { Node } from './node.ts';
+import { notifyReady } from './notify-ready.ts';
 import { productInfo } from './product-info.ts';
 import { StopSignals } from './stop-signals.ts';
 import { serveRemoteApi } from './remote-api.ts';
@@ -94,6 +96,7 @@ function newProxyClient(
   const spawner = new ProxyProcess(directory, version);
   const proxy = new ProxyClient({
     ...parts,
+    random: parts.random.fork('proxy'),
     metrics,
     spawner,
     socketPath: spawner.files.socket,
@@ -138,20 +141,19 @@ async function serve(
   log: Log,
   stop: StopSignals,
 ): Promise<void> {
-  const entropy = new NodeEntropy();
-  const clock = new NodeClock();
+  const [entropy, clock] = [new NodeEntropy(), new NodeClock()];
   const random = seededRandom(Buffer.from(entropy.bytes(6)).readUIntBE(0, 6));
   const [net, disk] = [new NodeNet(), new NodeDisk()];
   await using root = await DataRoot.open(config.dataRoot);
   const counted = new PrometheusMetrics();
-  const proxyParts = { net, clock, random: random.fork('proxy'), log };
-  const proxy = newProxyClient(root.paths.proxy, proxyParts, counted);
-  await using engine = new EngineClient(config.engineSocket);
+  const proxy = newProxyClient(root.paths.proxy, { net, clock, random, log }, counted);
+  const guard = new ActivationGuard(config.engineSocket);
+  await using engine = new EngineClient(config.engineSocket, guard);
   const room = new DiskWatch({ disk, clock, log, path: root.path });
   const commands = new ProcessCommands(process.env['PATH']);
   const shared = { ...config, disk, engine, commands, publishedPorts: proxy, clock, random, log };
   await using doctor = wireDoctor({ ...shared, net, dataRoot: root.path, node: () => node });
-  const engineSocket = new EngineSocket(config.engineSocket);
+  const engineSocket = new EngineSocket(config.engineSocket, guard);
   await using node: Node = new Node({
     ...shared,
     version,
@@ -198,6 +200,7 @@ async function serve(
   await using _remote = await serveRemoteApi(config, { ...served, control: node, clock }, group);
   await serveMetrics(metrics, config, log);
   log.at('info', 'the API is served', { socket: config.hostSocket, pid: process.pid, version });
+  notifyReady(log);
   // A stop signal also interrupts startup, where a manager may wait for its log or a worker for a
   // manager.
   await Promise.race([node.start().finally(resumed.resolve), stop.requested]);

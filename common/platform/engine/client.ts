@@ -25,6 +25,7 @@ import type {
 import { ShoalError, isShoalError } from '../../pure/errors.ts';
 import { splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
+import type { ActivationGuard } from './activation-guard.ts';
 import {
   isOlder,
   negotiateVersion,
@@ -75,8 +76,8 @@ export class EngineClient implements EngineApi, AsyncDisposable {
   #apiVersion: string | undefined;
 
   /** @param socketPath path of the socket, without `unix://`. Connects when first used. */
-  constructor(socketPath: string) {
-    this.#transport = new EngineTransport(socketPath);
+  constructor(socketPath: string, guard?: ActivationGuard) {
+    this.#transport = new EngineTransport(socketPath, guard);
     this.connection = { transport: this.#transport, socketPath };
     this.images = new EngineImageClient(this.#transport);
     this.imageStore = new ImageStoreClient(this.#transport);

@@ -72,7 +72,7 @@ function textsOf(value: unknown): string[] {
 }
 
 /** A process may end at any time, and the configuration file is optional. */
-function attempt<Value>(read: () => Value): Value | undefined {
+export function attempt<Value>(read: () => Value): Value | undefined {
   try {
     return read();
   } catch {

@@ -1,9 +1,10 @@
 import { Readable } from 'node:stream';
-import { Pool, type Dispatcher } from 'undici';
+import { buildConnector, Pool, type Dispatcher } from 'undici';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { withDeadline } from '../../run/deadline.ts';
 import { NodeClock } from '../clock.ts';
+import type { ActivationGuard } from './activation-guard.ts';
 import { member, parseEngineJson } from './parse.ts';
 
 /** Engine connections for long requests: container stops and image pulls. */
@@ -57,10 +58,16 @@ type Response = Dispatcher.ResponseData;
 export class EngineTransport implements AsyncDisposable {
   readonly #pools: Readonly<Record<EngineCall['pool'], Pool>>;
 
-  constructor(socketPath: string) {
+  constructor(socketPath: string, guard?: ActivationGuard) {
+    const dial = buildConnector({ socketPath });
+    const connect: typeof dial = (options, done) => {
+      const refusal = guard?.refusal();
+      if (refusal === undefined) dial(options, done);
+      else queueMicrotask(() => done(refusal, null));
+    };
     const open = (connections: number): Pool =>
       new Pool('http://engine', {
-        socketPath,
+        connect,
         connections,
         pipelining: 1,
         headersTimeout: 0,

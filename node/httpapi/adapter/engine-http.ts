@@ -1,4 +1,5 @@
 import * as http from 'node:http';
+import { Duplex } from 'node:stream';
 
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { EngineConnection } from './engine-connection.ts';
@@ -42,6 +43,11 @@ export interface EngineCallOptions {
   readonly signal?: AbortSignal;
 }
 
+interface EngineGuard {
+  /** The error of a request that must not connect, because that would start a stopped engine. */
+  refusal(): Error | undefined;
+}
+
 /** HTTP client for the local Docker Engine's unix socket. */
 export class EngineSocket implements EngineHttp {
   readonly socketPath: string;
@@ -56,10 +62,12 @@ export class EngineSocket implements EngineHttp {
     scheduling: 'lifo',
     timeout: apiEngineIdleMs,
   });
+  readonly #guard: EngineGuard | undefined;
   #apiVersion: string | undefined;
 
-  constructor(socketPath: string) {
+  constructor(socketPath: string, guard?: EngineGuard) {
     this.socketPath = socketPath;
+    this.#guard = guard;
   }
 
   apiVersion(): string | undefined {
@@ -77,6 +85,16 @@ export class EngineSocket implements EngineHttp {
    */
   open(call: EngineCallOptions, isRetry = false): http.ClientRequest {
     const { hasBody, ...options } = call;
+    const refusal = this.#guard?.refusal();
+    if (refusal !== undefined) {
+      return http.request({
+        ...options,
+        createConnection: (_, done) => {
+          done(refusal, new Duplex());
+          return undefined;
+        },
+      });
+    }
     const isPooled = !isRetry && !hasBody && isReading(call.method);
     const agent = isPooled ? this.#pool : this.#oneCall;
     return http.request({ socketPath: this.socketPath, agent, maxHeaderSize, ...options });

@@ -362,7 +362,7 @@ describe('failures', () => {
     expect(await shoal('-H', 'unix:///nowhere/shoal.sock', 'service', 'ls')).toEqual({
       code: 1,
       out: '',
-      err: 'cannot connect to the Shoal daemon at unix:///nowhere/shoal.sock. Is it running? Start it with: shoal daemon\n',
+      err: 'cannot connect to the Shoal daemon at unix:///nowhere/shoal.sock. Start it with "systemctl start shoal", and see "journalctl -u shoal" if that fails. Without the systemd unit, run "shoal daemon"\n',
     });
   });
 

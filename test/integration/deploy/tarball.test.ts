@@ -46,6 +46,7 @@ test('the tarball holds the built programs, which load without any other package
     'deploy/monitoring/prometheus.yml',
     'deploy/systemd/shoal.default',
     'deploy/systemd/shoal.service',
+    'deploy/systemd/shoal.sysctl',
     'package.json',
   ]);
 
