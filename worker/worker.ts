@@ -75,6 +75,7 @@ export interface WorkerParts extends VolumePorts {
   /** Without it, the node removes no images. */
   readonly imageStore?: ImageStore | undefined;
   readonly commands: Commands;
+  readonly hostFiles?: NodeNetworksParts['hostFiles'];
   /**
    * Sockets for peer probing. Without them the node neither probes other nodes nor exchanges
    * liveness reports with them.

@@ -2,7 +2,9 @@
 export type Program =
   | 'bridge'
   | 'conntrack'
+  | 'firewall-cmd'
   | 'ip'
+  | 'ip6tables'
   | 'iptables'
   | 'modprobe'
   | 'nft'

@@ -20,6 +20,7 @@ import type { EventBroker } from '../../manager/events/port.ts';
 import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
+import { NodeHostFiles } from '../../worker/network/kernel/node-host-files.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
 import type { VolumePorts } from '../../worker/volumes/node-volumes.ts';
@@ -125,6 +126,7 @@ export async function startHostWorker(
     imageStore: engine.imageStore,
     ...hostVolumePorts(parts),
     commands: parts.commands,
+    hostFiles: new NodeHostFiles(),
     peerSockets: new NodePeerSockets(),
     metrics: parts.metrics,
     publishedPorts: parts.publishedPorts,

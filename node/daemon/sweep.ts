@@ -7,6 +7,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
 import { Bridges } from '../../worker/network/bridges.ts';
 import { WireGuardDevices } from '../../worker/network/encryption/wireguard-devices.ts';
+import { FirewallTools } from '../../worker/network/firewall/firewall-tools.ts';
 import { removeKernelState } from '../../worker/network/kernel-removal.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
@@ -45,10 +46,25 @@ export async function sweepNode(
   try {
     await new WireGuardDevices(commands, nodeId).remove(signal);
     await removeKernelState(new KernelTools(commands), nodeId, signal);
+    await closeFirewall(parts, signal);
   } catch (error) {
     // Ignore the failure on a node that lacks root or the network tools: it never created kernel
     // state.
     if (!isShoalError(error) || (await probeOverlay(commands, signal)) === '') throw error;
+  }
+}
+
+/** A broken firewall does not keep the node from leaving. */
+async function closeFirewall({ commands, log }: SweepParts, signal: AbortSignal): Promise<void> {
+  // A table that is still there belongs to another node in this namespace, which needs the rules.
+  if (await new KernelTools(commands).hasTable(signal)) return;
+  const tools = new FirewallTools(commands);
+  try {
+    await tools.writeUfw(undefined, signal);
+    await tools.writeFirewalld(undefined, signal);
+  } catch (error) {
+    if (!isShoalError(error) || signal.aborted) throw error;
+    log.at('warn', "cannot remove Shoal's rules from the host firewall", { error });
   }
 }
 

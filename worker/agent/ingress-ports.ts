@@ -9,6 +9,7 @@ import type { RouteSettings } from '../../proto/gen/specs.ts';
 import type { NodeNetworks } from '../network/node-networks.ts';
 import { Serial } from '../network/serial.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
+import { openPorts } from '../dataplane/firewall/openings.ts';
 import { boundPorts, proxyShare, type ReservedPort } from '../dataplane/proxy-share.ts';
 import type { EndpointServer } from './port-sink.ts';
 
@@ -19,7 +20,10 @@ export interface IngressPortsParts {
   readonly nodeId: string;
   readonly hostname: string;
   readonly proxy: Pick<PublishedPorts, 'apply' | 'drained' | 'status'>;
-  readonly kernel: Pick<NodeNetworks, 'whenStarted' | 'hasRoute' | 'setBoundPorts' | 'drained'>;
+  readonly kernel: Pick<
+    NodeNetworks,
+    'whenStarted' | 'hasRoute' | 'setBoundPorts' | 'setOpenPorts' | 'drained'
+  >;
   readonly reservedPorts: () => readonly ReservedPort[];
   readonly clock: Clock;
   readonly log: Log;
@@ -139,6 +143,7 @@ export class IngressPorts implements EndpointServer {
     this.#confirmedHttp = http;
     this.#sent = { unreachable: unreachable.join(), failures: JSON.stringify(failures) };
     this.#noteFailures([...refused, ...failures]);
+    kernel.setOpenPorts(openPorts(sets, http, failures));
     await kernel.setBoundPorts(boundPorts(sets, failures), signal);
   }
 

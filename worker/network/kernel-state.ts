@@ -329,7 +329,8 @@ export class KernelState {
     const actual = await tools.sysctls([bridgeNetfilterSetting, ...planned.keys()], signal);
     if (!actual.has(bridgeNetfilterSetting))
       await tools.output('modprobe', ['br_netfilter'], signal);
-    const wrong = [...planned].filter(([name, value]) => actual.get(name) !== value);
+    // A kernel without IPv6 lacks its settings.
+    const wrong = [...planned].filter(([name, value]) => (actual.get(name) ?? value) !== value);
     const assignments = wrong.map(([name, value]) => `${name}=${value}`);
     // `-e` ignores unknown keys, because the engine may have removed a bridge in the meantime.
     if (wrong.length > 0) await tools.output('sysctl', ['-e', '-w', ...assignments], signal);

@@ -17,8 +17,11 @@ import { trustRuleListing } from '../dataplane/kernel/trust-rule.ts';
 /** Typed calls of `ip`, `bridge`, `nft`, `iptables` and `sysctl`. Each throws a `ShoalError` with the program's message when it fails. */
 export class KernelTools {
   readonly #commands: Commands;
+  readonly #iptablesListed: ((listing: string) => void) | undefined;
 
-  constructor(commands: Commands) {
+  /** @param iptablesListed called with each output of `iptables -S` */
+  constructor(commands: Commands, iptablesListed?: (listing: string) => void) {
+    this.#iptablesListed = iptablesListed;
     this.#commands = commands;
   }
 
@@ -44,7 +47,7 @@ export class KernelTools {
   }
 
   async replyRules(signal: AbortSignal): Promise<Entry[]> {
-    return readReplyRules(await this.output('ip', ['-j', '-4', 'rule', 'show'], signal));
+    return readReplyRules(await this.output('ip', ['-j', '-d', '-4', 'rule', 'show'], signal));
   }
 
   /**
@@ -102,7 +105,9 @@ export class KernelTools {
   }
 
   async iptables(args: readonly string[], signal: AbortSignal): Promise<string> {
-    return await this.output('iptables', ['-w', '5', ...args], signal);
+    const output = await this.output('iptables', ['-w', '5', ...args], signal);
+    if (args.join(' ') === '-S') this.#iptablesListed?.(output);
+    return output;
   }
 
   /** Runs the lines, if there are any, in one process. For `nft` they are one transaction. */

@@ -5,6 +5,7 @@ import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { noMetrics, type Metrics } from '../../common/ports/metrics.ts';
 import type { NetworkSink } from '../../common/ports/network-sink.ts';
+import { defaultDataPathPort } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { isEncrypted } from '../../common/pure/network-kinds.ts';
@@ -19,7 +20,8 @@ import type {
   NodeNetwork,
   Topology,
 } from '../../proto/gen/dispatcher.ts';
-import { overlayMtu, routedBridgeName } from '../dataplane/kernel/node-plan.ts';
+import type { OpenPort } from '../dataplane/firewall/openings.ts';
+import { overlayMtu, routedBridgeName, type NodePlan } from '../dataplane/kernel/node-plan.ts';
 import { backendAddresses } from '../dataplane/kernel/desired-entries.ts';
 import { usesIngress } from '../dataplane/uses-ingress.ts';
 import { engineName, type Bridge } from './bridge-body.ts';
@@ -28,11 +30,14 @@ import { Bridges } from './bridges.ts';
 import { kernelConnections } from './connection-metrics.ts';
 import { pendingRepairs } from './dry-run.ts';
 import { Encryption, type EncryptionStatus } from './encryption/encryption.ts';
+import { HostFirewall } from './firewall/host-firewall.ts';
 import { Flows } from './flows.ts';
+import type { HostFiles } from './host-files.ts';
 import { KernelState, type KernelStateParts } from './kernel-state.ts';
 import { KernelTools } from './kernel-tools.ts';
 import { repairCounter, type CountRepairs } from './metrics.ts';
 import { probeOverlay } from './probe.ts';
+import { keepReversePathLoose } from './reverse-path-watch.ts';
 import { StaleState } from './stale-state.ts';
 import type { SubnetGuard } from './subnet-guard.ts';
 import { bridgeSpareMs, networkRulesCheckMs } from './limits.ts';
@@ -45,6 +50,7 @@ export interface NodeNetworksParts {
   readonly nodeId: string;
   readonly engine: EngineApi;
   readonly commands: Commands;
+  readonly hostFiles?: HostFiles | undefined;
   readonly disk: Disk;
   /** The worker's directory under the data root. */
   readonly directory: string;
@@ -71,6 +77,8 @@ export class NodeNetworks implements NetworkSink {
   readonly #kernel: KernelState;
   readonly #stale: StaleState;
   readonly #encryption: Encryption;
+  readonly #firewall: HostFirewall;
+  readonly #countRepairs: CountRepairs;
   readonly #making = new SingleFlight<void>();
   /** Ids of the networks whose bridge and kernel state are known to be set up. */
   readonly #ready = new Set<string>();
@@ -80,6 +88,7 @@ export class NodeNetworks implements NetworkSink {
   readonly #sets = new Map<string, EndpointSet>();
   readonly #firstUpdate = Promise.withResolvers<void>();
   #topology: Topology | undefined;
+  #openPorts: readonly OpenPort[] | undefined;
   #hasUpdate = false;
   #running: AbortSignal | undefined;
   #overlayError = 'the host has not been probed yet';
@@ -91,9 +100,11 @@ export class NodeNetworks implements NetworkSink {
 
   constructor(parts: NodeNetworksParts) {
     const { nodeId, engine, commands, clock, log } = parts;
-    const tools = new KernelTools(commands);
+    const tools = new KernelTools(commands, (listing) => this.#firewall.iptablesListed(listing));
     const countRepairs = repairCounter(parts.metrics ?? noMetrics);
     this.#parts = parts;
+    this.#countRepairs = countRepairs;
+    this.#firewall = this.#newFirewall();
     this.#bridges = new Bridges(engine, nodeId, (network) => parts.guard.refusal(network));
     this.#bridgeReconciler = new BridgeReconciler({
       nodeId,
@@ -169,6 +180,7 @@ export class NodeNetworks implements NetworkSink {
     const warnings = [
       ...this.#parts.guard.warnings,
       ...this.#untrusting.map(untrustingWarning),
+      ...this.#firewall.warnings,
       ...(isWanted ? this.#encryption.warnings : []),
     ];
     if (!this.#isCapable)
@@ -228,6 +240,13 @@ export class NodeNetworks implements NetworkSink {
     group.spawn('WireGuard', (inner) => this.#encryption.run(inner));
     group.spawn('network reconciliation', (inner) => this.#keepReconciling(inner));
     group.spawn('rules check', (inner) => this.#keepCheckingRules(inner));
+    group.spawn('host firewall', (inner) => this.#firewall.run(inner));
+    const { hostFiles: files, clock, commands } = this.#parts;
+    if (files !== undefined) {
+      const plan = (): NodePlan | undefined => this.#kernel.plan;
+      const parts = { files, clock, plan, commands, countRepairs: this.#countRepairs };
+      group.spawn('reverse-path filter', (inner) => keepReversePathLoose(parts, inner));
+    }
     await group.settle();
   }
 
@@ -274,6 +293,12 @@ export class NodeNetworks implements NetworkSink {
     await this.#kernel.update(changed, signal).catch((error: unknown) => {
       this.#repairLater(error, signal);
     });
+  }
+
+  /** Opens these ports of the proxy in ufw or firewalld, and closes the others, in the background. */
+  setOpenPorts(ports: readonly OpenPort[]): void {
+    this.#openPorts = ports;
+    this.#firewall.openingsChanged();
   }
 
   /**
@@ -386,6 +411,18 @@ export class NodeNetworks implements NetworkSink {
       while (await flows.hasConnections(address, signal))
         await clock.sleep(limits.connectionPollMs, signal);
     }
+  }
+
+  #newFirewall(): HostFirewall {
+    return new HostFirewall({
+      ...this.#parts,
+      files: this.#parts.hostFiles,
+      warningsChanged: this.#parts.statusChanged,
+      openings: () => {
+        const dataPathPort = this.#topology?.dataPathPort || defaultDataPathPort;
+        return this.#openPorts && { dataPathPort, ports: this.#openPorts };
+      },
+    });
   }
 
   #newEncryption(countRepairs: CountRepairs): Encryption {

@@ -57,7 +57,7 @@ export function readRoutes(output: string): Entry[] {
   });
 }
 
-/** Reads the node's own rules from the JSON output of `ip rule show`. */
+/** Reads the node's own rules from the JSON output of `ip -d rule show`. */
 export function readReplyRules(output: string): Entry[] {
   return listAt(parseOutput(output))
     .filter((rule) => isReplyTable(textAt(rule, 'table')))
@@ -65,7 +65,7 @@ export function readReplyRules(output: string): Entry[] {
       entry(
         'reply_rule',
         textAt(rule, 'table'),
-        `${textAt(rule, 'fwmark')}/${textAt(rule, 'fwmask')}`,
+        `${textAt(rule, 'fwmark')}/${textAt(rule, 'fwmask')} protocol ${textAt(rule, 'protocol')}`,
       ),
     );
 }

@@ -35,7 +35,11 @@ export function hairpinLines(plan: NodePlan, links: readonly Link[]): string[] {
 /** The sysctls that the node's network plan requires, by name. */
 export function plannedSysctls({ tunnel, networks }: NodePlan): Map<string, string> {
   const settings = new Map<string, string>();
-  if (tunnel !== undefined) settings.set(`net.ipv4.conf.${tunnelDevice}.rp_filter`, '2');
+  if (tunnel !== undefined) {
+    settings.set(`net.ipv4.conf.${tunnelDevice}.rp_filter`, '2');
+    // firewalld trusts the device, and Shoal's table filters only IPv4.
+    settings.set(`net.ipv6.conf.${tunnelDevice}.disable_ipv6`, '1');
+  }
   for (const { bridge } of networks.values()) {
     settings.set(`net.ipv4.conf.${bridge}.proxy_arp`, '1');
     settings.set(`net.ipv4.neigh.${bridge}.proxy_delay`, '0');
@@ -50,9 +54,10 @@ export function routeLines(changes: readonly Change[]): string[] {
     const device = `dev ${collection === 'encrypted_route' ? encryptedTunnelDevice : tunnelDevice}`;
     if (collection === 'reply_rule') {
       const rule = `pref ${replyRulePriority} table ${key}`;
+      // The new rule comes first, so that no reply misses both. `rule del` takes the older one.
       return [
-        ...(before === undefined ? [] : [`rule del ${rule}`]),
         ...(after === undefined ? [] : [`rule add ${rule} fwmark ${after}`]),
+        ...(before === undefined ? [] : [`rule del ${rule}`]),
       ];
     }
     if (collection === 'reply_route') {

@@ -27,7 +27,12 @@ export const encryptionChains: readonly { name: string; hook: string; rules: str
   {
     name: 'encrypted_input',
     hook: 'type filter hook input priority -10;',
-    rules: [`${innerVxlan} iifname != ${wireGuard} drop`],
+    rules: [
+      `${innerVxlan} iifname != ${wireGuard} drop`,
+      // firewalld trusts the WireGuard device, which must carry nothing else to the host.
+      `${innerVxlan} accept`,
+      `iifname ${wireGuard} meta l4proto != icmp ct state new drop`,
+    ],
   },
   {
     name: 'encrypted_postrouting',

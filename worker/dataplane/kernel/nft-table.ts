@@ -7,6 +7,7 @@ import {
   peerReportAddress,
   routedBridgePrefix,
   tunnelDevice,
+  wireGuardPrefix,
 } from '../../../common/pure/data-plane.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { NftCollection } from './entries.ts';
@@ -167,6 +168,7 @@ const forwardChains: readonly NftChain[] = [
       // Drop VXLAN packets that a container sends to a node. After masquerading they would look
       // like this node's own.
       `${foreignVxlan} ip daddr @nodes drop`,
+      `iifname "${wireGuardPrefix}*" drop`,
       // As in swarm mode, `--dport` in DOCKER-USER must match the published port. The packet carries it until `task_port`.
       ...setPort('ct original proto-dst'),
       ...[bridge, tunnel].flatMap((device) => [
@@ -223,6 +225,8 @@ const hostChains: readonly NftChain[] = [
       `iifname ${bridge} ip daddr @tunnels ${tcpOrUdp} th dport ${dnsPort} ct status dnat accept`,
       `ip daddr @tunnels ${tcpOrUdp} th dport ${dnsPort} drop`,
       `iifname ${bridge} ip saddr @internal ct state new drop`,
+      // firewalld trusts the tunnel, which must not become a way around it to the host's own ports.
+      `iifname ${tunnel} meta l4proto != icmp ct state new drop`,
       `ct state new ${notLoopback} ${port} @closed_ports fib daddr type local goto refuse`,
     ],
   },

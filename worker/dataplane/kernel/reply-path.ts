@@ -30,7 +30,12 @@ export function replyEntries(tunnelAddress: string, mac: string): Entry[] {
   return [
     entry('peer_zones', mac, String(mark)),
     entry('peer_marks', mac, String(mark)),
-    entry('reply_rule', table, `0x${mark.toString(16)}/0x${replyMask.toString(16)}`),
+    // When systemd-networkd starts, it deletes the rules of every other protocol.
+    entry(
+      'reply_rule',
+      table,
+      `0x${mark.toString(16)}/0x${replyMask.toString(16)} protocol kernel`,
+    ),
     entry('reply_route', table, tunnelAddress),
   ];
 }

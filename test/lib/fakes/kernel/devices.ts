@@ -56,10 +56,10 @@ export class FakeDevices {
   /** The gateway of the default route, by routing table. */
   readonly replyRoutes: Map<string, string> = new Map();
   /**
-   * The firewall mark of each policy routing rule, by routing table. The rules outlive the VXLAN
-   * device.
+   * The policy routing rules of each routing table, oldest first, as `MARK/MASK PROTOCOL`. The rules
+   * outlive the VXLAN device.
    */
-  readonly rules: Map<string, string> = new Map();
+  readonly rules: Map<string, string[]> = new Map();
   readonly neighbours: Map<string, string> = new Map();
   readonly fdb: Map<string, string> = new Map();
   readonly #networks: () => readonly FakeNetwork[];
@@ -106,7 +106,8 @@ export class FakeDevices {
     const after = (word: string): string | undefined =>
       words.includes(word) ? words[words.indexOf(word) + 1] : undefined;
     if (object === 'link' && verb === 'add') return this.#add(key, after);
-    if (object === 'rule') return this.#changeRule(after('table') ?? '', after('fwmark'));
+    if (object === 'rule')
+      return this.#changeRule(after('table') ?? '', after('fwmark'), after('protocol'));
     const link = this.find(after('dev') ?? '');
     if (object === 'link' && verb === 'del') return this.#delete(link);
     if (object === 'link' && verb === 'set') return set(link, words, after);
@@ -122,11 +123,13 @@ export class FakeDevices {
     else if (!table.delete(row)) throw new Refusal('No such process');
   }
 
-  #changeRule(table: string, mark: string | undefined): void {
-    if (this.rules.has(table) === (mark !== undefined))
-      throw new Refusal(mark === undefined ? 'No such file or directory' : 'File exists');
-    if (mark === undefined) this.rules.delete(table);
-    else this.rules.set(table, mark);
+  #changeRule(table: string, mark: string | undefined, protocol = 'unspec'): void {
+    const before = this.rules.get(table) ?? [];
+    if (mark === undefined && before.length === 0) throw new Refusal('No such file or directory');
+    if (before.includes(`${mark} ${protocol}`)) throw new Refusal('File exists');
+    const after = mark === undefined ? before.slice(1) : [...before, `${mark} ${protocol}`];
+    if (after.length === 0) this.rules.delete(table);
+    else this.rules.set(table, after);
   }
 
   #add(name: string, after: (word: string) => string | undefined): void {

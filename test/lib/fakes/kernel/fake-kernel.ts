@@ -127,7 +127,7 @@ export class FakeKernel implements Commands {
     }
     if (args.includes('address'))
       return devices.list(args.includes('master') ? args.at(-1) : undefined);
-    if (args.includes('rule')) return JSON.stringify([...devices.rules].map(ruleJson));
+    if (args.includes('rule')) return JSON.stringify([...devices.rules].flatMap(ruleJson));
     const tables = devices.tablesOf(devices.find(args.includes('shvxe') ? 'shvxe' : 'shvx'));
     if (args.includes('route'))
       return JSON.stringify([
@@ -171,7 +171,9 @@ function rows(table: ReadonlyMap<string, string>, key: string, value: string): o
   return [...table].map((row) => ({ [key]: row[0], [value]: row[1] || undefined }));
 }
 
-function ruleJson([table, mark]: readonly [string, string]): object {
-  const [fwmark, fwmask] = mark.split('/');
-  return { table, fwmark, fwmask };
+function ruleJson([table, rules]: readonly [string, readonly string[]]): object[] {
+  return rules.map((rule) => {
+    const [fwmark, fwmask, protocol] = rule.split(/[/ ]/);
+    return { table, fwmark, fwmask, protocol };
+  });
 }

@@ -59,6 +59,7 @@ function makeNode() {
     kernel: {
       whenStarted: () => kernel.started,
       hasRoute: (address) => kernel.routes.has(address),
+      setOpenPorts: () => undefined,
       setBoundPorts: (keys) => Promise.resolve(void kernel.bound.push([...keys])),
       drained: () => Promise.resolve(),
     },

@@ -330,6 +330,17 @@ describe('published ports', () => {
     expect(kernel.portBackends('tcp', 8000)).toEqual(both);
   });
 
+  it("replace an earlier release's routing rules, which have no protocol", async () => {
+    const { kernel, clock } = await withoutTask();
+    const { rules } = kernel.devices;
+    const current = [...rules];
+    for (const [table, [rule = '']] of current)
+      rules.set(table, [rule.replace('kernel', 'unspec')]);
+    await clock.advance(networkRulesCheckMs);
+    expect([...rules]).toEqual(current);
+    expect(current[0]?.[1]).toEqual(['0x2002/0x2fff kernel']);
+  });
+
   it('lose the flows that lead to a removed task, and no others', async () => {
     const { kernel, apply, clock } = await withoutTask();
     const flow = (head: string, to: string, backend: string, port: number) =>

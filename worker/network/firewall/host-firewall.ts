@@ -1,0 +1,122 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { Commands } from '../../../common/ports/commands.ts';
+import type { Log } from '../../../common/ports/log.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import type { Openings } from '../../dataplane/firewall/openings.ts';
+import { isUfwActive, ufwLines } from '../../dataplane/firewall/ufw.ts';
+import type { HostFiles } from '../host-files.ts';
+import { networkRulesCheckMs } from '../limits.ts';
+import { FirewallTools } from './firewall-tools.ts';
+
+/** systemd creates this link each time the unit starts, and removes it when the unit stops. */
+const firewalldUnit = '/run/systemd/units/invocation:firewalld.service';
+const firewalldFiles = [firewalldUnit, '/etc/firewalld/zones', '/etc/firewalld/firewalld.conf'];
+const ufwIpv6Rules = '/etc/ufw/user6.rules';
+
+/** The pause after a failed attempt doubles up to this limit. */
+const retryMsMax = 300_000;
+/** Attempts to find the rules of a firewalld that is starting. They never appear in another network namespace. */
+const attemptsWhileStarting = 6;
+/** Failed attempts before the node warns. One fails whenever it meets a reload. */
+const attemptsBeforeWarning = 2;
+
+interface HostFirewallParts {
+  readonly commands: Commands;
+  readonly files: Pick<HostFiles, 'stamp'> | undefined;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Undefined while the openings are not known, as just after a restart. */
+  readonly openings: () => Openings | undefined;
+  readonly warningsChanged: () => void;
+}
+
+/** What was last written to one firewall. */
+interface Written {
+  /** The openings and the firewall's own state at that time. */
+  readonly stamp: string;
+  readonly failures: number;
+  readonly retryAtMs: number;
+  readonly warning: string;
+}
+
+/** Keeps Shoal's openings in ufw and firewalld. It starts processes only when the openings or the firewall have changed, or to retry. */
+export class HostFirewall {
+  readonly #parts: HostFirewallParts;
+  readonly #tools: FirewallTools;
+  readonly #changed = new Wakeup();
+  readonly #written = new Map<'ufw' | 'firewalld', Written>();
+  #ufwStamp = '';
+
+  constructor(parts: HostFirewallParts) {
+    this.#parts = parts;
+    this.#tools = new FirewallTools(parts.commands);
+  }
+
+  get warnings(): string[] {
+    return [...this.#written.values()].flatMap(({ warning }) => warning || []);
+  }
+
+  openingsChanged(): void {
+    this.#changed.notify();
+  }
+
+  /** Takes the output of an `iptables -S` that ran for another purpose. */
+  iptablesListed(listing: string): void {
+    const stamp = isUfwActive(listing) ? ufwLines(listing).join('\n') : '';
+    if (stamp !== this.#ufwStamp) this.#changed.notify();
+    this.#ufwStamp = stamp;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, files } = this.#parts;
+    while (!signal.aborted) {
+      const deadline = { clock, durationMs: networkRulesCheckMs, signal };
+      await withDeadline(deadline, (inner) => this.#changed.wait(inner));
+      const openings = this.#parts.openings();
+      if (openings === undefined) continue;
+      const wanted = JSON.stringify(openings);
+      const ufwStamp = this.#ufwStamp && this.#ufwStamp + (files?.stamp(ufwIpv6Rules) ?? '');
+      if (ufwStamp === '') this.#written.delete('ufw');
+      else
+        await this.#write('ufw', wanted + ufwStamp, signal, async () => {
+          await this.#tools.writeUfw(openings, signal);
+          return true;
+        });
+      const stamps = firewalldFiles.map((path) => files?.stamp(path) ?? '');
+      if (stamps.join('') === '') this.#written.delete('firewalld');
+      else
+        await this.#write('firewalld', wanted + stamps.join(), signal, async () => {
+          // A firewalld that is starting has no rules yet.
+          return (await this.#tools.writeFirewalld(openings, signal)) || stamps[0] === '';
+        });
+    }
+  }
+
+  /** @param write returns false when it should run again later */
+  async #write(
+    firewall: 'ufw' | 'firewalld',
+    stamp: string,
+    signal: AbortSignal,
+    write: () => Promise<boolean>,
+  ): Promise<void> {
+    const { clock, log, warningsChanged } = this.#parts;
+    const last = this.#written.get(firewall);
+    if (last?.stamp === stamp && clock.nowMs() < last.retryAtMs) return;
+    const failures = (last?.stamp === stamp ? last.failures : 0) + 1;
+    let warning = '';
+    const isDone = await write().catch((error: unknown) => {
+      if (!isShoalError(error) || signal.aborted) throw error;
+      if (failures >= attemptsBeforeWarning || (last?.warning ?? '') !== '')
+        warning = `${firewall} may block Shoal's traffic: ${error.message}`;
+      return false;
+    });
+    const isFinal = isDone || (warning === '' && failures >= attemptsWhileStarting);
+    const pauseMs = isFinal ? Infinity : Math.min(500 * 2 ** failures, retryMsMax);
+    this.#written.set(firewall, { stamp, failures, retryAtMs: clock.nowMs() + pauseMs, warning });
+    if (warning === (last?.warning ?? '')) return;
+    if (warning !== '') log.at('warn', 'cannot open the host firewall; retrying', { warning });
+    warningsChanged();
+  }
+}

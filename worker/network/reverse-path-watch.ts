@@ -1,0 +1,64 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { Commands } from '../../common/ports/commands.ts';
+import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
+import { hasBridges, type NodePlan } from '../dataplane/kernel/node-plan.ts';
+import { wireGuardDevice } from '../dataplane/kernel/wireguard-plan.ts';
+import type { HostFiles } from './host-files.ts';
+import { KernelTools } from './kernel-tools.ts';
+import { networkRulesCheckMs } from './limits.ts';
+import type { CountRepairs } from './metrics.ts';
+
+/** Pause after a repair, so that a program which insists on its own value cannot keep the daemon busy. */
+const repairGapMs = 100;
+
+interface ReversePathParts {
+  readonly files: HostFiles;
+  readonly commands: Commands;
+  readonly clock: Clock;
+  readonly countRepairs: CountRepairs;
+  readonly plan: () => NodePlan | undefined;
+}
+
+/** Undoes strict `rp_filter` on Shoal's devices as soon as it is written, until `signal` aborts. Starts no process unless it repairs. */
+export async function keepReversePathLoose(
+  { files, commands, clock, countRepairs, plan }: ReversePathParts,
+  signal: AbortSignal,
+): Promise<void> {
+  const tools = new KernelTools(commands);
+  const written = new Wakeup();
+  const pathOf = (device: string): string => `/proc/sys/net/ipv4/conf/${device}/rp_filter`;
+  while (!signal.aborted) {
+    const devices = routedDevices(plan());
+    // A device that was created again has a new file, so each round watches again.
+    using _watch = files.watch(devices.map(pathOf), () => {
+      written.notify();
+    });
+    const strict = devices.filter((device) => /^[01]$/m.test(files.read(pathOf(device))));
+    if (strict.length > 0) {
+      const settings = strict.map((device) => `net.ipv4.conf.${device}.rp_filter=2`);
+      try {
+        await tools.output('sysctl', ['-e', '-w', ...settings], signal);
+        countRepairs('sysctl', settings.length);
+      } catch (error) {
+        // The next reconcile pass meets the same failure and reports it.
+        if (!isShoalError(error) || signal.aborted) throw error;
+      }
+      await clock.sleep(repairGapMs, signal);
+    }
+    const deadline = { clock, durationMs: networkRulesCheckMs, signal };
+    await withDeadline(deadline, (inner) => written.wait(inner));
+  }
+}
+
+/** The devices of the plan that carry overlay traffic. */
+function routedDevices(plan: NodePlan | undefined): string[] {
+  if (plan === undefined || !hasBridges(plan)) return [];
+  return [
+    ...(plan.tunnel === undefined ? [] : [tunnelDevice]),
+    ...(plan.canEncrypt ? [encryptedTunnelDevice, wireGuardDevice(plan.nodeId)] : []),
+    ...plan.networks.values().map(({ bridge }) => bridge),
+  ];
+}
