@@ -67,6 +67,8 @@ function nameProblem(host: Host, { hosts, cluster }: Survey): string | false {
 function installationProblem(host: Host, packages: ShoalPackages): string | undefined {
   if (host.architecture === '')
     return `it has no apt. Install a Docker Engine and Shoal ${packages.version} with its systemd unit there yourself`;
+  if (host.version !== '' && !host.isPackaged)
+    return `its Shoal ${host.version} is not from a Debian package. Uninstall it, or install a Docker Engine and Shoal ${packages.version} there yourself`;
   // A release is newer than its pre-releases, which the suffix `-~` achieves.
   if (compareNatural(`${host.version}-~`, `${packages.version}-~`) > 0 && host.version !== '')
     return `it has Shoal ${host.version}, which is newer than this ${packages.version}`;

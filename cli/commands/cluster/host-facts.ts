@@ -21,7 +21,8 @@ export interface HostFacts {
   readonly version: string;
   /** True if dpkg has begun to install Shoal or the engine, and has not finished. */
   readonly isHalfInstalled: boolean;
-  readonly isRunning: boolean;
+  /** True if Shoal came from its Debian package. */
+  readonly isPackaged: boolean;
   readonly dataRoot: string;
   /** True if the data root belongs to a node of some cluster. */
   readonly hasIdentity: boolean;
@@ -36,15 +37,14 @@ export interface HostFacts {
 
 /** Prints each fact after a line `@NAME`, and changes nothing. */
 const factsScript = String.raw`
-export LC_ALL=C
+export LC_ALL=C PATH=$PATH:/usr/local/bin
 fact() { printf '\n@%s\n' "$1"; }
 fact hostname; uname -n
 fact machine; cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net
 fact systemd; ls -d /run/systemd/system
 fact architecture; command -v apt-get >/dev/null && dpkg --print-architecture
 fact version; shoal --version
-fact packages; dpkg-query -W -f '$''{db:Status-Status}\n' shoal docker.io
-fact running; systemctl is-active shoal
+fact packages; dpkg-query -W -f '$''{Package} $''{db:Status-Status}\n' shoal docker.io
 root=$(sed -n 's/^ *SHOAL_DATA_ROOT=//p' /etc/default/shoal | tail -n 1 | tr -d '\r"'"'")
 [ -n "$root" ] || root=/var/lib/shoal
 fact root; echo "$root"
@@ -85,10 +85,10 @@ export async function inspectHost(
     architecture: fact('architecture'),
     version: /^shoal (\S+)/.exec(fact('version'))?.[1] ?? '',
     isHalfInstalled: /half-|unpacked/.test(fact('packages')),
-    isRunning: fact('running') === 'active',
+    isPackaged: /^shoal (?!not-installed|config-files)/m.test(fact('packages')),
     dataRoot: fact('root'),
     hasIdentity: fact('identity') !== '',
-    hasEngine: fact('engine') !== '',
+    hasEngine: fact('engine') !== '' && !/^docker.io (?:half-|unpacked)/m.test(fact('packages')),
     isInDockerSwarm: /^(?:active|pending|locked|\/)/m.test(fact('swarm')),
     freeBytes: 1024 * Math.min(...fact('free').split('\n').map(Number)),
     addresses: readAddresses(fact('addresses')),

@@ -1,0 +1,148 @@
+import type { ClusterPorts, ClusterRecord } from '../../../cli/commands/cluster/ports.ts';
+import { runClusterUp, type UpFlags } from '../../../cli/commands/cluster/up.ts';
+import { type ApiRequest, DaemonError } from '../../../cli/commands/context.ts';
+import { SshError } from '../../../cli/commands/ssh-port.ts';
+
+const version = '0.3.0';
+
+interface FakeCluster {
+  readonly id: string;
+  readonly nodes: { id: string; host: string; address: string; role: string; state: string }[];
+}
+
+/** Machines behind a fake ssh, and the user's settings. Host `hN` is a fresh Debian machine with the address 10.0.0.N. */
+export class FakeMachines {
+  /** What a host prints in place of a fresh machine's facts. */
+  readonly facts: Record<string, Record<string, string>> = {};
+  readonly contexts = new Map<string, string>();
+  readonly records = new Map<string, ClusterRecord>();
+  readonly clusters: FakeCluster[] = [];
+  /** Each change, as `HOST STEP`. */
+  readonly changes: string[] = [];
+  /** The steps that fail, as `HOST STEP`. `HOST ssh` makes a host unreachable. */
+  readonly failing = new Set<string>();
+  readonly scripts: string[] = [];
+
+  /** Runs `cluster up --yes`. @returns its output, and the changes that this run made */
+  async up(hosts: string, flags: UpFlags = {}) {
+    const seen = { out: '', error: '' };
+    const clock = { atMs: 0, nowMs: () => clock.atMs, sleep: async (ms) => (clock.atMs += ms) };
+    const context = {
+      clock,
+      out: (text) => (seen.out += text),
+      err: () => {},
+      terminal: { isInteractive: () => false },
+    };
+    const before = this.changes.length;
+    const input = { hosts: hosts.split(' '), flags: { yes: true, ...flags } };
+    await runClusterUp(context, this.#ports(), input, new AbortController().signal).catch(
+      (error) => (seen.error = error.message),
+    );
+    return { ...seen, changes: this.changes.slice(before) };
+  }
+
+  /** The first cluster's nodes, as `HOST ROLE ADDRESS`. */
+  nodes(): string[] {
+    return this.clusters[0].nodes.map(({ host, role, address }) => `${host} ${role} ${address}`);
+  }
+
+  #ports(): ClusterPorts {
+    const api = (host) => ({ call: async (request) => this.#call(host, request) });
+    return {
+      ssh: { run: async (host, script) => this.#run(host, script), api, disconnect: () => {} },
+      packages: {
+        version,
+        missing: (architecture) => (architecture === 'amd64' ? undefined : `no ${architecture}`),
+        read: async () => new Uint8Array(1),
+      },
+      settings: {
+        records: () => this.records,
+        saveRecord: async (id, record) => void this.records.set(id, structuredClone(record)),
+        context: (name) => {
+          const host = this.contexts.get(name);
+          return host === undefined ? undefined : { host, api: api(host.replace('ssh://', '')) };
+        },
+        addContext: async (name, host) => Boolean(this.contexts.set(name, host)),
+      },
+    };
+  }
+
+  #reach(host: string): void {
+    if (this.failing.has(`${host} ssh`)) throw new SshError(host, 'unreachable', 'no route');
+  }
+
+  #succeeds(host: string, step: string): boolean {
+    return !this.failing.has(`${host} ${step}`) && this.changes.push(`${host} ${step}`) > 0;
+  }
+
+  #run(host: string, { script, input }) {
+    this.#reach(host);
+    this.scripts.push(script);
+    const own = (this.facts[host] ??= {});
+    const result = (isDone, stdout = '') => ({ code: isDone ? 0 : 1, stdout, stderr: 'it broke' });
+    if (script.includes('fact end')) {
+      const facts = {
+        hostname: host,
+        machine: host,
+        systemd: '/run/systemd/system',
+        architecture: 'amd64',
+        root: '/var/lib/shoal',
+        free: '9000000\n9000000',
+        addresses: `2: eth0    inet 10.0.0.${host.slice(1)}/24 scope global eth0`,
+        ...own,
+        end: '',
+      };
+      return result(
+        true,
+        Object.entries(facts).reduce((all, [k, v]) => `${all}\n@${k}\n${v}\n`, ''),
+      );
+    }
+    const step = input ? 'install' : script.startsWith('ufw') ? 'firewall' : 'start';
+    if (!this.#succeeds(host, step)) return result(false);
+    if (step === 'firewall') own.ufw += `\n${script}`;
+    if (step === 'install')
+      Object.assign(own, { version: `shoal ${version}`, packages: 'shoal installed', engine: 'x' });
+    return result(true);
+  }
+
+  #call(host: string, { path, body }: ApiRequest): unknown {
+    this.#reach(host);
+    const own = this.facts[host];
+    if (path === '/swarm/init' || path === '/swarm/join') {
+      if (!this.#succeeds(host, path.slice('/swarm/'.length)))
+        throw new DaemonError(503, 'refused');
+      const created = () =>
+        `c${this.clusters.push({ id: `c${this.clusters.length + 1}`, nodes: [] })}`;
+      const [, id, role] = (body.JoinToken ?? `SWMTKN-${created()}-manager`).split('-');
+      own.identity = `node${this.changes.length}`;
+      const node = { id: own.identity, host, address: body.AdvertiseAddr, role, state: 'ready' };
+      return this.clusters.find((each) => each.id === id).nodes.push(node);
+    }
+    const cluster = this.clusters.find(({ nodes }) => nodes.some(({ id }) => id === own.identity));
+    const self = cluster?.nodes.find(({ id }) => id === own.identity);
+    const Swarm = self && {
+      NodeID: self.id,
+      LocalNodeState: 'active',
+      ControlAvailable: self.role === 'manager',
+    };
+    if (path === '/info') return { ServerVersion: '26.1', Swarm };
+    if (self?.role !== 'manager') throw new DaemonError(503, 'not a manager');
+    const token = (role) => `SWMTKN-${cluster.id}-${role}`;
+    return {
+      '/swarm': {
+        ID: cluster.id,
+        JoinTokens: { Manager: token('manager'), Worker: token('worker') },
+      },
+      '/nodes': cluster.nodes.map((node) => ({
+        ID: node.id,
+        Description: { Hostname: node.host },
+        Status: { State: node.state, Addr: node.address },
+        ManagerStatus:
+          node.role === 'manager'
+            ? { Reachability: 'reachable', Addr: `${node.address}:2377` }
+            : null,
+      })),
+      '/shoal/doctor': { Status: 'ok', Scope: 'cluster', Nodes: cluster.nodes, Checks: [] },
+    }[path];
+  }
+}

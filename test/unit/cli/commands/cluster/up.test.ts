@@ -1,0 +1,218 @@
+import { describe, expect, test } from 'vitest';
+
+import { FakeMachines } from '../../../../lib/cli/fake-machines.ts';
+
+const ufw = (): Record<string, string> => ({ ufw: 'Added user rules:\nufw allow 22/tcp' });
+const installed = { version: 'shoal 0.3.0 (commit 1)', packages: 'shoal installed', engine: 'x' };
+const hostsUpTo = (count: number): string =>
+  Array.from({ length: count }, (_, index) => `h${index + 1}`).join(' ');
+
+describe('a new cluster', () => {
+  test.each([
+    [1, undefined, 1],
+    [2, undefined, 1],
+    [4, undefined, 3],
+    [20, undefined, 5],
+    [3, '1', 1],
+  ])('of %i hosts with --managers %s has %i managers', async (count, managers, expected) => {
+    const machines = new FakeMachines();
+    expect((await machines.up(hostsUpTo(count), { managers })).error).toBe('');
+    const roles = machines.nodes().map((node) => node.split(' ')[1]);
+    expect([roles.length, roles.lastIndexOf('manager') + 1]).toEqual([count, expected]);
+  });
+
+  test('gets a context and a record, and no script holds a token', async () => {
+    const machines = new FakeMachines();
+    await machines.up('h1 h2', { context: 'prod' });
+    expect([...machines.contexts]).toEqual([['prod', 'ssh://h1']]);
+    expect([...machines.records.get('c1').destinations.values()]).toEqual(['h1', 'h2']);
+    expect(machines.scripts.join()).not.toContain('SWMTKN');
+  });
+
+  test.each([
+    [{ plan: true }, ''],
+    [{ yes: false }, expect.stringContaining('confirm with --yes')],
+  ])('is only shown with %j', async (flags, error) => {
+    const machines = new FakeMachines();
+    const out = expect.stringMatching(
+      /h2 +h2 +10.0.0.2 +worker +install docker.io and Shoal, join/,
+    );
+    expect(await machines.up('h1 h2', flags)).toEqual({ out, error, changes: [] });
+    expect(machines.contexts.size + machines.records.size).toBe(0);
+  });
+
+  test('installs nothing on a host without apt that has Shoal and an engine', async () => {
+    const machines = new FakeMachines();
+    machines.facts.h1 = { ...installed, packages: '', architecture: '' };
+    expect((await machines.up('h1')).changes).toEqual(['h1 start', 'h1 init']);
+  });
+
+  test.each([
+    { packages: 'shoal half-configured' },
+    { version: 'shoal 0.3.0-rc.1' },
+    { engine: '' },
+  ])('installs again on a host with %j', async (facts) => {
+    const machines = new FakeMachines();
+    machines.facts.h1 = { ...installed, ...facts };
+    expect((await machines.up('h1')).changes).toContain('h1 install');
+  });
+
+  test('takes the addresses in --node-subnet', async () => {
+    const machines = new FakeMachines();
+    const addresses = '2: eth0    inet 10.0.0.1/24\n3: tun0    inet 100.64.0.1 peer 100.64.0.9/32';
+    machines.facts.h1 = { addresses };
+    await machines.up('h1 h2', { nodeSubnet: ['100.64.0.0/10', '10.0.0.2/32'] });
+    expect(machines.nodes()).toEqual(['h1 manager 100.64.0.1', 'h2 worker 10.0.0.2']);
+  });
+});
+
+describe('nothing is changed', () => {
+  test.each([
+    [{ systemd: '' }, 'does not run systemd'],
+    [{ architecture: 'arm64' }, 'no arm64'],
+    [{ architecture: '' }, 'has no apt'],
+    [{ machine: 'h1' }, 'the same machine as h1'],
+    [{ hostname: 'h1' }, 'h1 has the same host name'],
+    [{ free: '9000000\n1000' }, 'free, and the installation needs'],
+    [{ swarm: 'active' }, 'shoal import swarm'],
+    [{ swarm: '/var/lib/docker/swarm/docker-state.json' }, 'shoal import swarm'],
+    [{ ...installed, version: 'shoal 0.10.0' }, 'newer than this'],
+    [{ ...installed, version: 'shoal 0.1.0', packages: '' }, 'not from a Debian package'],
+    [{ identity: 'x' }, '/var/lib/shoal holds a node of an earlier installation'],
+    [{ addresses: '4: docker0    inet 172.17.0.1/16' }, 'addresses are none'],
+    [{ addresses: '2: eth0    inet 203.0.113.2/24' }, '--node-subnet'],
+  ])('for a host with %j', async (facts, cause) => {
+    const machines = new FakeMachines();
+    machines.facts.h2 = facts;
+    const { error, changes } = await machines.up('h1 h2');
+    expect([error.split('h2: ')[1], changes]).toEqual([expect.stringContaining(cause), []]);
+  });
+
+  test.each([
+    ['h1 -oProxyCommand=x', {}, 'not an ssh destination'],
+    ['h1 h2', { managers: '2' }, 'must be odd'],
+    ['h1 h2', { managers: '3' }, 'more than the number of nodes'],
+    ['h1', { nodeSubnet: ['eth0'] }, 'not an IPv4 subnet'],
+    ['h1', { nodeSubnet: ['10.1.0.0/16'] }, 'outside --node-subnet'],
+    ['h1', { context: 'a b' }, 'a context name has'],
+  ])('for %s with %j', async (hosts, flags, cause) => {
+    const error = expect.stringContaining(cause);
+    expect(await new FakeMachines().up(hosts, flags)).toMatchObject({ error, changes: [] });
+  });
+
+  test('and every cause is named', async () => {
+    const machines = new FakeMachines();
+    machines.failing.add('h1 ssh');
+    machines.facts.h3 = { systemd: '' };
+    expect((await machines.up('h1 h2 h3')).error).toBe(
+      'h1: no route\nh3: it does not run systemd\nnothing was changed',
+    );
+  });
+
+  test("for a node of somebody else's cluster, unless a manager of it comes first", async () => {
+    const machines = new FakeMachines();
+    await machines.up('h1');
+    machines.records.clear();
+    machines.contexts.clear();
+    const error = expect.stringContaining('h1: it is in another Shoal cluster');
+    expect(await machines.up('h2 h1')).toMatchObject({ error, changes: [] });
+    expect((await machines.up('h1 h2')).changes).toContain('h2 join');
+  });
+
+  test.each([
+    ['h1 h2', undefined],
+    ['h2', 'h1'],
+    ['h2 h1', 'h1'],
+  ])('for nodes of two clusters: %s with the context %s', async (hosts, context) => {
+    const machines = new FakeMachines();
+    await machines.up('h1');
+    await machines.up('h2');
+    const error = expect.stringContaining('h2: it is in another Shoal cluster');
+    expect(await machines.up(hosts, { context })).toMatchObject({ error, changes: [] });
+  });
+
+  test.each([undefined, 'h1'])('if the context %s leads elsewhere', async (context) => {
+    const machines = new FakeMachines();
+    machines.contexts.set('h1', 'ssh://h9');
+    machines.failing.add('h9 ssh');
+    const error = expect.stringMatching(/context "h1"[^]*--context/);
+    expect(await machines.up('h1', { context })).toMatchObject({ error, changes: [] });
+  });
+});
+
+describe('a later run', () => {
+  async function cluster(hosts: string, flags = {}): Promise<FakeMachines> {
+    const machines = new FakeMachines();
+    machines.facts.h1 = ufw();
+    machines.facts.h2 = ufw();
+    await machines.up(hosts, flags);
+    return machines;
+  }
+
+  test.each(['h1 h2 h3 h4', 'h4 h2', 'h4'])('for %s changes and asks nothing', async (hosts) => {
+    const machines = await cluster('h1 h2 h3 h4');
+    const out = expect.stringContaining('needs no change');
+    expect(await machines.up(hosts, { yes: false })).toEqual({ out, error: '', changes: [] });
+    expect(machines.contexts.size).toBe(1);
+  });
+
+  test.each([
+    ['h1 h2 h3', undefined],
+    ['h3 h1', undefined],
+    ['h3 h2', undefined],
+    ['h3', 'h1'],
+  ])(
+    'for %s with the context %s opens the old firewalls, then adds the host',
+    async (hosts, context) => {
+      const machines = await cluster('h1 h2');
+      const { changes } = await machines.up(hosts, { context });
+      expect(changes.pop()).toBe('h3 join');
+      expect(changes.toSorted()).toEqual(['h1 firewall', 'h2 firewall', 'h3 install', 'h3 start']);
+      // A second manager would make the cluster depend on both.
+      expect(machines.nodes().at(-1)).toBe('h3 worker 10.0.0.3');
+      expect(machines.records.get('c1').destinations.size).toBe(3);
+    },
+  );
+
+  test('changes no role', async () => {
+    const machines = await cluster('h1 h2 h3', { managers: '1' });
+    expect((await machines.up('h1 h2 h3')).changes).toEqual([]);
+    expect((await machines.up('h1', { managers: '3' })).error).toContain('shoal node promote');
+  });
+
+  test('warns of a node that it cannot reach, and refuses one of another version', async () => {
+    const machines = await cluster('h1 h2');
+    machines.failing.add('h2 ssh');
+    expect((await machines.up('h1 h3')).out).toContain('WARNING: node h2 was not reached');
+    machines.facts.h3.version = 'shoal 0.1.0';
+    expect((await machines.up('h1 h4')).error).toMatch(/^h3: .*shoal cluster upgrade/);
+  });
+
+  test('adds a reinstalled machine again once its old node is down', async () => {
+    const machines = await cluster('h1 h2 h3 h4');
+    machines.facts.h4 = {};
+    expect((await machines.up('h1 h4')).error).toContain('a node of the cluster has the same');
+    machines.clusters[0].nodes[3].state = 'down';
+    expect((await machines.up('h1 h4')).changes).toContain('h4 join');
+  });
+
+  test.each(['h3 install', 'h2 firewall', 'h4 start', 'h1 init', 'h2 join', 'h4 join'])(
+    'continues after %s has failed',
+    async (step) => {
+      const machines = new FakeMachines();
+      machines.facts.h2 = ufw();
+      machines.failing.add(step);
+      const { error } = await machines.up('h1 h2 h3 h4');
+      expect(error).toMatch(new RegExp(`^${step.slice(0, 2)}: .*(it broke|refused)\n.*again`));
+      machines.failing.clear();
+      expect((await machines.up('h1 h2 h3 h4')).error).toBe('');
+      expect(machines.nodes().toSorted()).toEqual([
+        'h1 manager 10.0.0.1',
+        'h2 manager 10.0.0.2',
+        'h3 manager 10.0.0.3',
+        'h4 worker 10.0.0.4',
+      ]);
+      expect(machines.changes.filter((change) => change.endsWith('install'))).toHaveLength(4);
+    },
+  );
+});
