@@ -6,6 +6,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { sharedServers } from './servers/cluster.ts';
+import { growSteps, upSteps } from './servers/up-steps.ts';
 
 const servers = sharedServers();
 
@@ -17,3 +18,7 @@ describe('fresh servers', () => {
     for (const server of bed.all) expect((await server.sh('command -v dockerd')).stdout).toBe('');
   });
 });
+
+upSteps(servers);
+
+growSteps(servers);

@@ -42,12 +42,13 @@ export function findDockerClients(): readonly DockerClient[] {
 }
 
 /**
- * Runs a program until it exits, or kills its process group after two minutes. A non-zero exit code
+ * Runs a program until it exits, or kills its process group after `limitMs`. A non-zero exit code
  * is returned, not thrown.
  */
 export async function runCommand(
   command: readonly string[],
   environment: Readonly<Record<string, string>>,
+  limitMs: number = commandLimitMs,
 ): Promise<CommandResult> {
   const [program = '', ...args] = command;
   const child = spawn(program, args, {
@@ -64,7 +65,7 @@ export async function runCommand(
   }
   const timer = setTimeout(() => {
     if (child.pid !== undefined) process.kill(-child.pid, 'SIGKILL');
-  }, commandLimitMs);
+  }, limitMs);
   const [code] = (await once(child, 'close')) as [number | null];
   clearTimeout(timer);
   const { stdout, stderr } = output;

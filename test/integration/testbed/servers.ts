@@ -13,6 +13,8 @@ const run = promisify(execFile);
 const treeScript = join(import.meta.dirname, 'server-tree.sh');
 /** Building the servers' files takes minutes, so they are kept between runs. */
 const treeCache = '/var/cache/shoal-test';
+/** `shoal cluster` installs packages on all servers, and reboots them. */
+const commandLimitMs = 400_000;
 
 /**
  * Servers with systemd, sshd and a firewall on one network, and a laptop that reaches them over ssh. Shoal is not installed.
@@ -83,7 +85,7 @@ export class Servers implements AsyncDisposable {
   }
 
   async laptop(...command: readonly string[]): Promise<CommandResult> {
-    return await runCommand([...this.outside, ...command], {});
+    return await runCommand([...this.outside, ...command], {}, commandLimitMs);
   }
 
   /** Sends one request from the laptop. @returns the response body, or undefined on failure */
