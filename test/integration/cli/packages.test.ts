@@ -63,10 +63,10 @@ test('--package serves the architecture of its file', async () => {
 test('--package refuses a missing, truncated, foreign or repeated file', async () => {
   const [good, cut] = [await build('good.deb'), join(directory, 'cut.deb')];
   await writeFile(cut, (await readFile(good)).subarray(0, -10));
-  const open = (...files: string[]) => expect(openPackages(files, signal)).rejects;
-  await open(join(directory, 'none.deb')).toThrow(/none.deb: no such file/);
-  await open(cut).toThrow('not a complete .deb');
-  await open(join(root, 'LICENSE')).toThrow('not a complete .deb');
-  await open(await build('old.deb', '0.0.1')).toThrow('it holds Shoal 0.0.1');
-  await open(good, good).toThrow('a second package');
+  const open = (...files: string[]) => openPackages(files, signal);
+  await expect(open(join(directory, 'none.deb'))).rejects.toThrow(/none.deb: no such file/);
+  await expect(open(cut)).rejects.toThrow('not a complete .deb');
+  await expect(open(join(root, 'LICENSE'))).rejects.toThrow('not a complete .deb');
+  await expect(open(await build('old.deb', '0.0.1'))).rejects.toThrow('it holds Shoal 0.0.1');
+  await expect(open(good, good)).rejects.toThrow('a second package');
 });

@@ -36,7 +36,7 @@ export class FakeMachines {
     const before = this.changes.length;
     const input = { hosts: hosts.split(' '), flags: { yes: true, ...flags } };
     await runClusterUp(context, this.#ports(), input, new AbortController().signal).catch(
-      (error) => (seen.error = error.message),
+      (error: unknown) => (seen.error = (error as Error).message),
     );
     return { ...seen, changes: this.changes.slice(before) };
   }
