@@ -1,3 +1,4 @@
+import { addImportVerbs } from './import-verbs.ts';
 import { addStackVerbs } from './stack-verbs.ts';
 import { Command, CommanderError, Option } from 'commander';
 
@@ -61,7 +62,8 @@ Run "shoal daemon --help" for the options of the node itself.
 
 /** The headings of `shoal --help`, each with its commands. Help keeps the order in which commands are added. */
 const helpGroups: Readonly<Record<string, string>> = {
-  'Swarm:': 'daemon init join join-token unlock unlock-key ca leave backup restore node cluster',
+  'Swarm:':
+    'daemon init join join-token unlock unlock-key ca leave backup restore import node cluster',
   'Diagnosis:': 'status doctor ps top explain timeline',
   'Services:': 'deploy stack service compose job exec rebalance',
   'Resources:': 'network volume route secret config',
@@ -116,6 +118,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addRouteVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });
   addImageVerbs(program, { run, lazy });
+  addImportVerbs(program, { run, lazy });
   addAccessVerbs(program, { run, lazy });
   addCompletionVerb(program, ports.out);
   groupCommands(program);

@@ -145,6 +145,8 @@ export interface EngineInfo {
     readonly name: string;
     readonly count: number;
   }[];
+  /** Absent unless the engine is part of a Docker swarm. */
+  readonly Swarm?: EngineSwarm;
   /** The engine's labels, each as `key=value`. */
   readonly Labels: readonly string[];
   readonly Plugins: {
@@ -153,6 +155,15 @@ export interface EngineInfo {
     readonly Authorization: readonly string[];
     readonly Log: readonly string[];
   };
+}
+
+/** Only a manager of the swarm knows its ports and pools. They are 0 and empty on a worker. */
+export interface EngineSwarm {
+  readonly NodeID: string;
+  readonly ControlAvailable: boolean;
+  readonly ManagerPort: number;
+  readonly DataPathPort: number;
+  readonly DefaultAddrPool: readonly string[];
 }
 
 export interface ManagedPlugin {

@@ -1,3 +1,4 @@
+import { checkBesideSwarm } from './beside-swarm.ts';
 import { dirname } from 'node:path';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterApi, ClusterEvent, RequestContext } from '../../common/ports/cluster-api.ts';
@@ -194,7 +195,7 @@ export class Node implements NodeControl, AsyncDisposable {
     return this.#events.read(signal);
   }
 
-  async init(_context: RequestContext, request: InitRequest): Promise<string> {
+  async init(context: RequestContext, request: InitRequest): Promise<string> {
     const placed = withAdvertise(request, this.#parts.advertise);
     if (request.forceNewCluster && this.#locked !== undefined)
       throw new ShoalError('locked', 'this node is locked');
@@ -206,7 +207,9 @@ export class Node implements NodeControl, AsyncDisposable {
     const refusal = this.#parts.room.refusal();
     if (refusal !== undefined) throw refusal;
     const plan = await planInit(this.#parts, this.#placed(request), this.#parts.interfaces());
-    await requireManagerPorts(bindAddress(plan.identity));
+    const listen = bindAddress(plan.identity);
+    await checkBesideSwarm(this.#parts, { listen, cluster: plan.bootstrap }, context.signal);
+    await requireManagerPorts(listen);
     this.#step({ kind: 'initRequested' });
     try {
       await this.#clearWaste();
@@ -232,6 +235,7 @@ export class Node implements NodeControl, AsyncDisposable {
     const plan = planJoin(this.#placed(request), this.#parts.interfaces());
     const refusal = this.#parts.room.refusal();
     if (refusal !== undefined) throw refusal;
+    await checkBesideSwarm(this.#parts, { listen: plan.listen }, context.signal);
     await requireManagerPorts(plan.listen);
     const { clock } = this.#parts;
     const untilMs = clock.nowMs() + joinWaitMs;

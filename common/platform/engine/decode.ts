@@ -46,12 +46,29 @@ export function readInfo(body: unknown): EngineInfo {
     NCPU: numberOf(body, 'NCPU'),
     MemTotal: numberOf(body, 'MemTotal'),
     GenericResources: listOf(body, 'GenericResources').map(readGenericResource),
+    ...readSwarm(member(body, 'Swarm')),
     Labels: textsOf(body, 'Labels'),
     Plugins: {
       Volume: textsOf(plugins, 'Volume'),
       Network: textsOf(plugins, 'Network'),
       Authorization: textsOf(plugins, 'Authorization'),
       Log: textsOf(plugins, 'Log'),
+    },
+  };
+}
+
+function readSwarm(swarm: unknown): Pick<EngineInfo, 'Swarm'> {
+  const NodeID = textOf(swarm, 'NodeID');
+  if (NodeID === '') return {};
+  const own = listOf(swarm, 'RemoteManagers').find((one) => textOf(one, 'NodeID') === NodeID);
+  const cluster = member(swarm, 'Cluster');
+  return {
+    Swarm: {
+      NodeID,
+      ControlAvailable: member(swarm, 'ControlAvailable') === true,
+      ManagerPort: Number(textOf(own, 'Addr').split(':').at(-1)),
+      DataPathPort: numberOf(cluster, 'DataPathPort'),
+      DefaultAddrPool: textsOf(cluster, 'DefaultAddrPool'),
     },
   };
 }

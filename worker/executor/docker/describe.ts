@@ -1,4 +1,5 @@
 import type { EngineInfo, EngineVersion, ManagedPlugin } from '../../../common/ports/engine-api.ts';
+import { swarmNodeLabel } from '../../../common/pure/beside-swarm.ts';
 import {
   newEnginePlugin,
   newNodeDescription,
@@ -23,7 +24,10 @@ export function describeEngine(
     memoryBytes: info.MemTotal,
     genericResources: genericResourcesOf(info),
     engineVersion: info.ServerVersion,
-    engineLabels: new Map(info.Labels.map(splitLabel)),
+    engineLabels: new Map([
+      ...info.Labels.map(splitLabel),
+      ...(info.Swarm ? [[swarmNodeLabel, info.Swarm.NodeID] as const] : []),
+    ]),
     plugins: pluginsOf(info, managed),
     engineAvailable: true,
   });

@@ -1,0 +1,176 @@
+// Undoes an import. Every step can be repeated, so an interrupted run continues from the start.
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import { printable } from '../../render/text.ts';
+import { CliError, DaemonError } from '../context.ts';
+import { apiPath } from '../resources.ts';
+import {
+  groupOf,
+  hostnameOf,
+  list,
+  mayRun,
+  type Import,
+  type Node,
+  type Service,
+} from './cluster.ts';
+import { joined } from './findings.ts';
+import { sourceLabel } from './plan-objects.ts';
+import { setState, type MovedService, type MoveRecord } from './record.ts';
+import { remove, tasksOf, until, untilStopped, untilUp, update } from './services.ts';
+import { confined, isMarked, marked, stopped, withReplicas } from './specs.ts';
+import { survey, type Survey } from './survey.ts';
+
+/** @throws CliError if the swarm would not find the data that Shoal's tasks have written */
+export function checkHandBack(seen: Survey, record: MoveRecord): void {
+  const obstacles = [...serviceObstacles(seen, record), ...volumeObstacles(seen, record)];
+  if (obstacles.length === 0) return;
+  const lines = [
+    `${joined(record.names)} cannot be handed back:`,
+    ...obstacles.map((one) => `  x ${one}`),
+  ];
+  throw new CliError(lines.map(printable).join('\n'));
+}
+
+function copiesIn({ shoal }: Survey, { services }: MoveRecord): readonly Service[] {
+  return shoal.services.filter(({ Spec }) => services.some(({ spec }) => spec.Name === Spec.Name));
+}
+
+function* serviceObstacles(seen: Survey, record: MoveRecord): Generator<string> {
+  const { swarm, shoal } = seen;
+  const copies = copiesIn(seen, record);
+  for (const other of record.state === 'moved' ? shoal.services : [])
+    if (record.names.includes(groupOf(other)) && !copies.includes(other))
+      yield `service ${other.Spec.Name} was added in Shoal: remove it first`;
+  for (const { id, spec, places, hasData } of record.services) {
+    if (!swarm.services.some(({ ID }) => ID === id))
+      yield `service ${spec.Name} was removed from the swarm`;
+    const copy = copies.find(({ Spec }) => Spec.Name === spec.Name);
+    if (copy === undefined) continue;
+    for (const { hostname, swarm: nodeId } of hasData ? places : []) {
+      const node = swarm.nodes.find(({ ID }) => ID === nodeId);
+      if (node?.Status.State !== 'ready' || node.Spec.Availability !== 'active')
+        yield `service ${spec.Name} has data on ${hostname}, which is not an active node of the swarm`;
+    }
+    for (const { NodeID } of shoal.tasks.filter(
+      (task) => task.ServiceID === copy.ID && mayRun(task),
+    )) {
+      const node = shoal.nodes.find(({ ID }) => ID === NodeID);
+      if (node === undefined) continue;
+      const isNew = spec.Mode.Replicated && !places.some((place) => place.shoal === NodeID);
+      if (node.Status.State !== 'ready')
+        yield `service ${spec.Name} may still run on ${hostnameOf(node)}, which is down`;
+      else if (hasData && isNew)
+        yield `service ${spec.Name} now runs on ${hostnameOf(node)}, where the swarm would not find its data`;
+    }
+  }
+}
+
+function* volumeObstacles(seen: Survey, record: MoveRecord): Generator<string> {
+  const own = copiesIn(seen, record).map(({ Spec }) => Spec.Name);
+  // A home that is older than this import says nothing while Shoal has started no task.
+  if (own.length === 0 && record.state !== 'moved') return;
+  for (const { name, home } of record.volumes) {
+    const { Home, Operation, Services = [] } = seen.volumes.find(({ Name }) => Name === name) ?? {};
+    const others = Services.filter((service) => !own.includes(service));
+    if (home === undefined) continue;
+    if (others.length > 0) yield `volume ${name} is also mounted by ${joined(others)} in Shoal`;
+    if (Operation !== undefined && Operation.EndedAt === undefined)
+      yield `a ${Operation.Kind} of volume ${name} has not ended`;
+    if (Home === undefined) yield `volume ${name} was removed`;
+    else if (Home.NodeID !== home.shoal)
+      yield `volume ${name} has moved to ${Home.Node}: first run "shoal volume move ${name} ${home.hostname}"`;
+  }
+}
+
+/** Removes the services from Shoal, and gives them their original specs in the swarm. */
+export async function handBack(
+  run: Import,
+  record: MoveRecord,
+  signal: AbortSignal,
+): Promise<void> {
+  const seen = await survey(run, signal);
+  checkHandBack(seen, record);
+  await setState(run.swarm, record, 'returning', signal);
+  const ids = copiesIn(seen, record).map(({ ID }) => ID);
+  run.say("stopping Shoal's tasks");
+  // The services stay until their tasks have ended, so that a later run still finds those tasks.
+  for (const id of ids) await update(run.api, id, ({ Spec }) => stopped(Spec, false), signal);
+  await untilStopped(run, 'shoal', ids, signal);
+  checkHandBack(await survey(run, signal), record);
+  for (const id of ids) await remove(run.api, apiPath('services', id), signal);
+  await removeObjects(run, seen, record, signal);
+  run.say("starting the swarm's tasks");
+  const returning = record.services.filter(({ id }) =>
+    seen.swarm.services.some((one) => one.ID === id && isMarked(one)),
+  );
+  const nodes = await list(run.swarm, 'nodes', {}, signal);
+  for (const service of returning) await startInSwarm(run, service, nodes, signal);
+  await untilUp(run, 'swarm', returning, signal);
+  for (const { id, spec } of returning) await update(run.swarm, id, () => spec, signal);
+  await remove(run.swarm, apiPath('configs', record.configId), signal);
+}
+
+/** Removes the stacks' copied objects, unless the swarm has lost the original or Shoal still uses the copy. */
+async function removeObjects(
+  run: Import,
+  { swarm, shoal }: Survey,
+  { names }: MoveRecord,
+  signal: AbortSignal,
+): Promise<void> {
+  const objectsOf = ({ networks, secrets, configs }: Survey['swarm']) => [
+    ...networks.map(({ Id, Labels }) => ({ kind: 'networks', ID: Id, Labels })),
+    ...secrets.map(({ ID, Spec: { Labels } }) => ({ kind: 'secrets', ID, Labels })),
+    ...configs.map(({ ID, Spec: { Labels } }) => ({ kind: 'configs', ID, Labels })),
+  ];
+  const originals = new Set(objectsOf(swarm).map(({ ID }) => ID));
+  for (const { kind, ID, Labels } of objectsOf(shoal)) {
+    if (
+      !names.includes(Labels?.[stackNamespaceLabel] ?? '') ||
+      !originals.has(Labels?.[sourceLabel] ?? '')
+    )
+      continue;
+    try {
+      await remove(run.api, apiPath(kind, ID), signal);
+    } catch (error) {
+      if (!(error instanceof DaemonError)) throw error;
+      run.say(`kept in Shoal: ${error.detail}`);
+    }
+  }
+}
+
+/**
+ * The swarm knows nothing of data, so it gets only the nodes that have it. Slots with volumes of
+ * their own start one by one, each with one more node, which is then the emptiest.
+ */
+async function startInSwarm(
+  run: Import,
+  service: MovedService,
+  nodes: readonly Node[],
+  signal: AbortSignal,
+): Promise<void> {
+  const { id, spec, hasData } = service;
+  const usable = nodes.filter(
+    ({ Status, Spec }) => Status.State === 'ready' && Spec.Availability === 'active',
+  );
+  const places = service.places
+    .map(({ swarm }) => swarm)
+    .filter((one) => hasData || usable.some(({ ID }) => ID === one));
+  const counts = service.hasSlotVolumes ? places.map((_, index) => index + 1).slice(0, -1) : [];
+  for (const count of counts) {
+    const first = marked(confined(withReplicas(spec, count), places.slice(0, count), nodes));
+    await update(
+      run.swarm,
+      id,
+      ({ Spec }) => ((Spec.Mode.Replicated?.Replicas ?? 0) < count ? first : undefined),
+      signal,
+    );
+    const look = async (): Promise<string | undefined> => {
+      const tasks = await tasksOf(run.swarm, [id], signal);
+      const isPlaced = tasks.some(
+        (task) => task.Slot === count && task.NodeID !== undefined && mayRun(task),
+      );
+      return isPlaced ? undefined : `slot ${count} of service ${spec.Name} has no node`;
+    };
+    await until(run, look, signal);
+  }
+  await update(run.swarm, id, () => marked(confined(spec, places, nodes)), signal);
+}

@@ -1,0 +1,159 @@
+// Changing the services of either cluster, and waiting for their tasks.
+import { printable } from '../../render/text.ts';
+import { CliError, type DaemonApi } from '../context.ts';
+import { apiPath, editsMax, isNotFound, isOutOfSequence } from '../resources.ts';
+import {
+  hostnameOf,
+  isRunning,
+  list,
+  mayRun,
+  type Import,
+  type Service,
+  type Spec,
+  type Task,
+} from './cluster.ts';
+import { joined } from './findings.ts';
+import type { MovedService } from './record.ts';
+import { readVolumes } from './survey.ts';
+
+const pollMs = 250;
+/** A service is up once the same tasks have run for this long. */
+const steadyMs = 5000;
+
+export type Side = 'swarm' | 'shoal';
+
+export function apiOf(run: Import, side: Side): DaemonApi {
+  return side === 'swarm' ? run.swarm : run.api;
+}
+
+/** Polls until `look` has nothing left to wait for. @throws CliError with its last answer after the run's timeout */
+export async function until(
+  { clock, timeoutMs }: Import,
+  look: () => Promise<string | undefined>,
+  signal: AbortSignal,
+): Promise<void> {
+  const endMs = clock.nowMs() + timeoutMs;
+  for (let missing = await look(); missing !== undefined; missing = await look()) {
+    if (clock.nowMs() >= endMs)
+      throw new CliError(printable(`after ${timeoutMs / 1000} s, ${missing}`));
+    await clock.sleep(pollMs, signal);
+  }
+}
+
+/** Replaces a service's spec with what `change` returns, unless that is undefined. */
+export async function update(
+  api: DaemonApi,
+  ref: string,
+  change: (service: Service) => Spec | undefined,
+  signal: AbortSignal,
+): Promise<void> {
+  for (let attempt = 1; ; attempt += 1) {
+    const service = (await api.call(
+      { method: 'GET', path: apiPath('services', ref) },
+      signal,
+    )) as Service;
+    const body = change(service);
+    if (body === undefined) return;
+    const query = { version: String(service.Version.Index), registryAuthFrom: 'spec' };
+    try {
+      await api.call(
+        { method: 'POST', path: apiPath('services', service.ID, 'update'), query, body },
+        signal,
+      );
+      return;
+    } catch (error) {
+      if (!isOutOfSequence(error) || attempt === editsMax) throw error;
+    }
+  }
+}
+
+export async function remove(api: DaemonApi, path: string, signal: AbortSignal): Promise<void> {
+  try {
+    await api.call({ method: 'DELETE', path, query: { force: 'true' } }, signal);
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+  }
+}
+
+export async function tasksOf(
+  api: DaemonApi,
+  service: readonly string[],
+  signal: AbortSignal,
+): Promise<readonly Task[]> {
+  return service.length === 0 ? [] : await list(api, 'tasks', { service }, signal);
+}
+
+/** Waits until the nodes have reported the end of every task of the services with these ids. */
+export async function untilStopped(
+  run: Import,
+  side: Side,
+  ids: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const api = apiOf(run, side);
+  const look = async (): Promise<string | undefined> => {
+    const live = (await tasksOf(api, ids, signal)).filter(mayRun);
+    if (live.length === 0) return undefined;
+    const nodes = await list(api, 'nodes', {}, signal);
+    const names = live.map(({ NodeID }) => hostnameOf(nodes.find(({ ID }) => ID === NodeID)));
+    return `tasks on ${joined(names)} have not stopped`;
+  };
+  await until(run, look, signal);
+}
+
+/** Waits until the engines themselves show that only Shoal's tasks mount these volumes. */
+export async function untilReleased(
+  run: Import,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<void> {
+  const look = async (): Promise<string | undefined> => {
+    for (const { Name, Copies } of await readVolumes(run, signal))
+      for (const { Node, Container, Unreachable } of names.includes(Name) ? Copies : []) {
+        if (Unreachable !== undefined)
+          return `${Node} cannot be asked about volume ${Name}: ${Unreachable}`;
+        if (Container !== undefined)
+          return `container ${Container} on ${Node} still mounts volume ${Name}`;
+      }
+    return undefined;
+  };
+  if (names.length > 0) await until(run, look, signal);
+}
+
+/** Waits until each service runs as many tasks as before, on the nodes of its data. */
+export async function untilUp(
+  run: Import,
+  side: Side,
+  services: readonly MovedService[],
+  signal: AbortSignal,
+): Promise<void> {
+  const api = apiOf(run, side);
+  const listed = await list(api, 'services', {}, signal);
+  const idOf = ({ spec }: MovedService): string =>
+    listed.find(({ Spec }) => Spec.Name === spec.Name)?.ID ?? spec.Name;
+  let steady = { ids: '', sinceMs: run.clock.nowMs() };
+  const look = async (): Promise<string | undefined> => {
+    const tasks = await tasksOf(api, services.map(idOf), signal);
+    const own = (service: MovedService): Task[] =>
+      tasks.filter(({ ServiceID }) => ServiceID === idOf(service));
+    const settled = services.filter(({ running }) => running > 0).flatMap(own);
+    const ids = joined(settled.filter(isRunning).map(({ ID }) => ID));
+    if (ids !== steady.ids) steady = { ids, sinceMs: run.clock.nowMs() };
+    const [missing] = services.flatMap((service) => shortfall(service, side, own(service)) ?? []);
+    return (
+      missing ??
+      (run.clock.nowMs() - steady.sinceMs < steadyMs ? 'tasks keep restarting' : undefined)
+    );
+  };
+  await until({ ...run, timeoutMs: Math.max(run.timeoutMs, 2 * steadyMs) }, look, signal);
+}
+
+function shortfall(service: MovedService, side: Side, tasks: readonly Task[]): string | undefined {
+  const running = tasks.filter(isRunning);
+  const places = service.hasData ? service.places : [];
+  const empty = places.find((place) => !running.some(({ NodeID }) => NodeID === place[side]));
+  if (running.length >= service.running && empty === undefined) return undefined;
+  const error = tasks.findLast(({ Status }) => Status.Err)?.Status.Err;
+  const where = empty === undefined ? '' : `, and none on ${empty.hostname}`;
+  return `service ${service.spec.Name} has ${running.length} of ${service.running} tasks running${where}${error ? `: ${error}` : ''}`;
+}

@@ -1,0 +1,42 @@
+import { swarmNodeLabel } from '../../../common/pure/beside-swarm.ts';
+import type { ClusterVolume } from '../../../proto/http/volumes.ts';
+import { callRoute } from '../shoal-api.ts';
+import { hostnameOf, readCluster, type Cluster, type Import, type Node } from './cluster.ts';
+import type { Place } from './record.ts';
+
+/** Both clusters at one moment. */
+export interface Survey {
+  readonly swarm: Cluster;
+  readonly shoal: Cluster;
+  readonly volumes: readonly ClusterVolume[];
+  /** The Shoal node on the same engine, by the id of the swarm's node. */
+  readonly twins: ReadonlyMap<string, Node>;
+}
+
+export async function survey(run: Import, signal: AbortSignal): Promise<Survey> {
+  const [swarm, shoal, volumes] = await Promise.all([
+    readCluster(run.swarm, signal),
+    readCluster(run.api, signal),
+    readVolumes(run, signal),
+  ]);
+  return { swarm, shoal, volumes, twins: twinsOf(shoal.nodes) };
+}
+
+export function readVolumes(run: Import, signal: AbortSignal): Promise<readonly ClusterVolume[]> {
+  return callRoute(run, 'GET /shoal/volumes', { query: { size: false } }, signal);
+}
+
+/** A machine that has joined Shoal twice counts with the node that is ready. */
+export function twinsOf(nodes: readonly Node[]): ReadonlyMap<string, Node> {
+  const twins = new Map<string, Node>();
+  for (const node of nodes) {
+    const id = node.Description.Engine?.Labels?.[swarmNodeLabel];
+    if (id !== undefined && twins.get(id)?.Status.State !== 'ready') twins.set(id, node);
+  }
+  return twins;
+}
+
+export function placeOf({ twins }: Survey, swarmId: string | undefined): Place | undefined {
+  const twin = twins.get(swarmId ?? '');
+  return twin && { hostname: hostnameOf(twin), swarm: swarmId ?? '', shoal: twin.ID };
+}
