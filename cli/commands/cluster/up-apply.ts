@@ -14,6 +14,8 @@ import type { HostPlan } from './up-plan.ts';
 const pollMs = 250;
 /** How long a daemon may take to start, and a node to become ready. */
 const waitMs = 90_000;
+const joinHint =
+  "The nodes must reach each other at the addresses in the plan. Check your provider's firewall, or choose others with --node-subnet.";
 
 export class ClusterBuilder {
   readonly #context: CommandContext;
@@ -31,7 +33,8 @@ export class ClusterBuilder {
     // A package that cannot be built must not leave some hosts changed.
     for (const { host } of hosts.filter(({ installs }) => installs))
       await this.#ports.packages.read(host.architecture);
-    stopAt((await onEach(hosts, (plan) => this.#prepareHost(plan))).failures);
+    const { failures } = await onEach(hosts, (plan) => this.#prepareHost(plan));
+    if (failures.length > 0) stop(failures);
   }
 
   /** Makes the first host the manager of a new cluster. */
@@ -51,13 +54,17 @@ export class ClusterBuilder {
     const RemoteAddrs = cluster.members.flatMap(({ manager }) =>
       manager?.reachability === 'reachable' ? manager.address : [],
     );
+    // The hosts share each poll, because sshd limits the sessions of a connection.
+    let poll: Promise<RunningCluster> | undefined;
+    const read = (): Promise<RunningCluster> =>
+      (poll ??= readCluster(cluster.api, this.#signal).finally(() => (poll = undefined)));
     const joinHost = async (plan: HostPlan): Promise<void> => {
       const body = { ...addressesOf(plan), RemoteAddrs, JoinToken: cluster.tokens[plan.role] };
       const request = { method: 'POST', path: '/swarm/join', body } as const;
       await this.#ports.ssh.api(plan.destination).call(request, this.#signal);
       const { nodeId } = await this.info(plan);
       await this.#until('it has joined, but is not ready; see "shoal status" there', async () => {
-        const { members } = await readCluster(cluster.api, this.#signal);
+        const { members } = await read();
         const { state, manager } = members.find(({ id }) => id === nodeId) ?? {};
         return (
           state === 'ready' && (plan.role === 'worker' || manager?.reachability === 'reachable')
@@ -69,7 +76,7 @@ export class ClusterBuilder {
     const failures: string[] = [];
     for (const batch of [...managers, hosts.filter(({ role }) => role === 'worker')])
       failures.push(...(await onEach(batch, joinHost)).failures);
-    stopAt(failures);
+    if (failures.length > 0) stop([...failures, joinHint]);
   }
 
   async info({ destination }: HostPlan): Promise<InfoView> {
@@ -126,10 +133,6 @@ export class ClusterBuilder {
 
 function addressesOf({ address }: HostPlan): Readonly<Record<string, string>> {
   return { ListenAddr: defaultListenAddress, AdvertiseAddr: address };
-}
-
-function stopAt(failures: readonly string[]): void {
-  if (failures.length > 0) stop(failures);
 }
 
 function stop(failures: readonly string[]): never {

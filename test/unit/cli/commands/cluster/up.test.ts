@@ -203,7 +203,7 @@ describe('a later run', () => {
       machines.facts.h2 = ufw();
       machines.failing.add(step);
       const { error } = await machines.up('h1 h2 h3 h4');
-      expect(error).toMatch(new RegExp(`^${step.slice(0, 2)}: .*(it broke|refused)\n.*again`));
+      expect(error).toMatch(new RegExp(`^${step.slice(0, 2)}: .*(it broke|refused)\n[^]*again`));
       machines.failing.clear();
       expect((await machines.up('h1 h2 h3 h4')).error).toBe('');
       expect(machines.nodes().toSorted()).toEqual([
