@@ -450,6 +450,7 @@ export class NodeNetworks implements NetworkSink {
         await this.#encryption.sync(signal);
         await this.#kernel.sync(signal);
       }
+      if (isOverlay) await this.#firewall.whenOpened(signal);
       this.#ready.add(network.id);
     } catch (cause) {
       if (!isShoalError(cause) || cause.code.startsWith('engine') || signal.aborted) throw cause;

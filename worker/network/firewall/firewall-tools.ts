@@ -67,7 +67,7 @@ export class FirewallTools {
   }
 }
 
-function strictError(): ShoalError {
+export function strictError(): ShoalError {
   return new ShoalError(
     'failedPrecondition',
     'it rejects service names, VIPs and published ports: set StrictForwardPorts=no in /etc/firewalld/firewalld.conf and run "firewall-cmd --reload"',

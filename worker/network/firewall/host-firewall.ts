@@ -8,13 +8,17 @@ import type { Openings } from '../../dataplane/firewall/openings.ts';
 import { isUfwActive, ufwLines } from '../../dataplane/firewall/ufw.ts';
 import type { HostFiles } from '../host-files.ts';
 import { networkRulesCheckMs } from '../limits.ts';
-import { FirewallTools } from './firewall-tools.ts';
+import { FirewallTools, strictError } from './firewall-tools.ts';
 
 /** systemd creates this link each time the unit starts, and removes it when the unit stops. */
 const firewalldUnit = '/run/systemd/units/invocation:firewalld.service';
-const firewalldFiles = [firewalldUnit, '/etc/firewalld/zones', '/etc/firewalld/firewalld.conf'];
+const firewalldConfig = '/etc/firewalld/firewalld.conf';
+const firewalldFiles = [firewalldUnit, '/etc/firewalld/zones', firewalldConfig];
 const ufwIpv6Rules = '/etc/ufw/user6.rules';
 
+/** The longest wait of `whenOpened`, and its polling interval. */
+const firstWriteMs = 15_000;
+const firstWritePollMs = 50;
 /** The pause after a failed attempt doubles up to this limit. */
 const retryMsMax = 300_000;
 /** Attempts to find the rules of a firewalld that is starting. They never appear in another network namespace. */
@@ -24,7 +28,7 @@ const attemptsBeforeWarning = 2;
 
 interface HostFirewallParts {
   readonly commands: Commands;
-  readonly files: Pick<HostFiles, 'stamp'> | undefined;
+  readonly files: Pick<HostFiles, 'stamp' | 'read'> | undefined;
   readonly clock: Clock;
   readonly log: Log;
   /** Undefined while the openings are not known, as just after a restart. */
@@ -69,6 +73,16 @@ export class HostFirewall {
     this.#ufwStamp = stamp;
   }
 
+  /** Waits until each firewall has had its first write, so that the node's first containers start with a working network. */
+  async whenOpened(signal: AbortSignal): Promise<void> {
+    const isDue = (): boolean =>
+      (this.#ufwStamp !== '' && !this.#written.has('ufw')) ||
+      (this.#firewalldStamps().join('') !== '' && !this.#written.has('firewalld'));
+    const { clock } = this.#parts;
+    const endsAtMs = clock.nowMs() + firstWriteMs;
+    while (isDue() && clock.nowMs() < endsAtMs) await clock.sleep(firstWritePollMs, signal);
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     const { clock, files } = this.#parts;
     while (!signal.aborted) {
@@ -84,14 +98,24 @@ export class HostFirewall {
           await this.#tools.writeUfw(openings, signal);
           return true;
         });
-      const stamps = firewalldFiles.map((path) => files?.stamp(path) ?? '');
+      const stamps = this.#firewalldStamps();
       if (stamps.join('') === '') this.#written.delete('firewalld');
       else
         await this.#write('firewalld', wanted + stamps.join(), signal, async () => {
+          const isRunning = await this.#tools.writeFirewalld(openings, signal);
+          // The setting takes effect at the next reload, which changes no file.
+          const isStrict = /^StrictForwardPorts *= *(yes|true)/im.test(
+            files?.read(firewalldConfig) ?? '',
+          );
+          if (isRunning && isStrict) throw strictError();
           // A firewalld that is starting has no rules yet.
-          return (await this.#tools.writeFirewalld(openings, signal)) || stamps[0] === '';
+          return isRunning || stamps[0] === '';
         });
     }
+  }
+
+  #firewalldStamps(): string[] {
+    return firewalldFiles.map((path) => this.#parts.files?.stamp(path) ?? '');
   }
 
   /** @param write returns false when it should run again later */

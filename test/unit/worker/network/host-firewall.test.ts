@@ -20,7 +20,7 @@ function start() {
     clock,
     commands: { run },
     log: new KeptLog(),
-    files: { stamp: () => host.stamp },
+    files: { stamp: () => host.stamp, read: () => '' },
     openings: () => ({ dataPathPort: 4789, ports: [] }),
     warningsChanged: () => undefined,
   });
@@ -43,6 +43,16 @@ it('starts processes only when firewalld has changed', async () => {
   host.stamp = 'started';
   expect(await programsWithin(2000)).toContain('firewall-cmd');
   expect(await programsWithin(longMs)).toEqual([]);
+});
+
+it('lets the first network wait for the first write', async () => {
+  const { host, firewall, programsWithin } = start();
+  const { signal } = new AbortController();
+  await firewall.whenOpened(signal);
+  host.stamp = 'started';
+  const seen = firewall.whenOpened(signal).then(() => [...host.programs]);
+  await programsWithin(3000);
+  expect(await seen).toContain('firewall-cmd');
 });
 
 it('leaves the firewalld of another network namespace alone', async () => {
