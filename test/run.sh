@@ -133,7 +133,7 @@ prepare_current_client() {
 
 # run_on_current_engine [FILTER...]: runs the selected files that start engines again, and the smoke test of the quick tier.
 run_on_current_engine() {
-  again=$(printf '%s\n' "$files" | sed -nE 's/^\[(integration|e2e)\] //p' | xargs -r grep -lE 'startDockerd|[tT]estbed')
+  again=$(SHOAL_TEST_ENGINE=any NO_COLOR=1 vitest list --filesOnly "$@" | sed -nE 's/^\[(integration|e2e)\] //p' | xargs -r grep -lE 'startDockerd|[tT]estbed')
   smoke=$(SHOAL_TEST_TIER=quick NO_COLOR=1 vitest list --filesOnly "$@" | grep -o 'test/e2e/smoke.test.ts')
   [ -n "$again$smoke" ] && prepare_current_engine || return 0
   prepare_current_client

@@ -26,6 +26,9 @@ const longOnly = [
   'test/e2e/{pass-through,pass-through-streams}.test.ts',
 ];
 
+/** Files that need the engine that SHOAL_TEST_ENGINE names. The long tier runs them in its second run only. */
+const currentEngineOnly = ['test/e2e/image-stores.long.test.ts'];
+
 /** A file that matches does more in a long run (tagged tests, fresh seeds, a second client), so both tiers run it. */
 const doesMoreWhenLong = /tags: \[[^\]]*'long'|isLongRun|from 'fast-check'|findDockerClients/;
 
@@ -34,9 +37,12 @@ export function testFiles(project: string, tier: string | undefined): string[] {
   const files = globSync(`test/${project}/**/*.test.ts`, { cwd: root });
   if (tier === 'quick') return files.filter((file) => !isLongOnly(file));
   if (tier !== 'long') return files;
-  return files.filter(
-    (file) => isLongOnly(file) || doesMoreWhenLong.test(readFileSync(join(root, file), 'utf8')),
-  );
+  const hasCurrentEngine = (process.env['SHOAL_TEST_ENGINE'] ?? '') !== '';
+  return files
+    .filter((file) => hasCurrentEngine || !currentEngineOnly.includes(file))
+    .filter(
+      (file) => isLongOnly(file) || doesMoreWhenLong.test(readFileSync(join(root, file), 'utf8')),
+    );
 }
 
 function isLongOnly(file: string): boolean {

@@ -63,6 +63,7 @@ const capabilities = [
   Capability.streams,
   Capability.usage,
   Capability.images,
+  Capability.imageStores,
   Capability.compose,
 ];
 

@@ -82,7 +82,7 @@ async function sendOwnImage(
       "this manager takes images only from a node's engine: upgrade it to 0.3.0 or later",
     );
   }
-  if (theirs !== undefined)
+  if (theirs !== undefined && theirs.content !== image.content)
     report(`the manager's engine has another ${tag}: to push that one, use --from`);
   return { Image: await uploadImage(context, { engine, image }, report, signal), As: tag };
 }

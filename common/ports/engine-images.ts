@@ -18,12 +18,16 @@ export interface EngineImages {
     repository: string,
     signal: AbortSignal,
   ): Promise<readonly Pick<LocalImage, 'id' | 'tags'>[]>;
+  /** The containerd image store names an image by the digest of its manifest or index, the classic one by that of its config. */
+  usesContainerdStore(signal: AbortSignal): Promise<boolean>;
+  /** The digest of a file, as `sha256:...`. */
+  digest(content: Uint8Array): string;
   /** Counts the layers, from the lowest up, that an archive for this engine may leave out. */
   countHeldLayers(layers: readonly string[], signal: AbortSignal): Promise<number>;
   /** Streams the archive that `docker save` writes. */
   save(reference: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
-  /** Loads an archive, and returns the ids of its untagged images. If `archive` throws, nothing is loaded and so does this. */
-  load(archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<readonly string[]>;
+  /** Loads and unpacks an untagged archive, and returns the image's id in this engine. If `archive` throws, nothing is loaded and so does this. */
+  load(archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<string>;
   tag(imageId: string, reference: string, signal: AbortSignal): Promise<void>;
   /** Removes a tag, and the image unless another tag or a running container needs it. Succeeds if there is no such tag. */
   remove(reference: string, signal: AbortSignal): Promise<void>;

@@ -37,6 +37,8 @@ export const Capability = {
   usage: 'usage',
   /** The node fetches and serves pushed images, and may receive the cluster's registry logins. */
   images: 'images',
+  /** The node takes a pushed image whose id in its own engine is another. */
+  imageStores: 'image-stores',
   /** The node reports, checks, moves and backs up its volumes (`proto/volumes.proto`). */
   volumes: 'volumes',
   /** The node binds ports to addresses, waits for a first health check, leads a starting task's names to itself, and applies tmpfs options. */

@@ -50,6 +50,13 @@ export function digestOf(reference: string): string {
   return reference.split('@')[1] ?? '';
 }
 
+export const keeperRepository = 'shoal-pushed';
+
+/** The tag that marks a node's copy of a pushed image. It finds a copy that has another id in the node's engine, and keeps `docker image prune` from removing it. */
+export function keeperTag(imageId: string): string {
+  return `${keeperRepository}:${imageId.replace('sha256:', '')}`;
+}
+
 function repositoryOf(reference: string): string {
   return splitImageReference(reference).name.replace(
     /^(?:(?:index\.)?docker\.io\/)?(?:library\/)?/,

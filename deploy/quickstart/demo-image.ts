@@ -22,9 +22,11 @@ export async function hasDemoImage(engineSocket: string): Promise<boolean> {
 
 /** Removes the image and the volume. The engine keeps what one of the user's own containers uses. */
 export async function removeDemoFiles(engineSocket: string): Promise<void> {
-  const id = member(await getJson(engineSocket, `/images/${demoImage}/json`), 'Id');
+  const names = member(await getJson(engineSocket, `/images/${demoImage}/json`), 'RepoTags');
   // `shoal push` has given the image a second tag.
-  const tags = typeof id === 'string' ? [id.replace('sha256:', 'shoal-pushed:'), demoImage] : [];
+  const tags = (Array.isArray(names) ? names.map(String) : []).filter(
+    (tag) => tag === demoImage || tag.startsWith('shoal-pushed:'),
+  );
   for (const path of [...tags.map((tag) => `/images/${tag}`), `/volumes/${demoVolume}`])
     await callSocket({ socketPath: engineSocket, method: 'DELETE', path, limitMs: 30_000 });
 }

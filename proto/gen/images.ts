@@ -518,6 +518,8 @@ export function readFindTagResponse(reader: Reader): FindTagResponse {
 
 export interface DescribeImageRequest {
   readonly reference: string;
+  /** Asks for `portable_id`, for which the node may have to read the whole image. */
+  readonly forPush: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -526,6 +528,7 @@ export interface DescribeImageRequest {
 export function newDescribeImageRequest(fields: Partial<DescribeImageRequest> = {}): DescribeImageRequest {
   const value: DescribeImageRequest = {
     reference: fields.reference ?? '',
+    forPush: fields.forPush ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -544,14 +547,16 @@ export function decodeDescribeImageRequest(bytes: Uint8Array): DescribeImageRequ
 
 export function writeDescribeImageRequest(writer: Writer, value: DescribeImageRequest): void {
   if (value.reference !== '') writer.string(10, value.reference);
+  if (value.forPush) writer.bool(368, value.forPush);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const describeImageRequestFields: readonly number[] = [1];
+const describeImageRequestFields: readonly number[] = [1, 46];
 
 export function readDescribeImageRequest(reader: Reader): DescribeImageRequest {
   const value: Draft<DescribeImageRequest> = {
     reference: '',
+    forPush: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -559,6 +564,9 @@ export function readDescribeImageRequest(reader: Reader): DescribeImageRequest {
     switch (tag) {
       case 10:
         value.reference = reader.string('reference');
+        break;
+      case 368:
+        value.forPush = reader.bool('forPush');
         break;
       default:
         unknown = reader.skip(tag, describeImageRequestFields, unknown);
@@ -572,6 +580,8 @@ export interface DescribeImageResponse {
   readonly imageId: string;
   readonly platform: Platform | undefined;
   readonly sizeBytes: number;
+  /** The id to push the image under, which is not the engine's with the containerd image store. Nodes of 0.2.0 leave it empty. */
+  readonly portableId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -582,6 +592,7 @@ export function newDescribeImageResponse(fields: Partial<DescribeImageResponse> 
     imageId: fields.imageId ?? '',
     platform: fields.platform,
     sizeBytes: fields.sizeBytes ?? 0,
+    portableId: fields.portableId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -606,16 +617,18 @@ export function writeDescribeImageResponse(writer: Writer, value: DescribeImageR
     writer.finish(mark);
   }
   if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'DescribeImageResponse.sizeBytes');
+  if (value.portableId !== '') writer.string(370, value.portableId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const describeImageResponseFields: readonly number[] = [1, 2, 3];
+const describeImageResponseFields: readonly number[] = [1, 2, 3, 46];
 
 export function readDescribeImageResponse(reader: Reader): DescribeImageResponse {
   const value: Draft<DescribeImageResponse> = {
     imageId: '',
     platform: undefined,
     sizeBytes: 0,
+    portableId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -632,6 +645,9 @@ export function readDescribeImageResponse(reader: Reader): DescribeImageResponse
       }
       case 24:
         value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 370:
+        value.portableId = reader.string('portableId');
         break;
       default:
         unknown = reader.skip(tag, describeImageResponseFields, unknown);

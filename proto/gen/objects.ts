@@ -3146,7 +3146,7 @@ export function readPushedImageSpec(reader: Reader): PushedImageSpec {
 }
 
 export interface ImageVersion {
-  /** The engine's id, `sha256:...`. */
+  /** The digest of its config, `sha256:...`. Beside nodes of 0.2.0 it may be the id in a containerd image store. */
   readonly imageId: string;
   readonly platform: Platform | undefined;
   readonly sizeBytes: number;

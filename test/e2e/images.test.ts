@@ -13,7 +13,7 @@ import { join } from 'node:path';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
 import { runShoal } from '../integration/cli/lib/run.ts';
-import { startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
+import { hasContainerdStore, startDockerd, type Dockerd } from '../integration/lib/dockerd.ts';
 import { Registry, registryLogin } from '../integration/lib/registry.ts';
 import { loadTestImage, testImage } from '../integration/lib/test-image.ts';
 import { findDockerClients, outputOf, runCommand, type CommandResult } from './lib/clients.ts';
@@ -29,7 +29,9 @@ const untrusted = '192.168.199.1:5002';
  * registry.
  */
 const odd = '127.0.0.1:5003';
-const manifestType = 'application/vnd.docker.distribution.manifest.v2+json';
+const manifestType = hasContainerdStore
+  ? 'application/vnd.oci.image.manifest.v1+json'
+  : 'application/vnd.docker.distribution.manifest.v2+json';
 const manifestListType = 'application/vnd.docker.distribution.manifest.list.v2+json';
 const digestForm = /sha256:[0-9a-f]{64}/;
 const unpinned = 'could not be accessed on a registry to record';
@@ -88,7 +90,7 @@ async function startOddRegistry(): Promise<void> {
 
 beforeAll(async () => {
   configs = await mkdtemp(join(tmpdir(), 'shoal-config-'));
-  engine = await startDockerd();
+  engine = await startDockerd({ prefersContainerd: true });
   await loadTestImage(engine.socketPath);
   registry = await Registry.start(engine, { address: open });
   closedRegistry = await Registry.start(engine, { address: closed, isClosed: true });
@@ -346,7 +348,7 @@ describe('an image that cannot be had', () => {
     tag: string,
   ): Promise<{ readonly text: string; readonly config: string; readonly layer: string }> {
     const text = await registry.curl(`/v2/web/manifests/${tag}`, '-H', `Accept: ${manifestType}`);
-    const found = [...text.matchAll(/"digest": "(sha256:[0-9a-f]+)"/g)].map(
+    const found = [...text.matchAll(/"digest": ?"(sha256:[0-9a-f]+)"/g)].map(
       ([, digest = '']) => digest,
     );
     return { text, config: found[0] ?? '', layer: found.at(-1) ?? '' };
@@ -365,15 +367,12 @@ describe('an image that cannot be had', () => {
   }
 
   test.each([
-    [
-      `${open}/web:nope`,
-      'the registry has no such image: manifest for 127.0.0.1:5000/web:nope not found',
-    ],
-    [
-      `${open}/none:1`,
-      'the registry has no such image: manifest for 127.0.0.1:5000/none:1 not found',
-    ],
-    [`${open}/web@sha256:${'1'.repeat(64)}`, 'the registry has no such image: manifest for'],
+    ...[`${open}/web:nope`, `${open}/none:1`, `${open}/web@sha256:${'1'.repeat(64)}`].map(
+      (image) => [
+        image,
+        `the registry has no such image: ${hasContainerdStore ? 'failed to resolve reference "' : 'manifest for '}${image}`,
+      ],
+    ),
     [`${closed}/own:1`, 'the registry requires valid credentials: '],
     [`${odd}/forbidden:1`, 'no such repository, or no access to it: '],
     [`${odd}/denied:1`, 'no such repository, or no access to it: '],
@@ -398,7 +397,7 @@ describe('an image that cannot be had', () => {
       JSON.stringify({ schemaVersion: 2, mediaType: manifestListType, manifests: [entry] }),
     );
     expect(await errorOf(`${open}/web:arm`)).toBe(
-      `No such image: ${open}/web:arm: the image was not built for the platform of this node: no matching manifest for linux/amd64 in the manifest list entries`,
+      `No such image: ${open}/web:arm: the image was not built for the platform of this node: no matching manifest for linux/amd64 in the manifest list entries${hasContainerdStore ? ': no match for platform in manifest: not found' : ''}`,
     );
     const pinned = await docker(
       'service',
@@ -435,14 +434,17 @@ describe('an image that cannot be had', () => {
   });
 
   test('finds no room on the disk, and runs when there is', async () => {
-    const temporary = engine.socketPath.replace(/docker\.sock$/, 'data/tmp');
+    const downloads = hasContainerdStore
+      ? 'data/containerd/daemon/io.containerd.content.v1.content/ingest'
+      : 'data/tmp';
+    const temporary = engine.socketPath.replace(/docker\.sock$/, downloads);
     await engine.exec('mount', ['-t', 'tmpfs', '-o', 'size=16k', 'none', temporary]);
     try {
       const flags = ['--detach', '--restart-delay', '500ms', '--name', 'web', `${open}/web:2`];
       outputOf(await docker('service', 'create', ...flags));
       const { error } = await taskWhere(({ state }) => state === 'rejected');
       expect(error).toMatch(
-        /: the disk of this node is full: write .*: no space left on device(; crash loop|$)/,
+        /: the disk of this node is full: (failed to copy: failed to send write: )?write .*: no space left on device(; crash loop|$)/,
       );
     } finally {
       await engine.exec('umount', ['-l', temporary]);

@@ -1,5 +1,13 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { archiveAbove, countHeldLayers } from '../../../common/run/image-archive/layers.ts';
+import { keeperTag } from '../../../common/pure/image-reference.ts';
+import {
+  archiveAbove,
+  countHeldLayers,
+  usesContainerdStore,
+} from '../../../common/run/image-archive/layers.ts';
+import { loadImage } from '../../../common/run/image-archive/load.ts';
+import { readerOf } from '../../../common/run/image-archive/tar.ts';
+import { configDigest } from '../../../common/run/image-archive/untagged-archive.ts';
 import { at, textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type DaemonApi, DaemonError } from '../context.ts';
@@ -8,6 +16,9 @@ import { isNotFound } from '../resources.ts';
 export interface EngineImage {
   readonly id: string;
   readonly layers: readonly string[];
+  readonly isTagged: boolean;
+  /** True if it may hold several platforms. */
+  readonly isIndex: boolean;
   /** Equal for the same image in both kinds of image store, which compute different ids. */
   readonly content: string;
 }
@@ -40,7 +51,18 @@ export async function findImage(
     .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
     .filter((setting) => !/^\w+=(?:null|false|""|\[\]|\{\})$/.test(setting));
   const content = JSON.stringify([textAt(image, 'Architecture'), layers, settings.toSorted()]);
-  return { id: textAt(image, 'Id'), layers, content };
+  const isTagged = ((at(image, 'RepoTags') ?? []) as readonly string[]).length > 0;
+  const isIndex = /index|list/.test(textAt(image, 'Descriptor', 'mediaType'));
+  return { id: textAt(image, 'Id'), layers, isTagged, isIndex, content };
+}
+
+/** Finds an image by its id, or as the copy of the pushed image with that id. */
+export async function findCopy(
+  api: DaemonApi,
+  id: string,
+  signal: AbortSignal,
+): Promise<EngineImage | undefined> {
+  return (await findImage(api, id, signal)) ?? (await findImage(api, keeperTag(id), signal));
 }
 
 /** Like `findImage`, but an engine that refuses the request has no such image. */
@@ -54,6 +76,22 @@ export async function findOwnImage(
   } catch (error) {
     if (error instanceof DaemonError) return undefined;
     throw error;
+  }
+}
+
+/** The id that a push gives an image. With the containerd image store, it reads the whole image. */
+export async function portableId(
+  api: DaemonApi,
+  { id }: EngineImage,
+  signal: AbortSignal,
+): Promise<string> {
+  if (!(await usesContainerdStore((path) => getJson(api, path, signal)))) return id;
+  const request = { method: 'GET', path: `${imagePath(id)}/get`, isSlow: true } as const;
+  await using archive = readerOf(await api.stream(request, signal));
+  try {
+    return await configDigest(archive.reader);
+  } catch (error) {
+    throw isShoalError(error) ? new CliError(printable(error.message)) : error;
   }
 }
 
@@ -80,10 +118,11 @@ export async function copyImage(
   signal: AbortSignal,
 ): Promise<{ readonly id: string; readonly bytes: number }> {
   let bytes = 0;
-  if (await findImage(to, image.id, signal)) return { id: image.id, bytes };
+  const copy = await findCopy(to, image.id, signal);
+  // An untagged image may be what a failed load left behind.
+  if (copy?.isTagged === true) return { id: copy.id, bytes };
   async function* save(): AsyncGenerator<Uint8Array> {
-    const path = `${imagePath(image.id)}/get`;
-    yield* await from.stream({ method: 'GET', path, isSlow: true }, signal);
+    yield* await saveFor({ from, to }, image, signal);
   }
   async function* archive(held: number): AsyncGenerator<Uint8Array> {
     try {
@@ -106,17 +145,42 @@ export async function copyImage(
   }
 }
 
+/** An engine saves an image of several platforms as one of its own platform, unless it is asked for another. */
+async function saveFor(
+  { from, to }: { readonly from: DaemonApi; readonly to: DaemonApi },
+  { id, isIndex }: EngineImage,
+  signal: AbortSignal,
+): Promise<AsyncIterable<Uint8Array>> {
+  const request = { method: 'GET', path: `${imagePath(id)}/get`, isSlow: true } as const;
+  const wanted = isIndex ? await platformOf(to, signal) : undefined;
+  if (wanted !== undefined && wanted !== (await platformOf(from, signal))) {
+    const [os, architecture] = wanted.split('/');
+    const query = { platform: JSON.stringify({ os, architecture }) };
+    try {
+      return await from.stream({ ...request, query }, signal);
+    } catch (error) {
+      // The image may be meant for nodes of another platform than the manager's.
+      if (!isNotFound(error)) throw error;
+    }
+  }
+  return await from.stream(request, signal);
+}
+
 async function load(
   api: DaemonApi,
   upload: AsyncIterable<Uint8Array>,
   signal: AbortSignal,
 ): Promise<string> {
   const request = { path: '/images/load', query: { quiet: '1' }, upload, isSlow: true };
-  let id: string | undefined;
-  for await (const line of jsonLines(await api.stream({ method: 'POST', ...request }, signal))) {
-    if (textAt(line, 'error') !== '') throw new DaemonError(500, printable(textAt(line, 'error')));
-    id ??= /sha256:[0-9a-f]{64}/.exec(textAt(line, 'stream'))?.[0];
-  }
-  if (id === undefined) throw new CliError("the manager's engine did not load the image");
-  return id;
+  return await loadImage({
+    get: (path) => getJson(api, path, signal),
+    load: async () => {
+      const lines: unknown[] = [];
+      for await (const line of jsonLines(await api.stream({ method: 'POST', ...request }, signal)))
+        lines.push(line);
+      return lines;
+    },
+    remove: (id) => api.call({ method: 'DELETE', path: imagePath(id) }, signal),
+    failure: (message) => new DaemonError(500, printable(`the manager's engine: ${message}`)),
+  });
 }

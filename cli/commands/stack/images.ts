@@ -3,7 +3,7 @@ import type { DeployRequest, PlanNote, StackPlan } from '../../../proto/http/sta
 import type { Recipe } from '../../compose/build/recipes.ts';
 import { printable } from '../../render/text.ts';
 import { buildImages, type BuildParts, type BuiltImage } from '../build/build-images.ts';
-import { findImage, findOwnImage } from '../build/engine.ts';
+import { findCopy, findOwnImage, portableId } from '../build/engine.ts';
 import { pushImage, uploadImage } from '../build/push-image.ts';
 import { CliError, type DaemonApi, DaemonError } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -41,11 +41,11 @@ export class ProjectImages implements Disposable {
         const isHeld = current?.Nodes.some(({ Down }) => !Down) === true;
         if (isHeld && current.ID === image.id) continue;
         // This is also the first request that an operator's token is refused.
-        const held = await this.#asAdmin(
-          tag,
-          findImage(context.api, current?.ID ?? image.id, signal),
-        );
+        const lookup = this.#asAdmin(tag, findCopy(context.api, current?.ID ?? image.id, signal));
+        const held = await lookup.catch(() => undefined);
         if (isHeld && held?.content === image.content) continue;
+        if (isHeld && !held && (await portableId(engine, image, signal)) === current.ID) continue;
+        await lookup;
         this.#fresh.push({ tag, engine, image });
         pending.push({ Tag: tag, ID: image.id });
       }

@@ -1,7 +1,10 @@
+import { createHash } from 'node:crypto';
+
 import type { EngineImages, LocalImage } from '../../ports/engine-images.ts';
 import { splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
-import { countHeldLayers } from '../../run/image-archive/layers.ts';
+import { countHeldLayers, usesContainerdStore } from '../../run/image-archive/layers.ts';
+import { loadImage } from '../../run/image-archive/load.ts';
 import { member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
 import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
 import { enginePullSilenceMs } from './limits.ts';
@@ -32,12 +35,16 @@ export class EngineImageClient implements EngineImages {
     };
   }
 
+  async usesContainerdStore(signal: AbortSignal): Promise<boolean> {
+    return await usesContainerdStore((path) => this.#get(path, signal));
+  }
+
+  digest(content: Uint8Array): string {
+    return `sha256:${createHash('sha256').update(content).digest('hex')}`;
+  }
+
   async countHeldLayers(layers: readonly string[], signal: AbortSignal): Promise<number> {
-    return await countHeldLayers(async (path) => {
-      const call = { ...imageCall('GET', '', ''), path, accept: [404] };
-      const { statusCode, text } = await this.#transport.request(call, signal);
-      return statusCode === 404 ? undefined : parseEngineJson(text);
-    }, layers);
+    return await countHeldLayers((path) => this.#get(path, signal), layers);
   }
 
   async list(
@@ -58,7 +65,36 @@ export class EngineImageClient implements EngineImages {
     return await this.#transport.stream(call, enginePullSilenceMs, signal);
   }
 
-  async load(archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<readonly string[]> {
+  async load(archive: AsyncIterable<Uint8Array>, signal: AbortSignal): Promise<string> {
+    return await loadImage({
+      get: (path) => this.#get(path, signal),
+      load: () => this.#upload(archive, signal),
+      remove: (id) => this.#transport.request(imageCall('DELETE', id, ''), signal),
+      failure: (message) => engineError(500, message),
+    });
+  }
+
+  async tag(imageId: string, reference: string, signal: AbortSignal): Promise<void> {
+    const { name, tag } = splitImageReference(reference);
+    const query = new URLSearchParams({ repo: name, tag }).toString();
+    await this.#transport.request(imageCall('POST', imageId, `/tag?${query}`), signal);
+  }
+
+  async remove(reference: string, signal: AbortSignal): Promise<void> {
+    const call = { ...imageCall('DELETE', reference, '?force=1'), accept: [404] };
+    await this.#transport.request(call, signal);
+  }
+
+  async #get(path: string, signal: AbortSignal): Promise<unknown> {
+    const call = { ...imageCall('GET', '', ''), path, accept: [404] };
+    const { statusCode, text } = await this.#transport.request(call, signal);
+    return statusCode === 404 ? undefined : parseEngineJson(text);
+  }
+
+  async #upload(
+    archive: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<readonly unknown[]> {
     const failed = new AbortController();
     async function* upload(): AsyncGenerator<Uint8Array> {
       try {
@@ -75,22 +111,7 @@ export class EngineImageClient implements EngineImages {
       AbortSignal.any([signal, failed.signal]),
     );
     const lines = text.split('\n').filter((line) => line.startsWith('{'));
-    for (const line of lines.map((each) => parseEngineJson(each))) {
-      const failure = textOf(member(line, 'errorDetail'), 'message') || textOf(line, 'error');
-      if (failure !== '') throw engineError(500, failure);
-    }
-    return text.match(/(?<=Loaded image ID: )sha256:[0-9a-f]{64}/g) ?? [];
-  }
-
-  async tag(imageId: string, reference: string, signal: AbortSignal): Promise<void> {
-    const { name, tag } = splitImageReference(reference);
-    const query = new URLSearchParams({ repo: name, tag }).toString();
-    await this.#transport.request(imageCall('POST', imageId, `/tag?${query}`), signal);
-  }
-
-  async remove(reference: string, signal: AbortSignal): Promise<void> {
-    const call = { ...imageCall('DELETE', reference, '?force=1'), accept: [404] };
-    await this.#transport.request(call, signal);
+    return lines.map((line) => parseEngineJson(line));
   }
 }
 

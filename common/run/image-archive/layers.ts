@@ -11,12 +11,16 @@ const batchSize = 8;
 /** A GET request to an engine. Undefined for status 404. */
 export type EngineJson = (path: string) => Promise<unknown>;
 
+export async function usesContainerdStore(get: EngineJson): Promise<boolean> {
+  return JSON.stringify((await get('/info')) ?? '').includes('io.containerd.snapshotter');
+}
+
 /** Counts the layers, from the lowest up, that an archive for this engine may leave out. */
 export async function countHeldLayers(get: EngineJson, layers: readonly string[]): Promise<number> {
   const fields = async (path: string): Promise<JsonFields> =>
     new JsonFields({ body: (await get(path)) as JsonValue });
   // The containerd image store would accept the archive, and keep an image that it cannot save.
-  if (JSON.stringify((await get('/info')) ?? '').includes('io.containerd.snapshotter')) return 0;
+  if (await usesContainerdStore(get)) return 0;
   const images = (await fields('/images/json')).children('body').slice(0, searchedImages);
   const sharedWith = async (image: JsonFields): Promise<number> => {
     const found = (await fields(`/images/${image.text('Id')}/json`)).child('body');
@@ -43,5 +47,5 @@ export async function* archiveAbove(
     omitted = await lowerLayerFiles(first.reader, count);
   }
   await using second = readerOf(save());
-  yield* untaggedArchive(second.reader, omitted);
+  yield* untaggedArchive(second.reader, { omitted });
 }

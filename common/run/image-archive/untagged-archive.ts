@@ -1,71 +1,152 @@
-import { isShoalError } from '../../pure/errors.ts';
+import { isShoalError, ShoalError } from '../../pure/errors.ts';
 import { decodeUtf8, encodeUtf8 } from '../../pure/utf8.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { parseUntrustedJson } from '../../../proto/http/json.ts';
+import { type ImageIdentity, maxDocumentBytes } from './image-identity.ts';
 import { blockBytes, damaged, padded, tarFile, tarHeader } from './tar.ts';
 import type { TarEntry, TarReader } from './tar.ts';
 
 /** Size of the manifest or the index in an image archive. */
 const maxImageManifestBytes = 1_048_576;
+/** Entries of an image archive. */
+const maxEntries = 4096;
 
 const contentFile =
-  /^(?:[0-9a-f]{64}(?:\.json|\/VERSION|\/json|\/layer\.tar)|blobs\/sha256\/[0-9a-f]{64}|oci-layout)$/;
+  /^(?:[0-9a-f]{64}(?:\.json|\/VERSION|\/json|\/layer\.tar)|blobs\/sha256\/[0-9a-f]{64})$/;
 const directory = /^(?:[0-9a-f]{64}|blobs|blobs\/sha256)\/?$/;
 const layerFile = /^[0-9a-f]{64}\/layer\.tar$/;
-/** The files in which an archive can name tags. */
-const listings: ReadonlySet<string> = new Set(['manifest.json', 'index.json', 'repositories']);
+/** The files that tell an engine what to load, and under which tags. */
+const listings: ReadonlySet<string> = new Set([
+  'manifest.json',
+  'index.json',
+  'repositories',
+  'oci-layout',
+]);
+
+interface Rewrite {
+  /** The entries to leave out. */
+  readonly omitted?: ReadonlySet<string>;
+  /** How many of the lowest layers the archive may lack. */
+  readonly held?: number;
+  /** The image that the archive must hold. */
+  readonly identity?: ImageIdentity;
+}
 
 /**
  * Rewrites an archive of `docker save` so that it holds one image and no tags: an engine that loads an archive moves every tag in it.
  *
  * Only known entries pass, under new headers, so the engine cannot read the archive differently from this code. The manifest comes last, so
- * an archive that breaks off loads nothing.
+ * an archive that breaks off, lacks a layer or holds another image loads nothing.
  *
- * @param omitted the entries to leave out
  * @throws ShoalError `corrupt`
  */
 export async function* untaggedArchive(
   reader: TarReader,
-  omitted: ReadonlySet<string> = new Set(),
+  { omitted, held = 0, identity }: Rewrite = {},
 ): AsyncGenerator<Uint8Array> {
   const texts = new Map<string, string>();
+  const names = new Set<string>();
   for (let entry = await nextEntry(reader); entry; entry = await nextEntry(reader)) {
+    if (names.has(entry.name)) throw damaged(`repeats the entry ${JSON.stringify(entry.name)}`);
+    if (names.add(entry.name).size > maxEntries) throw damaged('has too many entries');
     if (entry.type === '0' && listings.has(entry.name))
       texts.set(entry.name, await readText(reader, entry));
-    else if (omitted.has(entry.name)) await reader.skip(padded(entry.size));
-    else if (isContent(entry)) {
-      yield tarHeader(entry);
-      yield* reader.chunks(padded(entry.size));
-    } else throw damaged(`has the unexpected entry ${JSON.stringify(entry.name)}`);
+    else if (omitted?.has(entry.name) === true) await reader.skip(padded(entry.size));
+    else yield* contentOf(reader, entry, identity);
   }
-  const index = texts.get('index.json');
-  if (index !== undefined) {
-    const image = onlyImage(`{"index":${index}}`, (root) =>
-      root.child('index')?.children('manifests'),
-    );
-    const [mediaType, digest] = [image.text('mediaType'), image.text('digest')];
-    const manifests = [{ mediaType, digest, size: image.count('size') }];
-    yield jsonFile('index.json', { schemaVersion: 2, manifests });
+  const { Config, Layers } = wholeImage(texts.get('manifest.json'), names, held);
+  // With an index, the containerd image store ignores the manifest, whose config was checked.
+  if (identity?.isConfig(Config) !== true) {
+    const root = indexRoot(texts.get('index.json'));
+    if (identity && !(root?.digest === identity.imageId && identity.leadsTo(Config)))
+      throw damaged('holds another image');
+    if (root !== undefined) {
+      yield jsonFile('oci-layout', { imageLayoutVersion: '1.0.0' });
+      yield jsonFile('index.json', { schemaVersion: 2, manifests: [root] });
+    }
   }
-  const image = manifestImage(texts.get('manifest.json'));
-  yield jsonFile('manifest.json', [
-    { Config: image.text('Config'), Layers: image.texts('Layers') },
-  ]);
+  yield jsonFile('manifest.json', [{ Config, Layers }]);
   yield new Uint8Array(2 * blockBytes);
+}
+
+async function* contentOf(
+  reader: TarReader,
+  entry: TarEntry,
+  identity: ImageIdentity | undefined,
+): AsyncGenerator<Uint8Array> {
+  if (!isContent(entry)) throw damaged(`has the unexpected entry ${JSON.stringify(entry.name)}`);
+  yield tarHeader(entry);
+  if (identity === undefined || entry.size === 0 || entry.size > maxDocumentBytes) {
+    yield* reader.chunks(padded(entry.size));
+    return;
+  }
+  const bytes = await reader.whole(padded(entry.size));
+  identity.add(entry.name, bytes.subarray(0, entry.size));
+  yield bytes;
 }
 
 /** The entries that only the lowest `count` layers need. */
 export async function lowerLayerFiles(reader: TarReader, count: number): Promise<Set<string>> {
+  const { Layers: layers, links } = await survey(reader);
+  const needed = new Set(layers.slice(count).flatMap((name) => [name, links.get(name)]));
+  return new Set(layers.filter((name) => !needed.has(name)));
+}
+
+/** The id that the classic image store gives the image. @throws ShoalError `corrupt` if the archive lacks a part of it */
+export async function configDigest(reader: TarReader): Promise<string> {
+  return `sha256:${/[0-9a-f]{64}/.exec((await survey(reader)).Config)?.[0] ?? ''}`;
+}
+
+/** The entries of an image's config and layers. */
+interface ListedFiles {
+  readonly Config: string;
+  readonly Layers: readonly string[];
+}
+
+async function survey(
+  reader: TarReader,
+): Promise<ListedFiles & { readonly links: ReadonlyMap<string, string> }> {
   const links = new Map<string, string>();
+  const names = new Set<string>();
   let manifest: string | undefined;
   for (let entry = await nextEntry(reader); entry; entry = await nextEntry(reader)) {
+    names.add(entry.name);
     if (entry.type === '2') links.set(entry.name, entry.link.replace('../', ''));
     if (entry.name === 'manifest.json') manifest = await readText(reader, entry);
     else await reader.skip(padded(entry.size));
   }
-  const layers = manifestImage(manifest).texts('Layers');
-  const needed = new Set(layers.slice(count).flatMap((name) => [name, links.get(name)]));
-  return new Set(layers.filter((name) => !needed.has(name)));
+  return { ...wholeImage(manifest, names, 0), links };
+}
+
+/** The containerd image store does not download a layer that it has unpacked for another image, and then saves the image without it. */
+function wholeImage(
+  manifest: string | undefined,
+  names: ReadonlySet<string>,
+  held: number,
+): ListedFiles {
+  if (manifest !== undefined || !names.has('index.json')) {
+    const image = manifestImage(manifest);
+    const [Config, Layers] = [image.text('Config'), image.texts('Layers')];
+    if ([Config, ...Layers.slice(held)].every((name) => names.has(name))) return { Config, Layers };
+  }
+  throw new ShoalError(
+    'corrupt',
+    '"docker save" leaves out parts of the image, because its engine lacks their files: remove it there with the images that share its layers, and pull or build it again',
+  );
+}
+
+function indexRoot(
+  index: string | undefined,
+): { readonly mediaType: string; readonly digest: string; readonly size: number } | undefined {
+  if (index === undefined) return undefined;
+  const image = onlyImage(`{"index":${index}}`, (root) =>
+    root.child('index')?.children('manifests'),
+  );
+  return {
+    mediaType: image.text('mediaType'),
+    digest: image.text('digest'),
+    size: image.count('size'),
+  };
 }
 
 function manifestImage(manifest = '[]'): JsonFields {

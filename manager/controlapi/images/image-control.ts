@@ -29,7 +29,14 @@ import { nodeImagesClient, type ImageDirectoryServer } from '../../../proto/rpc/
 import { isReporting } from '../../homes/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { copyImage, fetchOn, obstacleOf, platformOf, platformText } from './image-copies.ts';
+import {
+  copyImage,
+  fetchOn,
+  mayNeedEngineIds,
+  obstacleOf,
+  platformOf,
+  platformText,
+} from './image-copies.ts';
 import { findNode } from '../nodes/node.ts';
 import { neededImages } from './needed-images.ts';
 import {
@@ -47,6 +54,8 @@ import { isImageReference } from '../validate/image-reference.ts';
 /** How long the result of a search for a tag is reused, and how many searches may start in that time. */
 const tagSearchMs = 10_000;
 const maxTagSearches = 16;
+/** Time for a node to read an image that is to be pushed. */
+const describeMs = 600_000;
 
 interface ImageParts extends SubmitParts {
   readonly ca: { readonly clock: Clock };
@@ -82,7 +91,9 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     const tag = canonicalTag(image);
     const view = await this.#freshView(signal);
     const source = findNode(view, from);
-    const { imageId, platform, sizeBytes } = await this.#describe(source, sourceId ?? tag, signal);
+    const described = await this.#describe(source, { tag, reference: sourceId ?? tag }, signal);
+    const { portableId, platform, sizeBytes } = described;
+    const imageId = (!view.nodes().some(mayNeedEngineIds) && portableId) || described.imageId;
     if (!view.nodes().some((node) => platformOf(node) === platformText(platform))) {
       throw new ShoalError(
         'invalidArgument',
@@ -190,15 +201,22 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     return newFindTagResponse({ hostname });
   }
 
-  async #describe(node: NodeRow, tag: string, signal: AbortSignal): Promise<DescribeImageResponse> {
+  async #describe(
+    node: NodeRow,
+    { tag, reference }: { readonly tag: string; readonly reference: string },
+    signal: AbortSignal,
+  ): Promise<DescribeImageResponse> {
     const failure = (reason: string): string =>
       `cannot push ${tag} from ${holderOf(node).hostname}: ${reason}`;
     if (obstacleOf(node) !== '') throw new ShoalError('unavailable', failure(obstacleOf(node)));
     try {
       const client = nodeImagesClient(this.#nodes.channelTo(node.id));
-      return await client.describeImage(newDescribeImageRequest({ reference: tag }), { signal });
+      const request = newDescribeImageRequest({ reference, forPush: true });
+      return await client.describeImage(request, { signal, deadlineMs: describeMs });
     } catch (cause) {
       if (!isShoalError(cause)) throw cause;
+      if (cause.code === 'corrupt')
+        throw new ShoalError('failedPrecondition', failure(cause.message), { cause });
       const code = cause.code === 'notFound' ? 'notFound' : 'unavailable';
       throw new ShoalError(code, failure(cause.message), { cause });
     }

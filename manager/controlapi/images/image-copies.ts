@@ -41,6 +41,16 @@ export function obstacleOf(node: NodeRow): string {
   return isAble ? '' : 'the node runs an older release of Shoal';
 }
 
+/** True for a node of 0.2.0 that may use the containerd image store (Engine 24 and later). It takes only images with that store's ids. */
+export function mayNeedEngineIds({ status: { description } }: NodeRow): boolean {
+  const { capabilities = [], engineVersion = '' } = description ?? {};
+  return (
+    capabilities.includes(Capability.images) &&
+    !capabilities.includes(Capability.imageStores) &&
+    Number.parseInt(engineVersion, 10) >= 24
+  );
+}
+
 /** Has the planned nodes fetch an image, a few at a time. A reader that falls behind gets only each node's latest progress. */
 export async function* copyImage(
   streams: StreamOpener,

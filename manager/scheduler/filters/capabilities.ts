@@ -25,6 +25,7 @@ const features: Readonly<Record<Capability, string>> = {
   streams: 'streams between nodes',
   usage: 'usage reports',
   images: 'pushed images',
+  'image-stores': 'mixed image stores',
   volumes: 'volume moves',
   compose: 'port addresses and other Compose behaviours',
   'file-trees': 'file trees',

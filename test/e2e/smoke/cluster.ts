@@ -18,7 +18,7 @@ export interface Cluster {
 export function sharedCluster(): Cluster {
   const cluster: { bed?: Testbed; swarm?: Swarm; stateBeforeJoin?: string } = {};
   beforeAll(async () => {
-    const bed = await Testbed.start({ hosts: 4 });
+    const bed = await Testbed.start({ hosts: 4, containerdHosts: [1, 2] });
     cluster.bed = bed;
     cluster.stateBeforeJoin = await settledKernelState(bed, bed.host(4));
     cluster.swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, 3), bed.hosts.slice(3));

@@ -1,9 +1,24 @@
 import { expect, test } from 'vitest';
 
+import { keeperTag } from '../../../common/pure/image-reference.ts';
 import type { Host } from '../../integration/testbed/host.ts';
 import { outputOf } from '../lib/clients.ts';
 import { eventually } from '../lib/shoal-node.ts';
 import type { Cluster } from './cluster.ts';
+
+/** Waits until every host runs the pushed image `id`, which may have another id in its engine. */
+async function allRun(cluster: Cluster, id: string): Promise<void> {
+  const runsOn = async (host: Host): Promise<true | undefined> => {
+    const copy = await host.api('GET', `/images/${keeperTag(id)}/json`);
+    const ownId = /"Id":"(sha256:\w+)"/.exec(copy.text)?.[1];
+    if (ownId === undefined) return undefined;
+    const query = encodeURIComponent(JSON.stringify({ ancestor: [ownId], name: ['^/?app'] }));
+    const { text } = await host.api('GET', `/containers/json?filters=${query}`);
+    return text.includes(ownId) ? true : undefined;
+  };
+  for (const host of cluster.bed.hosts)
+    await eventually(`${host.name} runs ${id}`, () => runsOn(host), 30_000);
+}
 
 /** Builds `app:1` on one host, pushes it twice, and runs it as the global service `app`. */
 export function imageSteps(cluster: Cluster): void {
@@ -14,20 +29,11 @@ export function imageSteps(cluster: Cluster): void {
     outputOf(await host.dockerOfEngine('rm', container));
     return id;
   };
-  const allRun = async (id: string): Promise<void> => {
-    const runsOn = async (host: Host): Promise<true | undefined> => {
-      const query = encodeURIComponent(JSON.stringify({ ancestor: [id], name: ['^/?app'] }));
-      const { text } = await host.api('GET', `/containers/json?filters=${query}`);
-      return text.includes(id) ? true : undefined;
-    };
-    for (const host of cluster.bed.hosts)
-      await eventually(`${host.name} runs ${id}`, () => runsOn(host), 30_000);
-  };
-  let first = '';
+  let [built, first] = ['', ''];
 
   test('is copied to all nodes, but not to one whose disk is full', async () => {
     const [manager, worker] = [cluster.bed.host(1), cluster.bed.host(4)];
-    first = await build(manager, 'first');
+    built = await build(manager, 'first');
     const temporary = worker.engine.socketPath.replace(/docker\.sock$/, 'data/tmp');
     await worker.engine.exec('mount', ['-t', 'tmpfs', '-o', 'size=16k', 'none', temporary]);
     try {
@@ -35,6 +41,11 @@ export function imageSteps(cluster: Cluster): void {
       expect(stderr).toMatch(/n2: fetching app:1 from n\d: 0B of /);
       expect(stderr).toContain('n3: has the image');
       expect(stderr).toContain('n4: No such image: app:1: the disk of this node is full');
+      // Host 3 has the classic image store, whose id is the cluster's.
+      const listed = await cluster.bed
+        .host(3)
+        .dockerOfEngine('images', '-q', '--no-trunc', 'shoal-pushed');
+      first = outputOf(listed);
       expect([code, stdout]).toEqual([1, `app:1@${first}`]);
     } finally {
       await worker.engine.exec('umount', ['-l', temporary]);
@@ -48,7 +59,7 @@ export function imageSteps(cluster: Cluster): void {
       .host(2)
       .docker('service', 'create', '-d', '--name=app', ...flags, 'app:1');
     expect(created).toMatchObject({ code: 0, stderr: '' });
-    await allRun(first);
+    await allRun(cluster, first);
   });
 
   test('is pushed again from the worker; an update runs the new image and a rollback the old', async () => {
@@ -56,10 +67,10 @@ export function imageSteps(cluster: Cluster): void {
     const second = await build(cluster.bed.host(4), 'second');
     outputOf(await manager.shoal('push', '--from', 'n4', '--copies', '1', 'app:1'));
     await manager.mustDocker('service', 'update', '-d', '--image', 'app:1', 'app');
-    await allRun(second);
-    expect(outputOf(await manager.dockerOfEngine('inspect', '-f', '{{.Id}}', 'app:1'))).toBe(first);
+    await allRun(cluster, second);
+    expect(outputOf(await manager.dockerOfEngine('inspect', '-f', '{{.Id}}', 'app:1'))).toBe(built);
     await manager.mustDocker('service', 'rollback', '-d', 'app');
-    await allRun(first);
+    await allRun(cluster, first);
   });
 
   test('is listed, and removed once no service needs it', async () => {

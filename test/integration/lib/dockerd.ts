@@ -21,6 +21,9 @@ const stopLimitMs = 30_000;
 /** Where a daemon that runs as root keeps the secrets and configs of its tasks. */
 export const secretsFolder = '/run/shoal-secrets';
 
+/** The engine that SHOAL_TEST_ENGINE names can use the containerd image store; the one on the PATH may be too old. */
+export const hasContainerdStore: boolean = (process.env['SHOAL_TEST_ENGINE'] ?? '') !== '';
+
 /** A private Docker Engine: own network, mounts and host name; nothing of it is left when it was stopped. */
 export interface Dockerd extends AsyncDisposable {
   readonly socketPath: string;
@@ -61,6 +64,8 @@ export interface DockerdOptions {
    */
   readonly directory?: string;
   readonly hostname?: string;
+  /** Chooses the containerd or the classic image store, if `hasContainerdStore`. By default the engine chooses. */
+  readonly prefersContainerd?: boolean | undefined;
   /** The parent cgroup of the engine's containers; must be unique on this machine. */
   readonly cgroup?: string;
   /**
@@ -187,6 +192,9 @@ class PrivateDockerd implements Dockerd {
     const data = ['--data-root', join(this.#directory, 'data')];
     const run = ['--exec-root', join(this.#directory, 'exec'), '--pidfile', this.#pidPath];
     const cgroup = ['--cgroup-parent', `/${this.#cgroup}`];
+    const choice = hasContainerdStore ? this.#options.prefersContainerd : undefined;
+    const store =
+      choice === undefined ? [] : [`--feature=containerd-snapshotter=${String(choice)}`];
     const log = openSync(this.logPath, 'a');
     this.#daemon = spawn(
       program,
@@ -196,6 +204,7 @@ class PrivateDockerd implements Dockerd {
         ...data,
         ...run,
         ...cgroup,
+        ...store,
         '-H',
         `unix://${this.socketPath}`,
         ...(this.#options.args ?? []),

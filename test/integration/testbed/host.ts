@@ -26,6 +26,7 @@ interface HostPlace {
   readonly cgroup: string;
   readonly engineArgs: readonly string[];
   readonly enginePrograms: string | undefined;
+  readonly prefersContainerd: boolean | undefined;
   readonly client: DockerClient;
   /**
    * If set, the data root gets its own file system of this many bytes; otherwise it is an ordinary
@@ -71,6 +72,7 @@ export class Host {
     const engine = await startDockerd({
       args: place.engineArgs,
       programs: place.enginePrograms,
+      prefersContainerd: place.prefersContainerd,
       directory: join(place.directory, 'engine'),
       hostname: hostName(place.number),
       cgroup: place.cgroup,

@@ -18,6 +18,8 @@ interface TestbedOptions {
   readonly diskBytes?: number;
   /** The numbers of the hosts that start the `dockerd` of the PATH even if SHOAL_TEST_ENGINE is set, for a test that upgrades it. */
   readonly oldEngines?: readonly number[];
+  /** The numbers of the hosts whose engines prefer the containerd image store; see `DockerdOptions`. */
+  readonly containerdHosts?: readonly number[];
 }
 
 /**
@@ -100,7 +102,7 @@ export class Testbed implements AsyncDisposable {
   }
 
   async #start(options: TestbedOptions): Promise<void> {
-    const { hosts, withDaemons = true, diskBytes, oldEngines = [] } = options;
+    const { hosts, withDaemons = true, diskBytes, oldEngines = [], containerdHosts } = options;
     const [client] = findDockerClients();
     if (client === undefined) throw new Error('there is no docker command');
     const registry = Registry.start(this.#network.namespaces, {
@@ -119,6 +121,7 @@ export class Testbed implements AsyncDisposable {
           cgroup: cgroupOf(this.#directory, number),
           engineArgs: ['--insecure-registry', registryAddress],
           enginePrograms: oldEngines.includes(number) ? '' : undefined,
+          prefersContainerd: containerdHosts?.includes(number),
           client,
           diskBytes,
         });

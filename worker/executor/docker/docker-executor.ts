@@ -176,15 +176,18 @@ export class DockerExecutor implements Executor {
       this.#parts.files,
     );
     const body = await withTrees(plain, assignment, { ...this.#parts, progress, notify }, signal);
-    await this.#ensureImage(assignment, false, progress, signal);
+    const ensured = async (): Promise<typeof body> => {
+      const pushedId = await this.#ensureImage(assignment, false, progress, signal);
+      return { ...body, Image: pushedId ?? body.Image };
+    };
+    const first = await ensured();
     for (const network of assignment.networks) await this.#networks.ensure(network, signal);
     try {
-      await this.#create(assignment, body, signal);
+      await this.#create(assignment, first, signal);
     } catch (error) {
       if (!isNoSuchImage(error)) throw asRefusal(error);
       this.#images.forget(body.Image);
-      await this.#ensureImage(assignment, false, progress, signal);
-      await this.#create(assignment, body, signal).catch(rethrowAsRefusal);
+      await this.#create(assignment, await ensured(), signal).catch(rethrowAsRefusal);
     }
   }
 
@@ -289,21 +292,21 @@ export class DockerExecutor implements Executor {
     return found;
   }
 
+  /** Returns the id that a pushed image has in this engine, and undefined for any other image. */
   async #ensureImage(
     assignment: Assignment,
     refresh: boolean,
     progress: (message: string) => void,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<string | undefined> {
     const { image = '', registryAuth: login = '', pushedImage } = assignment.spec?.container ?? {};
-    if (pushedImage === true) {
-      await this.#parts.pushedImages?.ensure(image, progress, signal);
-      return;
-    }
+    if (pushedImage === true)
+      return await this.#parts.pushedImages?.ensure(image, progress, signal);
     const registryAuth = assignment.incomplete ? undefined : login;
     try {
       if (image !== '')
         await this.#images.ensure({ image, registryAuth, refresh }, progress, signal);
+      return undefined;
     } catch (error) {
       if (!isShoalError(error, 'notFound')) throw error;
       throw (await this.#parts.pushedImages?.withPushHint(error, image, signal)) ?? error;

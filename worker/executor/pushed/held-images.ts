@@ -1,19 +1,20 @@
 import type { EngineImages } from '../../../common/ports/engine-images.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
+import { keeperRepository } from '../../../common/pure/image-reference.ts';
 import { newReportImageRequest } from '../../../proto/gen/images.ts';
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
-import { keeperRepository, keeperTag } from './pushed-images.ts';
+import { canSend } from './pushed-images.ts';
 
 /**
  * Tells the managers which pushed images this node has, once for each incarnation of the cluster. They do not know the copies of a node
  * that has a new id, or those made after the backup that they were restored from.
  */
 export class HeldImages {
-  readonly #engine: Pick<EngineImages, 'list'>;
+  readonly #engine: Pick<EngineImages, 'list' | 'usesContainerdStore'>;
   #reportedIncarnation: number | undefined;
 
-  constructor(engine: Pick<EngineImages, 'list'>) {
+  constructor(engine: Pick<EngineImages, 'list' | 'usesContainerdStore'>) {
     this.#engine = engine;
   }
 
@@ -22,9 +23,12 @@ export class HeldImages {
     if (this.#reportedIncarnation === incarnation) return;
     const directory = imageDirectoryClient(channel);
     try {
-      for (const { id: imageId, tags } of await this.#engine.list(keeperRepository, signal)) {
-        if (!tags.includes(keeperTag(imageId))) continue;
-        await directory.reportImage(newReportImageRequest({ imageId, held: true }), { signal });
+      for (const { id, tags } of await this.#engine.list(keeperRepository, signal)) {
+        for (const tag of tags.filter((one) => one.startsWith(`${keeperRepository}:`))) {
+          const imageId = tag.replace(keeperRepository, 'sha256');
+          if (await canSend(this.#engine, { imageId, id }, signal))
+            await directory.reportImage(newReportImageRequest({ imageId, held: true }), { signal });
+        }
       }
     } catch (error) {
       // An older manager has no pushed images, and an authorization plugin may forbid the list.

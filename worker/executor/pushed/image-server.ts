@@ -6,16 +6,21 @@ import {
 import type { RpcHandler } from '../../../common/ports/rpc.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { digestOf } from '../../../common/pure/image-reference.ts';
+import { digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { archiveAbove } from '../../../common/run/image-archive/layers.ts';
 import { tarFile } from '../../../common/run/image-archive/tar.ts';
 import { newDescribeImageResponse, newDropImageResponse } from '../../../proto/gen/images.ts';
 import { newPlatform } from '../../../proto/gen/specs.ts';
 import { nodeImagesHandlers } from '../../../proto/rpc/images.ts';
-import { keeperTag, PushedImages, type PushedImagesParts } from './pushed-images.ts';
+import { canSend, PushedImages, type PushedImagesParts } from './pushed-images.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
+
+interface Holder {
+  readonly engine: EngineImages;
+  readonly images: PushedImages;
+}
 
 /** A node's pushed images, with the calls and streams through which other nodes reach them. */
 export interface ImageServer {
@@ -30,12 +35,13 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
   const { engine } = parts;
   const images = new PushedImages(parts);
   const calls = nodeImagesHandlers({
-    describeImage: async ({ reference }, { signal }) => {
+    describeImage: async ({ reference, forPush }, { signal }) => {
       const image = await engine.find(reference, signal);
       if (image === undefined) throw new ShoalError('notFound', 'its engine has no such image');
       const { id: imageId, os, architecture, sizeBytes } = image;
+      const portableId = forPush ? await images.offer(image, signal) : '';
       const platform = newPlatform({ os, architecture });
-      return newDescribeImageResponse({ imageId, platform, sizeBytes });
+      return newDescribeImageResponse({ imageId, portableId, platform, sizeBytes });
     },
     dropImage: async ({ imageId }, { signal }) => {
       await engine.remove(keeperTag(imageId), signal);
@@ -43,7 +49,7 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
     },
   });
   const archive: ImageServer['archive'] = (imageId, signal) =>
-    readKept({ engine, images }, imageId, () => saved(engine, imageId, signal), signal);
+    readKept({ engine, images }, imageId, ({ id }) => saved(engine, id, signal), signal);
   const streams: readonly StreamHandler[] = [
     {
       name: imageStreams.send,
@@ -56,7 +62,7 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
     {
       name: imageStreams.fetch,
       roles: ['manager'],
-      serve: (stream, request) => fetch(images, decodeUtf8(request), stream),
+      serve: (stream, request) => fetch({ engine, images }, decodeUtf8(request), stream),
     },
     {
       name: imageStreams.sendMissing,
@@ -95,7 +101,7 @@ async function* missingLayers(
 
 /** Reads only images that have the keeper tag, so that no node can read the engine's other images. */
 async function* readKept(
-  { engine, images }: { readonly engine: EngineImages; readonly images: PushedImages },
+  { engine, images }: Holder,
   imageId: string,
   read: (image: LocalImage) => Chunks,
   signal: AbortSignal,
@@ -104,7 +110,7 @@ async function* readKept(
     throw new ShoalError('invalidArgument', 'the request names no image id');
   try {
     const image = await engine.find(keeperTag(imageId), signal);
-    if (image?.id !== imageId) {
+    if (image === undefined || !(await canSend(engine, { imageId, id: image.id }, signal))) {
       await images.report(imageId, false, signal);
       throw new ShoalError('notFound', 'the image was removed from its engine');
     }
@@ -116,7 +122,7 @@ async function* readKept(
 }
 
 /** Progress is dropped while the manager does not read it. */
-async function fetch(images: PushedImages, image: string, stream: ByteStream): Promise<void> {
+async function fetch({ engine, images }: Holder, image: string, stream: ByteStream): Promise<void> {
   let writing: Promise<void> | undefined;
   const written = (): void => {
     writing = undefined;
@@ -124,7 +130,9 @@ async function fetch(images: PushedImages, image: string, stream: ByteStream): P
   const progress = (text: string): void => {
     writing ??= stream.write(encodeUtf8(`${text}\n`)).then(written, written);
   };
-  await images.ensure(image, progress, stream.signal);
-  await images.report(digestOf(image), true, stream.signal);
+  const { signal } = stream;
+  const imageId = digestOf(image);
+  const id = await images.ensure(image, progress, signal);
+  await images.report(imageId, await canSend(engine, { imageId, id }, signal), signal);
   await writing;
 }

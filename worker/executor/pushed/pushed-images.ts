@@ -1,11 +1,15 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import { imageStreams, type EngineImages } from '../../../common/ports/engine-images.ts';
+import {
+  imageStreams,
+  type EngineImages,
+  type LocalImage,
+} from '../../../common/ports/engine-images.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
@@ -17,8 +21,12 @@ import {
 } from '../../../proto/gen/images.ts';
 import type { FindImageResponse, ImageHolder } from '../../../proto/gen/images.ts';
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
-import { damaged, padded, TarReader } from '../../../common/run/image-archive/tar.ts';
-import { untaggedArchive } from '../../../common/run/image-archive/untagged-archive.ts';
+import { ImageIdentity } from '../../../common/run/image-archive/image-identity.ts';
+import { damaged, padded, readerOf, TarReader } from '../../../common/run/image-archive/tar.ts';
+import {
+  configDigest,
+  untaggedArchive,
+} from '../../../common/run/image-archive/untagged-archive.ts';
 
 /** Holders that a node tries for one image. */
 const maxImageSources = 8;
@@ -29,6 +37,8 @@ const imageProgressMs = 1000;
 const tagSearchMs = 3000;
 /** Size of the list of an image's layers. */
 const maxLayerListBytes = 65_536;
+/** Pushes from this node that can be under way. */
+const maxOffers = 256;
 
 type Progress = (message: string) => void;
 
@@ -41,17 +51,12 @@ export interface PushedImagesParts {
   readonly log: Log;
 }
 
-export const keeperRepository = 'shoal-pushed';
-
-/** The tag that marks a node's copy of a pushed image. It keeps `docker image prune` from removing the copy. */
-export function keeperTag(imageId: string): string {
-  return `${keeperRepository}:${imageId.replace('sha256:', '')}`;
-}
-
 /** Gets this node its copies of pushed images from other nodes. Concurrent requests for one image share a transfer. */
 export class PushedImages {
   readonly #parts: PushedImagesParts;
-  readonly #flights = new SingleFlight<void>();
+  readonly #flights = new SingleFlight<string>();
+  /** The engine's ids of the images that are about to be pushed, by their ids in the cluster, oldest first. */
+  readonly #offers = new Map<string, string>();
   readonly #listeners = new Set<{ readonly imageId: string; readonly progress: Progress }>();
 
   constructor(parts: PushedImagesParts) {
@@ -59,17 +64,39 @@ export class PushedImages {
   }
 
   /**
-   * Ensures that the engine has the image `name:tag@id`.
+   * Ensures that the engine has the image `name:tag@id`, and returns its id in the engine.
    * @throws ShoalError `notFound` with each holder's error if no node delivers it; `unavailable` while no manager responds
    */
-  async ensure(image: string, progress: Progress, signal: AbortSignal): Promise<void> {
+  async ensure(image: string, progress: Progress, signal: AbortSignal): Promise<string> {
     const listener = { imageId: digestOf(image), progress };
     this.#listeners.add(listener);
     try {
-      await this.#flights.run(listener.imageId, (shared) => this.#obtain(image, shared), signal);
+      return await this.#flights.run(
+        listener.imageId,
+        (shared) => this.#obtain(image, shared),
+        signal,
+      );
     } finally {
       this.#listeners.delete(listener);
     }
+  }
+
+  /**
+   * Returns the id under which an image of the engine is to be pushed: the digest of its config, which both kinds of image store preserve.
+   * An image that was pushed under the engine's id keeps that id, so that its services do not restart.
+   * @throws ShoalError `corrupt` if the engine cannot save all of it
+   */
+  async offer({ id, tags }: LocalImage, signal: AbortSignal): Promise<string> {
+    const { engine } = this.#parts;
+    if (!(await engine.usesContainerdStore(signal))) return id;
+    await using archive = readerOf(await engine.save(id, signal));
+    const imageId = await configDigest(archive.reader);
+    if (tags.includes(keeperTag(id))) return id;
+    this.#offers.delete(imageId);
+    this.#offers.set(imageId, id);
+    const [oldest = ''] = this.#offers.keys();
+    if (this.#offers.size > maxOffers) this.#offers.delete(oldest);
+    return imageId;
   }
 
   /** Tells the managers whether this node has a copy. A failure is only logged: the other holders remain. */
@@ -107,17 +134,23 @@ export class PushedImages {
     }
   }
 
-  async #obtain(image: string, signal: AbortSignal): Promise<void> {
+  async #obtain(image: string, signal: AbortSignal): Promise<string> {
     const { engine } = this.#parts;
     const imageId = digestOf(image);
-    const local = await engine.find(imageId, signal);
-    if (local?.tags.includes(keeperTag(imageId)) === true) return;
-    if (local === undefined) await this.#fetch(image, signal);
-    await engine.tag(imageId, keeperTag(imageId), signal);
-    await this.report(imageId, true, signal);
+    const keeper = keeperTag(imageId);
+    let local: LocalImage | undefined;
+    // An offered image is known to be whole, so it replaces an earlier copy.
+    for (const reference of [this.#offers.get(imageId), imageId, keeper])
+      if (reference !== undefined) local ??= await engine.find(reference, signal);
+    this.#offers.delete(imageId);
+    if (local?.tags.includes(keeper) === true) return local.id;
+    const id = local?.id ?? (await this.#fetch(image, signal));
+    await engine.tag(id, keeper, signal);
+    await this.report(imageId, await canSend(engine, { imageId, id }, signal), signal);
+    return id;
   }
 
-  async #fetch(image: string, signal: AbortSignal): Promise<void> {
+  async #fetch(image: string, signal: AbortSignal): Promise<string> {
     const imageId = digestOf(image);
     const { holders, sizeBytes } = await this.#lookUp(image, signal);
     await this.report(imageId, false, signal);
@@ -130,8 +163,7 @@ export class PushedImages {
     for (const { holder } of sources) {
       try {
         if (holder.down) throw new ShoalError('unavailable', 'the node is down');
-        await this.#load({ image, sizeBytes, holder }, signal);
-        return;
+        return await this.#load({ image, sizeBytes, holder }, signal);
       } catch (error) {
         signal.throwIfAborted();
         if (!isShoalError(error)) throw error;
@@ -160,13 +192,13 @@ export class PushedImages {
   }
 
   /** Asks for the missing layers, and then for the whole archive if the holder or the engine needs that. */
-  async #load(transfer: Transfer, signal: AbortSignal): Promise<void> {
+  async #load(transfer: Transfer, signal: AbortSignal): Promise<string> {
     try {
-      await this.#receive(transfer, imageStreams.sendMissing, signal);
+      return await this.#receive(transfer, imageStreams.sendMissing, signal);
     } catch (error) {
       const isRefused = isShoalError(error, 'engineRefused') && !isDiskFull(error);
       if (!isRefused && !isShoalError(error, 'notImplemented')) throw error;
-      await this.#receive(transfer, imageStreams.send, signal);
+      return await this.#receive(transfer, imageStreams.send, signal);
     }
   }
 
@@ -174,7 +206,7 @@ export class PushedImages {
     { image, sizeBytes, holder }: Transfer,
     handler: string,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<string> {
     const { engine, clock, cluster } = this.#parts;
     const imageId = digestOf(image);
     let [received, shownAtMs] = [0, 0];
@@ -194,23 +226,28 @@ export class PushedImages {
       if (clock.nowMs() - shownAtMs >= imageProgressMs) show();
       return bytes;
     });
+    let held = 0;
     if (handler === imageStreams.sendMissing) {
-      const held = await engine.countHeldLayers(await readLayers(reader), signal);
+      held = await engine.countHeldLayers(await readLayers(reader), signal);
       await stream.write(Uint8Array.of(Math.min(held, 255)));
     }
-    const loaded = await engine.load(untaggedArchive(reader), signal);
-    // The engine computes an id from the content, and checks the layers against it.
-    if ((await engine.find(imageId, signal)) !== undefined) {
-      this.#parts.log.at('info', 'fetched a pushed image', { image, bytes: received });
-      return;
-    }
-    for (const id of loaded)
-      if ((await engine.find(id, signal))?.tags.length === 0) await engine.remove(id, signal);
-    throw new ShoalError(
-      'corrupt',
-      'the image that it sent has another id here; do both engines use the same kind of image store?',
-    );
+    const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
+    const id = await engine.load(untaggedArchive(reader, { held, identity }), signal);
+    this.#parts.log.at('info', 'fetched a pushed image', { image, bytes: received });
+    return id;
   }
+}
+
+/**
+ * True if other nodes can check this node's copy, whose id in the engine is `id`, against `imageId`. The classic image store discards
+ * manifests, so it can run an image that was pushed under a manifest's digest, but cannot pass it on.
+ */
+export async function canSend(
+  engine: Pick<EngineImages, 'usesContainerdStore'>,
+  { imageId, id }: { readonly imageId: string; readonly id: string },
+  signal: AbortSignal,
+): Promise<boolean> {
+  return id === imageId || (await engine.usesContainerdStore(signal));
 }
 
 interface Transfer {

@@ -1,6 +1,7 @@
 // Transfers between in-memory engines. GNU tar writes and reads the archives.
 import { HeldImages } from '../../../../../worker/executor/pushed/held-images.ts';
 import { execFileSync } from 'node:child_process';
+import { createHash } from 'node:crypto';
 import { mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
@@ -10,14 +11,18 @@ import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../../common/pure/random.ts';
 import { imageServer } from '../../../../../worker/executor/pushed/image-server.ts';
-import { keeperTag } from '../../../../../worker/executor/pushed/pushed-images.ts';
+import { keeperTag } from '../../../../../common/pure/image-reference.ts';
+import { ImageIdentity } from '../../../../../common/run/image-archive/image-identity.ts';
+import { loadImage } from '../../../../../common/run/image-archive/load.ts';
 import { tarFile, TarReader } from '../../../../../common/run/image-archive/tar.ts';
 import { archiveAbove, countHeldLayers } from '../../../../../common/run/image-archive/layers.ts';
 import { untaggedArchive } from '../../../../../common/run/image-archive/untagged-archive.ts';
 import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 
 const { signal } = new AbortController();
-const [hex, other] = ['a'.repeat(64), 'b'.repeat(64)];
+const digest = (content) => `sha256:${createHash('sha256').update(content).digest('hex')}`;
+const configText = '{"rootfs":{}}';
+const [hex, other] = [digest(configText).slice(7), 'b'.repeat(64)];
 const id = `sha256:${hex}`;
 const layer = `${hex}/layer.tar`;
 const listed = (config = hex) => ({ Config: `${config}.json`, Layers: [layer] });
@@ -25,6 +30,7 @@ const files = (config = hex) => ({
   'manifest.json': JSON.stringify([{ ...listed(config), RepoTags: ['nginx:latest'] }]),
   repositories: '{"nginx":{"latest":"x"}}',
   [layer]: 'x'.repeat(3000),
+  [`${config}.json`]: config === hex ? configText : '{"rootfs":{},"os":"other"}',
 });
 
 function tar(entries, format = 'ustar'): Buffer {
@@ -53,7 +59,8 @@ function pieces(bytes: Buffer, error?: Error) {
 }
 
 describe('a received archive', () => {
-  const rewritten = (archive) => joined(untaggedArchive(new TarReader(pieces(archive))));
+  const rewritten = (archive, options?) =>
+    joined(untaggedArchive(new TarReader(pieces(archive)), options));
 
   test.each(['ustar', 'pax'])(
     'in %s format keeps its content and loses every tag',
@@ -80,10 +87,66 @@ describe('a received archive', () => {
     [{ [layer]: 'x' }, 'exactly one image'],
     [{ 'manifest.json': JSON.stringify([listed(), listed(other)]) }, 'exactly one image'],
     [{ 'manifest.json': '[{' }, 'exactly one image'],
+    [
+      { 'manifest.json': files()['manifest.json'], [`${hex}.json`]: configText },
+      'leaves out parts',
+    ],
+    [{ 'index.json': '{}' }, 'leaves out parts'],
   ])('with the entries %j is refused', async (entries, message) => {
     await expect(rewritten(tar(entries))).rejects.toThrow(message);
   });
+
+  const manifest = JSON.stringify({ config: { digest: id } });
+  const index = JSON.stringify({ manifests: [{ digest: digest(manifest) }] });
+  const blob = (text) => ({ [`blobs/sha256/${digest(text).slice(7)}`]: text });
+  const rootedAt = (root) => ({ 'index.json': JSON.stringify({ manifests: [{ digest: root }] }) });
+  const indexed = { ...files(), ...blob(manifest), ...blob(index), ...rootedAt(digest(index)) };
+  const checked = (archive, imageId) =>
+    rewritten(archive, { identity: new ImageIdentity(imageId, digest) });
+
+  test('keeps its index only if the id is that of the index', async () => {
+    expect((await checked(tar(indexed), id)).toString()).not.toMatch(/index\.json|oci-layout/);
+    expect(extract(await checked(tar(indexed), digest(index)), 'index.json')).toContain(
+      digest(index),
+    );
+  });
+
+  test.each([
+    ["another config under the id's name", { [`${hex}.json`]: '{"rootfs":{} }' }, id],
+    ['a config that the index does not lead to', files(other), digest(index)],
+    ['another index', rootedAt(digest(manifest)), digest(index)],
+  ])('with %s is refused', async (_, entries, imageId) => {
+    await expect(checked(tar({ ...indexed, ...entries }), imageId)).rejects.toThrow(
+      'holds another image',
+    );
+  });
+
+  test('with a second config of the same name is refused', async () => {
+    const archive = Buffer.concat([tarFile(`${hex}.json`, Buffer.from(configText)), tar(files())]);
+    await expect(checked(archive, id)).rejects.toThrow('repeats the entry');
+  });
 });
+
+test.each([
+  ['is removed', [], [], [id]],
+  ['stays if it was there before', [{ Id: id }], [], []],
+  ['stays if it has a tag', [], ['mine:1'], []],
+])(
+  'an image that cannot be unpacked fails the load, and %s',
+  async (_, before, RepoTags, expected) => {
+    const removed = [];
+    const responses = { '/info': 'io.containerd.snapshotter.v1', '/images/json?all=1': before };
+    const output = [`Loaded image ID: ${id}\n`, `Error unpacking image ${id}: no space left\n`];
+    const loading = loadImage({
+      get: async (path) => responses[path] ?? { RepoTags },
+      load: async () => output.map((stream) => ({ stream })),
+      remove: async (one) => removed.push(one),
+      failure: (message) => new Error(message),
+    });
+    await expect(loading).rejects.toThrow('cannot unpack the image: no space left');
+    expect(removed).toEqual(expected);
+  },
+);
 
 describe('the layers that an engine has', () => {
   test('are left out of the archive, unless a higher layer links to them', async () => {
@@ -92,7 +155,7 @@ describe('the layers that an engine has', () => {
     );
     const manifest = JSON.stringify([{ ...listed(), Layers: [first, second, third, fourth] }]);
     const layers = { [first]: 'a', [second]: 'b', [third]: { link: `../${first}` }, [fourth]: 'c' };
-    const whole = tar({ ...layers, 'manifest.json': manifest });
+    const whole = tar({ ...layers, [`${hex}.json`]: configText, 'manifest.json': manifest });
     const input = await joined(
       archiveAbove(async function* () {
         yield whole;
@@ -102,6 +165,7 @@ describe('the layers that an engine has', () => {
       first,
       third,
       fourth,
+      `${hex}.json`,
       'manifest.json',
     ]);
   });
@@ -129,6 +193,7 @@ function node(sources, sendMissing?) {
       const found = [...held].find(([key, tags]) => key === reference || tags.includes(reference));
       return found && { id: found[0], tags: found[1] };
     },
+    digest,
     countHeldLayers: async (layers) => layers.length,
     load: async (archive) => {
       const bytes = await joined(archive);
@@ -136,7 +201,7 @@ function node(sources, sendMissing?) {
       const [{ Config }] = JSON.parse(extract(bytes, 'manifest.json'));
       const loaded = `sha256:${Config.slice(0, 64)}`;
       held.set(loaded, []);
-      return [loaded];
+      return loaded;
     },
     tag: async (key, tag) => held.get(key).push(tag),
     remove: async (key) => held.delete(key),
@@ -185,7 +250,7 @@ describe('a node that needs a pushed image', () => {
   });
 
   test('asks for the whole archive if its engine refuses one without the layers that it has', async () => {
-    const partial = tar({ 'manifest.json': files()['manifest.json'] });
+    const partial = tar({ 'manifest.json': files()['manifest.json'], [`${hex}.json`]: configText });
     const written = [];
     const rig = node(
       { n1: pieces(tar(files())) },
@@ -202,7 +267,7 @@ describe('a node that needs a pushed image', () => {
     ['there is no holder', () => ({}), 'no node has a copy; push it again'],
     ['the only holder is down', () => ({ n1: undefined }), '(n1: the node is down)'],
     ['the only holder dies', () => ({ n1: dying() }), '(n1: gone)'],
-    ['it gets another image', () => ({ n1: pieces(tar(files(other))) }), 'has another id here'],
+    ['it gets another image', () => ({ n1: pieces(tar(files(other))) }), 'holds another image'],
   ])('keeps nothing and says why if %s', async (_, sources, reason) => {
     const rig = node(sources());
     await expect(rig.ensure()).rejects.toMatchObject({
@@ -223,7 +288,10 @@ test('a node sends no image without the keeper tag, and reports that it has no c
 
 test('a node reports its copies once for each incarnation of the cluster, and again after a failure', async () => {
   const mistagged = { id: `sha256:${other}`, tags: [keeperTag(id)] };
-  const held = new HeldImages({ list: async () => [{ id, tags: [keeperTag(id)] }, mistagged] });
+  const held = new HeldImages({
+    list: async () => [{ id, tags: [keeperTag(id)] }, mistagged],
+    usesContainerdStore: async () => false,
+  });
   const reported = [];
   const channel = { unary: async (_, { imageId }) => reported.push(imageId) };
   const broken = { unary: () => Promise.reject(new ShoalError('unavailable', 'no leader')) };

@@ -1,0 +1,240 @@
+/**
+ * Pushed images in a cluster that mixes the classic and the containerd image store. Hosts 1 (containerd) and 2 (classic) are managers, and the
+ * engines of hosts 3 (containerd) and 4 (classic) are the clients'. It needs SHOAL_TEST_ENGINE. The steps run in order.
+ */
+import { createHash, randomBytes } from 'node:crypto';
+import * as fs from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { gzipSync } from 'node:zlib';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+
+import { keeperTag } from '../../common/pure/image-reference.ts';
+import { tarFile } from '../../common/run/image-archive/tar.ts';
+import { hasContainerdStore } from '../integration/lib/dockerd.ts';
+import type { Host } from '../integration/testbed/host.ts';
+import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
+import { Testbed } from '../integration/testbed/testbed.ts';
+import { releases, unpackRelease } from '../lib/releases.ts';
+import { outputOf, runCommand } from './lib/clients.ts';
+import { shoalProgram } from './lib/shoal-node.ts';
+
+const started = new AsyncDisposableStack();
+let bed: Testbed;
+let directory: string;
+let operator: Record<string, string>;
+const waiting = { timeout: 60_000, interval: 500 };
+
+beforeAll(async () => {
+  if (!hasContainerdStore) throw new Error('SHOAL_TEST_ENGINE must name a current engine');
+  directory = await fs.mkdtemp(join(tmpdir(), 'shoal-stores-'));
+  started.defer(() => fs.rm(directory, { recursive: true, force: true }));
+  bed = started.use(await Testbed.start({ hosts: 4, withDaemons: false, containerdHosts: [1, 3] }));
+  const [first, second] = bed.hosts;
+  await Promise.all([
+    first.startDaemon({ '--api-addr': `${first.address}:2376` }),
+    second.startDaemon(),
+  ]);
+  await Swarm.form(shoalSwarm, [first, second], []);
+  await fs.writeFile(join(directory, 'ca.pem'), outputOf(await first.shoal('ca')));
+  operator = {
+    SHOAL_HOST: `tcp://${first.address}:2376`,
+    SHOAL_CA_FILE: join(directory, 'ca.pem'),
+    SHOAL_TOKEN: outputOf(await first.shoal('token', 'create', '-q', '--role', 'operator', 'ci')),
+  };
+}, 200_000);
+
+afterAll(() => started.disposeAsync(), 120_000);
+
+/** Runs `shoal` against a manager, with the engine of `client` as its own. */
+function shoal(client: number, manager: number, args: string[], env = {}) {
+  const { engine } = bed.host(client);
+  // The folder of Node.js has no `docker`, so builds use the engine's API.
+  const node = ['env', `PATH=${dirname(process.execPath)}`, process.execPath];
+  return runCommand([...engine.inside, ...node, join(dirname(shoalProgram), 'main.ts'), ...args], {
+    SHOAL_HOST: `unix://${bed.host(manager).node.socketPath}`,
+    DOCKER_HOST: `unix://${engine.socketPath}`,
+    DOCKER_CONFIG: directory,
+    ...env,
+  });
+}
+
+const onEngine = async (number: number, ...args: string[]) =>
+  outputOf(await bed.host(number).dockerOfEngine(...args));
+const imagesOn = async (number: number) =>
+  (await onEngine(number, 'images', '-aq', '--no-trunc')).split('\n').toSorted();
+const digestOf = (bytes: Uint8Array) =>
+  `sha256:${createHash('sha256').update(bytes).digest('hex')}`;
+const json = (value: unknown) => Buffer.from(JSON.stringify(value));
+
+/** Loads an image as BuildKit makes it: an index of two platforms and an attestation, with compressed layers. */
+async function loadIndex(number: number, tag: string, { bytes = 100, lacksLayer = false } = {}) {
+  const files: Uint8Array[] = [];
+  const blob = (type: string, content: Uint8Array, isLeftOut = false) => {
+    const digest = digestOf(content);
+    if (!isLeftOut) files.push(tarFile(`blobs/${digest.replace(':', '/')}`, content));
+    return { mediaType: `application/vnd.oci.image.${type}`, digest, size: content.length };
+  };
+  const configs: string[] = [];
+  const manifests = ['arm64', 'amd64', 'unknown'].map((architecture) => {
+    const platform = { os: architecture === 'unknown' ? 'unknown' : 'linux', architecture };
+    const tar = Buffer.concat([tarFile('data', randomBytes(bytes)), Buffer.alloc(1024)]);
+    const rootfs = { type: 'layers', diff_ids: [digestOf(tar)] };
+    const config = blob(
+      'config.v1+json',
+      json({ ...platform, config: { Cmd: ['/data'] }, rootfs }),
+    );
+    configs.push(config.digest);
+    const layers = [blob('layer.v1.tar+gzip', gzipSync(tar), lacksLayer)];
+    const mediaType = 'application/vnd.oci.image.manifest.v1+json';
+    const manifest = json({ schemaVersion: 2, mediaType, config, layers });
+    return { ...blob('manifest.v1+json', manifest), platform };
+  });
+  Object.assign(manifests[2], {
+    annotations: { 'vnd.docker.reference.type': 'attestation-manifest' },
+  });
+  const index = blob('index.v1+json', json({ schemaVersion: 2, manifests }));
+  const root = {
+    ...index,
+    annotations: { 'io.containerd.image.name': `docker.io/library/${tag}` },
+  };
+  files.push(
+    tarFile('oci-layout', json({ imageLayoutVersion: '1.0.0' })),
+    tarFile('index.json', json({ schemaVersion: 2, manifests: [root] })),
+  );
+  const path = join(directory, 'image.tar');
+  await fs.writeFile(path, Buffer.concat([...files, Buffer.alloc(1024)]));
+  await onEngine(number, 'load', '-i', path);
+  return { indexId: index.digest, configId: configs[1] };
+}
+
+/** Runs `action` while the engine has almost no room to unpack a layer. */
+async function withFullDisk({ engine }: Host, action: () => Promise<void>) {
+  const snapshots = 'data/containerd/daemon/io.containerd.snapshotter.v1.overlayfs/snapshots';
+  const path = engine.socketPath.replace(/docker\.sock$/, snapshots);
+  await engine.exec('mount', ['-t', 'tmpfs', '-o', 'size=64k', 'none', path]);
+  try {
+    await action();
+  } finally {
+    await engine.exec('umount', ['-l', path]);
+  }
+}
+
+const running = async (number: number, name: string) =>
+  (await bed.host(number).containers())
+    .filter((one) => one.isRunning && one.name.includes(name))
+    .map(({ id }) => id);
+
+test.for([
+  ['classic', 'containerd', 4, 1],
+  ['containerd', 'classic', 3, 2],
+  ['containerd', 'containerd', 3, 1],
+] as const)(
+  'deploys from a %s store to a %s store, and again without a restart',
+  async ([, , client, manager]) => {
+    const name = `shop${client}${manager}`;
+    const build = `{ context: ., dockerfile_inline: "FROM ${bed.image}\\nCOPY compose.yaml /" }`;
+    const compose = `services: { app: { image: "${name}:1", build: ${build}, deploy: { mode: global } } }`;
+    await fs.mkdir(join(directory, name));
+    await fs.writeFile(join(directory, name, 'compose.yaml'), compose);
+    const deploy = ['deploy', name, '--project-directory', join(directory, name)];
+    outputOf(await shoal(client, manager, deploy));
+    const containers = [...(await running(1, name)), ...(await running(2, name))];
+    expect(containers).toHaveLength(2);
+    // The tag means the same image, whichever store it is pushed from.
+    const pinned = outputOf(await shoal(client, manager, ['push', `${name}:1`]));
+    expect(outputOf(await shoal(client, 3 - manager, ['push', `${name}:1`]))).toBe(pinned);
+    expect(await bed.host(1).mustDocker('service', 'inspect', `${name}_app`)).toContain(pinned);
+    for (const env of [{}, operator]) {
+      const again = await shoal(client, manager, deploy, env);
+      expect(outputOf(again)).toContain(`${name} is up to date`);
+      expect(again.stderr).not.toContain('pushing');
+    }
+    expect([...(await running(1, name)), ...(await running(2, name))]).toEqual(containers);
+    outputOf(await bed.host(1).shoal('stack', 'rm', name));
+  },
+);
+
+test.for([1, 2])(
+  "an index is pushed through manager %d as the nodes' platform, and removed",
+  async (manager) => {
+    const { configId } = await loadIndex(3, 'multi:1');
+    const before = [await imagesOn(1), await imagesOn(2)];
+    expect(outputOf(await shoal(3, manager, ['push', 'multi:1']))).toBe(`multi:1@${configId}`);
+    for (const number of [1, 2])
+      expect(
+        await onEngine(number, 'inspect', '-f', '{{.Architecture}}', keeperTag(configId)),
+      ).toBe('amd64');
+    outputOf(await bed.host(1).shoal('image', 'rm', 'multi:1'));
+    expect([await imagesOn(1), await imagesOn(2)]).toEqual(before);
+  },
+);
+
+test('a full disk during unpacking fails a push and a pull, and only its own copy is removed', async () => {
+  const { configId } = await loadIndex(3, 'large:1', { bytes: 500_000 });
+  const remote = `${bed.image.split('/')[0]}/large:1`;
+  await onEngine(3, 'tag', 'large:1', remote);
+  await onEngine(3, 'push', remote);
+  const before = await imagesOn(1);
+  await withFullDisk(bed.host(1), async () => {
+    const direct = await shoal(3, 1, ['push', 'large:1']);
+    expect(direct.stderr).toMatch(/cannot unpack the image: .*no space left on device/);
+    const copied = await shoal(3, 2, ['push', 'large:1']);
+    expect(copied.stderr).toContain('n1: No such image: large:1: the disk of this node is full');
+    expect([direct.code, copied.code, await imagesOn(1)]).toEqual([1, 1, before]);
+    const flags = [
+      '-d',
+      '--name=large',
+      '--constraint=node.hostname==n1',
+      '--restart-condition=none',
+    ];
+    await bed.host(1).mustDocker('service', 'create', ...flags, remote);
+    await expect
+      .poll(() => bed.host(1).mustDocker('service', 'ps', '--no-trunc', 'large'), waiting)
+      .toContain('the disk of this node is full');
+  });
+  outputOf(await shoal(3, 2, ['push', 'large:1']));
+  await onEngine(1, 'create', keeperTag(configId));
+});
+
+test('an image that its engine cannot save whole is refused, and leaves nothing', async () => {
+  const refusal = /"docker save" leaves out parts of the image, .* pull or build it again/;
+  await loadIndex(3, 'partial:1', { lacksLayer: true });
+  const before = await imagesOn(1);
+  expect((await shoal(3, 1, ['push', 'partial:1'])).stderr).toMatch(refusal);
+  expect(await imagesOn(1)).toEqual(before);
+  const { indexId } = await loadIndex(1, 'partial:1', { lacksLayer: true });
+  expect((await bed.host(2).shoal('push', '--from', 'n1', 'partial:1')).stderr).toMatch(refusal);
+  expect(outputOf(await bed.host(2).shoal('image', 'ls'))).not.toContain('partial');
+  expect(await imagesOn(1)).toContain(indexId);
+});
+
+test('a node of 0.2.0 with the containerd store sends and receives, and its images keep their ids', async () => {
+  const [manager, old] = [bed.host(1), bed.host(3)];
+  await fs.mkdir(join(directory, 'old'));
+  unpackRelease(
+    releases.find(({ version }) => version === '0.2.0'),
+    join(directory, 'old'),
+  );
+  old.node.program = join(directory, 'old', 'cli', 'shoal');
+  await old.startDaemon();
+  const token = await manager.mustDocker('swarm', 'join-token', '-q', 'worker');
+  await old.mustDocker('swarm', 'join', '--token', token.trim(), `${manager.address}:2377`);
+  await expect.poll(() => manager.mustDocker('node', 'ls'), waiting).toMatch(/n3 +Ready/);
+  const push = async (from: string) =>
+    outputOf(await manager.shoal('push', '--from', from, 'mixed:1'));
+  let pinned = '';
+  for (const number of [3, 1]) {
+    const container = await onEngine(number, 'create', bed.image);
+    await onEngine(number, 'cp', import.meta.filename, `${container}:/n${number}`);
+    pinned = `mixed:1@${await onEngine(number, 'commit', container, 'mixed:1')}`;
+    expect(await push(`n${number}`)).toBe(pinned);
+  }
+  await manager.mustDocker('service', 'create', '-d', '--name=mixed', '--mode=global', 'mixed:1');
+  for (const number of [1, 2, 3])
+    await expect.poll(() => running(number, 'mixed'), waiting).toHaveLength(1);
+  // The classic store runs such an image, but cannot pass it on.
+  expect(outputOf(await manager.shoal('image', 'ls'))).toMatch(/^mixed:1 .* n1, n3 +mixed$/m);
+  await manager.mustDocker('node', 'rm', '--force', 'n3');
+  expect(await push('n1')).toBe(pinned);
+});
