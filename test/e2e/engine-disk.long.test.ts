@@ -50,7 +50,11 @@ async function shoal(command: string): Promise<string> {
 }
 
 async function onEngine(command: string): Promise<string> {
-  const host = `unix://${engine.socketPath}`;
+  return await docker(engine, command);
+}
+
+async function docker({ socketPath }: Dockerd | ShoalNode, command: string): Promise<string> {
+  const host = `unix://${socketPath}`;
   return outputOf(await runCommand(['docker', '-H', host, ...command.split(' ')], {}));
 }
 
@@ -102,7 +106,7 @@ test(
     const ids = new Map<string, string>();
     for (const [tag, reference] of images) {
       const unpinned = tag === 'unpinned' ? '--no-resolve-image ' : '';
-      await shoal(`service create --name ${tag} ${unpinned}${app}:${tag}`);
+      await docker(node, `service create -q --name ${tag} ${unpinned}${app}:${tag}`);
       ids.set(await onEngine(`image inspect -f {{.Id}} ${reference}`), tag);
     }
     await onEngine(`tag ${images.get('tagged')} mine:1`);
