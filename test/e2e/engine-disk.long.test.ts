@@ -23,6 +23,7 @@ beforeAll(async () => {
   engine = await startDockerd({
     directory: `${folder}/engine`,
     args: engineArgs,
+    prefersContainerd: true,
   });
   await engine.halt('SIGTERM');
   await writeFile(`${folder}/ext4`, '');
