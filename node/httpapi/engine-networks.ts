@@ -16,11 +16,18 @@ export class EngineNetworks {
     this.#call = call;
   }
 
-  /** True when the engine has a network of exactly that name. @throws ShoalError `engineUnavailable`, `timeout` */
+  /** True when the engine has a local network of exactly that name. @throws ShoalError `engineUnavailable`, `timeout` */
   async hasNamed(name: string): Promise<boolean> {
     const call = this.#get(`/networks/${encodeURIComponent(name)}`);
     const answer = await this.#engine.ask(call, apiEngineMs);
-    return answer.status === 200 && new JsonFields(decodeJson(answer)).text('Name') === name;
+    const network = answer.status === 200 ? decodeJson(answer) : null;
+    return isJsonObject(network) && network['Name'] === name && !isOfDockerSwarm(network);
+  }
+
+  /** True when the engine takes the name or id for a network of its own swarm. */
+  async isOfDockerSwarm(ref: string): Promise<boolean> {
+    const network = await this.#tryGet(`/networks/${encodeURIComponent(ref)}`);
+    return isJsonObject(network) && isOfDockerSwarm(network);
   }
 
   /** As `hasNamed`, but false when the engine does not respond. */
@@ -66,6 +73,11 @@ export function objectsOf(list: JsonValue): readonly JsonObject[] {
 
 export function isBridge(network: JsonObject): boolean {
   return clusterIdOf(network) !== '';
+}
+
+/** The engine may be part of a Docker swarm, whose networks must not pass for the cluster's. */
+export function isOfDockerSwarm(network: JsonObject): boolean {
+  return network['Scope'] === 'swarm' && network['Driver'] === 'overlay';
 }
 
 function clusterIdOf(network: JsonObject): string {

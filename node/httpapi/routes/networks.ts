@@ -6,7 +6,7 @@ import { requireRole } from '../access/require-role.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
 import { decodeJson, type EngineCalls, relayAnswer } from '../engine-calls.ts';
-import { EngineNetworks, isBridge, objectsOf } from '../engine-networks.ts';
+import { EngineNetworks, isBridge, isOfDockerSwarm, objectsOf } from '../engine-networks.ts';
 import type { Response } from '../http.ts';
 import { isListed } from '../network-filters.ts';
 import type { ApiParts } from '../parts.ts';
@@ -92,7 +92,9 @@ async function listNetworks(scope: Scope): Promise<Response | undefined> {
   if (isSwarmOnly || call.caller.role !== 'admin') return jsonReply(200, shown);
   const answer = await engine.ask(call, apiEngineAnswerMs);
   if (answer.status !== 200) return relayAnswer(answer);
-  const local = objectsOf(decodeJson(answer)).filter((network) => !isBridge(network));
+  const local = objectsOf(decodeJson(answer)).filter(
+    (network) => !isBridge(network) && !isOfDockerSwarm(network),
+  );
   return jsonReply(200, [...local, ...shown]);
 }
 
@@ -154,15 +156,26 @@ async function showNetwork(scope: Scope): Promise<Response | undefined> {
     const containers = bridge === undefined ? none : await local.containers(bridge);
     return jsonReply(200, { ...writeNetworkResource(network), Containers: containers });
   }
-  if (wanted !== 'swarm' && call.caller.role === 'admin') return undefined;
-  throw new ShoalError('notFound', 'network not found', {
+  if (wanted !== 'swarm' && call.caller.role === 'admin') return await passToEngine(scope);
+  throw notFound(call);
+}
+
+/** Leaves the request to the engine, unless it would reach a network of the engine's own swarm. */
+async function passToEngine({ parts, local, call }: Scope): Promise<undefined> {
+  const isActive = parts.control.facts().swarmState !== 'inactive';
+  if (isActive && (await local.isOfDockerSwarm(refOf(call)))) throw notFound(call);
+  return undefined;
+}
+
+function notFound(call: Call): ShoalError {
+  return new ShoalError('notFound', 'network not found', {
     fields: { kind: 'network', ref: refOf(call) },
   });
 }
 
 async function removeNetwork(scope: Scope): Promise<Response | undefined> {
   const network = await findUnlessLocal(scope);
-  if (network === undefined) return undefined;
+  if (network === undefined) return await passToEngine(scope);
   if (network.spec.ingress) requireRole(scope.call.caller, 'admin', 'removing the ingress network');
   await scope.parts.control.cluster().removeNetwork(scope.call.context, network.meta.id);
   return emptyReply(204);
