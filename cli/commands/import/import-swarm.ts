@@ -68,6 +68,7 @@ export async function runImportSwarm(
   if (flags.plan === true || open.length + shown.length === 0) return;
   const consequences = [
     "Each stack is down from the stop of the swarm's tasks until Shoal's have started.",
+    'The swarm deletes the anonymous volumes of those tasks, also the ones that an image declares.',
   ];
   await confirm(run, { consequences, question: 'Import?', yes: flags.yes }, signal);
   for (const group of open) await importGroup(run, group, signal);

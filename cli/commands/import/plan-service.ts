@@ -46,7 +46,7 @@ export function planService(seen: Survey, service: Service, findings: Findings):
   return moved;
 }
 
-export function runningTasks(tasks: readonly Task[], serviceId: string): readonly Task[] {
+function runningTasks(tasks: readonly Task[], serviceId: string): readonly Task[] {
   return tasks
     .filter((task) => task.ServiceID === serviceId && isRunning(task))
     .toSorted((left, right) => (left.Slot ?? 0) - (right.Slot ?? 0));
@@ -142,16 +142,23 @@ function checkConstraints({ seen, moved, warn, refuse }: Subject): void {
   }
 }
 
-function checkMounts({ moved: { spec, places }, warn }: Subject): void {
+function checkMounts({ seen, moved: { spec, places }, warn }: Subject): void {
   const { Image = '', Mounts = [] } = spec.TaskTemplate.ContainerSpec ?? {};
   const [first] = places;
   if (!Image.includes('@') && first !== undefined)
     warn(
       `has an image without a digest. If no registry has it, other nodes get it with "shoal push --from ${first.hostname} ${Image}"`,
     );
-  for (const { Type, Source = '', Target, ReadOnly } of Mounts) {
-    if (Type === 'volume' && Source === '')
-      warn(`loses its anonymous volume at ${Target}, as with any update`);
+  const anonymous = [
+    ...Mounts.filter(({ Type, Source }) => Type === 'volume' && !Source).map(
+      ({ Target }) => Target,
+    ),
+    ...(seen.imageVolumes.get(Image) ?? []).filter(
+      (path) => !Mounts.some(({ Target }) => Target === path),
+    ),
+  ];
+  for (const path of anonymous) warn(`loses its anonymous volume at ${path}, as with any update`);
+  for (const { Type, Source = '', ReadOnly } of Mounts) {
     if (Type !== 'bind') continue;
     if (Source.endsWith('/docker.sock'))
       warn("mounts the engine's socket, which does not show Shoal's services");

@@ -2,7 +2,15 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
-import { isJob, isRunning, mayRun, type Mount, type Service, type Task } from './cluster.ts';
+import {
+  hostnameOf,
+  isJob,
+  isRunning,
+  mayRun,
+  type Mount,
+  type Service,
+  type Task,
+} from './cluster.ts';
 import { joined, type Findings } from './findings.ts';
 import type { MovedVolume } from './record.ts';
 import { placeOf, type Survey } from './survey.ts';
@@ -132,15 +140,15 @@ function homeOf(
   const hasHome = volume.Home !== undefined || own.some((use) => bondOf(use, own) === 'home');
   const bound = hasHome ? own.filter((use) => bondOf(use, own) !== 'per-node') : [];
   const hostnames = (uses: readonly Use[]): string =>
-    joined(uses.flatMap(({ nodeId }) => placeOf(seen, nodeId)?.hostname ?? []));
+    joined(uses.map(({ nodeId }) => hostnameOf(seen.swarm.nodes.find(({ ID }) => ID === nodeId))));
   const home = placeOf(seen, bound[0]?.nodeId);
   if (new Set(bound.map(({ nodeId }) => nodeId)).size > 1) {
     obstacles.add(
       `volume ${name} is in use on ${hostnames(bound)}, and Shoal would keep one copy: give its services the label ${VolumeLabel.policy}=per-node`,
     );
-  } else if (home === undefined) {
+  } else if (bound.length === 0) {
     steps.add(`volume ${name}: each of ${hostnames(own)} keeps its own copy`);
-  } else {
+  } else if (home !== undefined) {
     steps.add(`volume ${name}: adopted on ${home.hostname}`);
     const old = volume.Copies.filter(({ NodeID, Empty }) => NodeID !== home.shoal && !Empty);
     if (old.length > 0)

@@ -48,7 +48,7 @@ export interface MoveRecord extends Move {
   readonly state: 'moving' | 'moved' | 'returning';
 }
 
-export function isRecord({ Spec }: DataObject): boolean {
+function isRecord({ Spec }: DataObject): boolean {
   return Spec.Labels?.[stateLabel] !== undefined;
 }
 

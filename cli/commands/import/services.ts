@@ -22,7 +22,7 @@ const steadyMs = 5000;
 
 export type Side = 'swarm' | 'shoal';
 
-export function apiOf(run: Import, side: Side): DaemonApi {
+function apiOf(run: Import, side: Side): DaemonApi {
   return side === 'swarm' ? run.swarm : run.api;
 }
 

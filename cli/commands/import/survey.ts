@@ -1,5 +1,8 @@
 import { swarmNodeLabel } from '../../../common/pure/beside-swarm.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
+import { pairsAt } from '../../render/json-fields.ts';
+import { getJson } from '../build/engine.ts';
+import { apiPath } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { hostnameOf, readCluster, type Cluster, type Import, type Node } from './cluster.ts';
 import type { Place } from './record.ts';
@@ -9,6 +12,8 @@ export interface Survey {
   readonly swarm: Cluster;
   readonly shoal: Cluster;
   readonly volumes: readonly ClusterVolume[];
+  /** The paths that an image declares as volumes. Only the images on the manager's engine are known. */
+  readonly imageVolumes: ReadonlyMap<string, readonly string[]>;
   /** The Shoal node on the same engine, by the id of the swarm's node. */
   readonly twins: ReadonlyMap<string, Node>;
 }
@@ -19,7 +24,17 @@ export async function survey(run: Import, signal: AbortSignal): Promise<Survey> 
     readCluster(run.api, signal),
     readVolumes(run, signal),
   ]);
-  return { swarm, shoal, volumes, twins: twinsOf(shoal.nodes) };
+  const imageVolumes = new Map<string, readonly string[]>();
+  for (const { Spec } of swarm.services) {
+    const image = Spec.TaskTemplate.ContainerSpec?.Image;
+    if (image === undefined || imageVolumes.has(image)) continue;
+    const found = await getJson(run.swarm, apiPath('images', ...image.split('/'), 'json'), signal);
+    imageVolumes.set(
+      image,
+      pairsAt(found, 'Config', 'Volumes').map(([path]) => path),
+    );
+  }
+  return { swarm, shoal, volumes, imageVolumes, twins: twinsOf(shoal.nodes) };
 }
 
 export function readVolumes(run: Import, signal: AbortSignal): Promise<readonly ClusterVolume[]> {
@@ -27,7 +42,7 @@ export function readVolumes(run: Import, signal: AbortSignal): Promise<readonly 
 }
 
 /** A machine that has joined Shoal twice counts with the node that is ready. */
-export function twinsOf(nodes: readonly Node[]): ReadonlyMap<string, Node> {
+function twinsOf(nodes: readonly Node[]): ReadonlyMap<string, Node> {
   const twins = new Map<string, Node>();
   for (const node of nodes) {
     const id = node.Description.Engine?.Labels?.[swarmNodeLabel];

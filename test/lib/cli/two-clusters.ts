@@ -16,6 +16,7 @@ class Cluster {
   networks = [];
   secrets = [];
   configs = [];
+  images = [];
   nodes;
   /** The error with which new tasks fail. */
   failure = '';

@@ -74,6 +74,7 @@ test('the plan lists what happens and what is not carried over, and changes noth
   world.swarm.add('secrets', { Name: 'spare' });
   world.swarm.add('networks', { Name: 'lan', Driver: 'macvlan' });
   world.shoal.nodes[2].Spec.Role = 'worker';
+  world.swarm.images.push({ Id: 'proxy%3A1', Config: { Volumes: { '/srv': {}, '/var/db': {} } } });
   world.copies.add('data@n1');
   const { text, code } = await world.run([], { plan: true });
   expect([code, world.writes]).toEqual([0, 0]);
@@ -86,9 +87,10 @@ test('the plan lists what happens and what is not carried over, and changes noth
       ! service proxy gets Shoal's id of the node in "node.id == swarmn1": change it in your files too
       ! service proxy has "node.role==manager", and n3 is a worker in Shoal
       ! service proxy has an image without a digest. If no registry has it, other nodes get it with "shoal push --from n1 proxy:1"
+      ! service proxy loses its anonymous volume at /data, as with any update
+      ! service proxy loses its anonymous volume at /var/db, as with any update
       ! service proxy mounts the engine's socket, which does not show Shoal's services
       ! service proxy writes to /srv, and stays with that data only if you label it shoal.volumes.paths=/srv
-      ! service proxy loses its anonymous volume at /data, as with any update
     shop:
       + network back
       + config settings
