@@ -110,7 +110,11 @@ export class PlaneHost implements AsyncDisposable {
   /** Stops the data plane, and removes what `swarm leave` removes. */
   async leave(): Promise<void> {
     await this.#group[Symbol.asyncDispose]();
-    await sweepNode(this.#parts, asId<'node'>(this.#parts.nodeId), signal);
+    await sweepNode(
+      { ...this.#parts, paths: { worker: '/worker' } },
+      asId<'node'>(this.#parts.nodeId),
+      signal,
+    );
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
