@@ -1,9 +1,10 @@
 import { type Command, Option } from 'commander';
 
 import type { ClusterPorts } from './commands/cluster/ports.ts';
+import type { RollFlags, RollRequest } from './commands/cluster/roll.ts';
 import type { UpFlags } from './commands/cluster/up.ts';
 import { type CommandContext, usageError } from './commands/context.ts';
-import type { Target } from './contexts.ts';
+import { resolveEndpoint, type Target } from './contexts.ts';
 import { collect, type RunBody, type VerbPorts, yesOption } from './verbs.ts';
 
 type ClusterBody = (
@@ -17,6 +18,7 @@ export function addClusterVerbs(program: Command, { run, lazy }: VerbPorts): voi
   const cluster = program.command('cluster').description('set up and maintain machines over ssh');
   lazy.add(program, cluster, () => {
     addUp(cluster, run);
+    addRolls(cluster, run);
   });
 }
 
@@ -70,4 +72,47 @@ function addUp(cluster: Command, run: RunBody): void {
         runClusterUp(context, ports, { hosts, flags }, signal),
       );
     });
+}
+
+/** Adds `upgrade` and `reboot`, which take one node at a time. */
+function addRolls(cluster: Command, run: RunBody): void {
+  const add = (name: string, description: string): Command =>
+    cluster
+      .command(name)
+      .description(description)
+      .argument(
+        '[host...]',
+        'ssh destinations of nodes that "cluster up" has not recorded (default: their addresses)',
+      )
+      .option('--node <node>', 'take only this node (repeatable)', collect)
+      .option('--skip <node>', 'leave this node out (repeatable)', collect)
+      .option(
+        '--ssh-user <user>',
+        "user for the nodes' addresses (default: that of the first host or the context)",
+      )
+      .option('--timeout <duration>', 'limit of each wait for a node or its tasks', '10m')
+      .option('--plan', 'check the nodes and print the plan, and change nothing')
+      .addOption(yesOption());
+  const requestOf = (hosts: readonly string[], flags: RollFlags): RollRequest => {
+    const { host } = resolveEndpoint(cluster.optsWithGlobals<Target>());
+    return { hosts, flags, entry: /^ssh:\/\/([^/]+)/.exec(host)?.[1] };
+  };
+  add('upgrade', 'install this version on the managers and then the workers, one at a time')
+    .addOption(packageOption())
+    .action(
+      async (hosts: string[], flags: RollFlags & { readonly package?: readonly string[] }) => {
+        const { runClusterUpgrade } = await import('./commands/cluster/upgrade.ts');
+        await runOverSsh(run, flags.package, (context, ports, signal) =>
+          runClusterUpgrade(context, ports, requestOf(hosts, flags), signal),
+        );
+      },
+    );
+  add('reboot', 'drain, reboot and reactivate the nodes, one at a time').action(
+    async (hosts: string[], flags: RollFlags) => {
+      const { runClusterReboot } = await import('./commands/cluster/reboot.ts');
+      await runOverSsh(run, [], (context, ports, signal) =>
+        runClusterReboot(context, ports, requestOf(hosts, flags), signal),
+      );
+    },
+  );
 }

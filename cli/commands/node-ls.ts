@@ -37,7 +37,7 @@ export async function runNodeLs(
 }
 
 /** Shoal's version by node id. Empty if the daemon is older than 0.3.0, which lacks the route. */
-async function nodeVersions(
+export async function nodeVersions(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {

@@ -1,0 +1,50 @@
+import { type ApiRequest, CliError, type DaemonApi, DaemonError } from '../context.ts';
+
+interface Manager {
+  readonly nodeId: string;
+  readonly api: DaemonApi;
+}
+
+/** True for a failure that a restart or an election explains. */
+export function isOutage(error: unknown): error is CliError {
+  return error instanceof DaemonError ? error.status >= 500 : error instanceof CliError;
+}
+
+/** The cluster's API through whichever manager works. A call that meets an outage fails, and the next one goes to another manager. */
+export class ManagerLink implements DaemonApi {
+  /** The node that restarts. It is called only if no other manager is known. */
+  avoidedId = '';
+  /** The manager through which the cluster was found. */
+  readonly firstId: string;
+  #managers: readonly Manager[];
+
+  constructor(first: Manager) {
+    this.firstId = first.nodeId;
+    this.#managers = [first];
+  }
+
+  /** Adds a manager, or replaces the way to it. */
+  add(manager: Manager): void {
+    this.#managers = [...this.#managers.filter(({ nodeId }) => nodeId !== manager.nodeId), manager];
+  }
+
+  call(request: ApiRequest, signal: AbortSignal): Promise<unknown> {
+    return this.#send((api) => api.call(request, signal));
+  }
+
+  stream: DaemonApi['stream'] = (...rest) => this.#send((api) => api.stream(...rest));
+
+  attach: DaemonApi['attach'] = (...rest) => this.#send((api) => api.attach(...rest));
+
+  async #send<Result>(send: (api: DaemonApi) => Promise<Result>): Promise<Result> {
+    const chosen = this.#managers.reduce((first, next) =>
+      first.nodeId === this.avoidedId ? next : first,
+    );
+    try {
+      return await send(chosen.api);
+    } catch (error) {
+      if (isOutage(error)) this.add(chosen);
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,187 @@
+import { drainProgress, moveProgress } from '../../render/moves.ts';
+import { CliError } from '../context.ts';
+import { getNode, listServices, listTasks } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { lastLine, shellWord, SshError } from '../ssh-port.ts';
+import { orFailure } from './node-hosts.ts';
+import {
+  isDrainedForReboot,
+  isUnderWay,
+  type RebootState,
+  stateOf,
+  writeState,
+} from './reboot-state.ts';
+import { readRollNode, type RollNode } from './roll-nodes.ts';
+import type { Baseline, Roll } from './roll.ts';
+
+export const bootIdPath = '/proc/sys/kernel/random/boot_id';
+/** The most services that one rebalance names, because the names are part of the URL. */
+const rebalancedMax = 50;
+
+/** Reads the id of a host's current boot. @throws CliError also if the host has no systemd */
+export async function bootIdAt({ ports, signal }: Roll, destination: string): Promise<string> {
+  const script = `test -d /run/systemd/system && cat ${bootIdPath}`;
+  const { code, stdout } = await ports.ssh.run(destination, { script }, signal);
+  if (code !== 0) throw new CliError(`${destination}: it does not run systemd`);
+  return stdout.trim();
+}
+
+/** One node's turn: drain, reboot, wait, reactivate, rebalance. Each step can be repeated after an interruption. */
+export class NodeReboot {
+  readonly #roll: Roll;
+  readonly #node: RollNode;
+  #state: RebootState | undefined;
+  #phase: 'untouched' | 'draining' | 'away' | 'back';
+
+  constructor(roll: Roll, node: RollNode) {
+    this.#roll = roll;
+    this.#node = node;
+    this.#phase = isUnderWay(node) ? 'away' : 'untouched';
+  }
+
+  async run(): Promise<void> {
+    const [roll, node] = [this.#roll, this.#node];
+    const destination = await roll.persist(() => roll.hosts.locate(node, roll.signal));
+    const bootId = await roll.persist(() => bootIdAt(roll, destination));
+    const services = await roll.persist(() => this.#services());
+    // The counts from before an interrupted drain are unknown, so its services must become complete.
+    const owed = isUnderWay(node) ? [...services].map((id) => [id, Infinity] as const) : [];
+    const baseline = new Map([...(await roll.baseline()), ...owed]);
+    const state = { bootId: stateOf(node)?.bootId ?? bootId, availability: this.#availability() };
+    this.#state = state;
+    if (state.bootId === bootId) {
+      await this.#drain();
+      await this.#reboot(destination, bootId);
+    } else roll.say(node, 'has rebooted already');
+    await roll.untilHealthy(node);
+    await this.#restore(baseline);
+    if (state.availability === 'active') await this.#rebalance(services);
+    await this.#finish();
+    roll.say(node, 'healthy');
+  }
+
+  /** Ends a drain that no reboot has followed, and says what is left to do. */
+  async giveUp(): Promise<string> {
+    const { name } = this.#node;
+    if (this.#phase === 'draining' && this.#state?.availability === 'active') {
+      const change = { state: { bootId: this.#state.bootId }, to: 'active' };
+      // The command's own signal may have aborted. A second Ctrl-C ends the process.
+      const { signal } = new AbortController();
+      const failure = await orFailure(writeState(this.#roll.context, this.#node, change, signal));
+      if (failure === undefined) return `${name} was not rebooted, and is active again. ${again}`;
+    }
+    if (this.#phase !== 'draining' && this.#phase !== 'away') return again;
+    return `${name} is still drained, and its tasks with local data wait for it. Once it is up, run the command again to continue, or end the drain with: shoal node update --availability active ${name}`;
+  }
+
+  /** The availability to end with. A drain that a person has begun since the interruption stays. */
+  #availability(): string {
+    const node = this.#node;
+    const stored = stateOf(node)?.availability;
+    if (isDrainedForReboot(node)) return stored === 'pause' ? stored : 'active';
+    return node.availability === 'active' && stored === 'pause' ? stored : node.availability;
+  }
+
+  /** The ids of the services that the node runs, or has run if it is drained already. */
+  async #services(): Promise<ReadonlySet<string>> {
+    const { context, signal } = this.#roll;
+    const live = isUnderWay(this.#node) ? {} : { 'desired-state': ['running'] };
+    const tasks = await listTasks(context, { node: [this.#node.id], ...live }, signal);
+    return new Set(tasks.map(({ serviceId }) => serviceId));
+  }
+
+  #write(state: RebootState | undefined, to?: string): Promise<void> {
+    const roll = this.#roll;
+    return roll.persist(() => writeState(roll.context, this.#node, { state, to }, roll.signal));
+  }
+
+  async #drain(): Promise<void> {
+    const [roll, node] = [this.#roll, this.#node];
+    await roll.untilSpare(node);
+    const wasDrained = this.#state?.availability === 'drain';
+    if (this.#phase === 'untouched' && !wasDrained) this.#phase = 'draining';
+    roll.say(node, 'draining');
+    await this.#write(this.#state, wasDrained ? undefined : 'drain');
+    let isCancelled = false as boolean;
+    await roll.until(async () => {
+      const { context, signal } = roll;
+      const tasks = await callRoute(context, 'GET /shoal/nodes/:id/drain', node, signal);
+      const now = readRollNode(await getNode(context, node.id, signal));
+      isCancelled = now.availability !== 'drain';
+      const left = tasks.find(({ State }) => State !== 'stopped');
+      return isCancelled || left === undefined ? undefined : drainProgress(left);
+    });
+    if (isCancelled) {
+      this.#phase = 'untouched';
+      await this.#write(this.#state && { bootId: this.#state.bootId });
+      throw new CliError("the drain was cancelled: the node's availability was changed");
+    }
+    await roll.untilSpare(node);
+  }
+
+  async #reboot(destination: string, bootId: string): Promise<void> {
+    const [roll, phase] = [this.#roll, this.#phase];
+    const { ssh } = roll.ports;
+    roll.signal.throwIfAborted();
+    roll.say(this.#node, 'rebooting');
+    const script = `[ "$(cat ${bootIdPath})" = ${shellWord(bootId)} ] || exit 0
+[ "$(systemctl is-system-running)" = stopping ] || systemctl reboot`;
+    if (phase === 'draining') this.#phase = 'away';
+    const result = await orFailure(ssh.run(destination, { script }, roll.signal));
+    // The shutdown may end the session before the command returns.
+    const isLost = result instanceof SshError && result.failure === 'lost';
+    if (result instanceof CliError ? !isLost : result.code !== 0 && result.stderr !== '') {
+      this.#phase = phase;
+      throw result instanceof CliError
+        ? result
+        : new CliError(`systemctl reboot failed: ${lastLine(result.stderr)}`);
+    }
+    ssh.disconnect(destination);
+    await roll.until(async () =>
+      (await bootIdAt(roll, destination)) === bootId ? 'it has not shut down' : undefined,
+    );
+  }
+
+  /** A paused node takes no tasks, so it too is active until its own have returned. */
+  async #restore(baseline: Baseline): Promise<void> {
+    const roll = this.#roll;
+    const now = await roll.persist(() => getNode(roll.context, this.#node.id, roll.signal));
+    if (isDrainedForReboot(readRollNode(now))) await this.#write(this.#state, 'active');
+    this.#phase = 'back';
+    const failure = await orFailure(roll.untilServices(baseline));
+    if (failure === undefined) return;
+    // The node's turn is over: a service that stays broken must not block every later run.
+    await this.#finish();
+    throw failure;
+  }
+
+  #finish(): Promise<void> {
+    return this.#write(undefined, this.#state?.availability === 'pause' ? 'pause' : undefined);
+  }
+
+  /** Brings replicas back, so that they do not gather on the nodes that reboot last. */
+  async #rebalance(ids: ReadonlySet<string>): Promise<void> {
+    const roll = this.#roll;
+    const { context, signal } = roll;
+    const names = (await roll.persist(() => listServices(context, {}, signal)))
+      .filter(({ id, mode, replicas = 0 }) => ids.has(id) && mode === 'replicated' && replicas > 1)
+      .map(({ name }) => name);
+    for (let start = 0; start < names.length; start += rebalancedMax) {
+      const part = names.slice(start, start + rebalancedMax);
+      const query = { services: part.join(',') };
+      const plan = await roll.persist(() =>
+        callRoute(context, 'POST /shoal/rebalance', { query }, signal),
+      );
+      if (plan.Moves.length > 0) roll.say(this.#node, 'rebalancing');
+      await roll.until(async () => {
+        const moves = await callRoute(context, 'GET /shoal/rebalance', {}, signal);
+        const open = moves.find(
+          ({ Service, State }) => part.includes(Service) && ['waiting', 'started'].includes(State),
+        );
+        return open && moveProgress(open);
+      });
+    }
+  }
+}
+
+const again = 'No further node was rebooted. Run the command again to continue.';

@@ -1,0 +1,129 @@
+import { decodeText } from '../../../common/pure/text.ts';
+import { counted } from '../../render/moves.ts';
+import { renderTable } from '../../render/table.ts';
+import { printable } from '../../render/text.ts';
+import type { ServiceView } from '../../render/views.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { nodeVersions } from '../node-ls.ts';
+import { listServices } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { orFailure } from './node-hosts.ts';
+import type { ClusterPorts } from './ports.ts';
+import { bootIdAt, bootIdPath, NodeReboot } from './reboot-node.ts';
+import { isUnderWay, stateOf, writeState } from './reboot-state.ts';
+import { compareVersions, inOrder, roleOf, type RollNode } from './roll-nodes.ts';
+import { quorumCauses, refuse, Roll, type RollRequest } from './roll.ts';
+
+/** The first release whose managers keep every task with its data during a reboot. */
+const versionMin = '0.3.0-0';
+
+/** `cluster reboot`: drains, reboots and reactivates one node after the other. @throws CliError at the first node that fails */
+export async function runClusterReboot(
+  context: CommandContext,
+  ports: ClusterPorts,
+  request: RollRequest,
+  signal: AbortSignal,
+): Promise<void> {
+  const roll = await Roll.open(context, ports, request, signal);
+  const all = await roll.nodes();
+  refuse(await versionCauses(roll, all));
+  const chosen = await roll.select(all, isUnderWay);
+  const due = chosen.filter((node) => stateOf(node) !== undefined || isUnderWay(node));
+  const isResumed = due.length > 0;
+  const todo = rebootOrder(isResumed && request.flags.node === undefined ? due : chosen);
+  const waiting = todo.filter((node) => !isUnderWay(node));
+  const isOneAway = waiting.length < todo.length;
+  const causes = [
+    ...roll.hosts.strangers(all, isOneAway),
+    ...(isOneAway ? [] : quorumCauses(all, todo)),
+  ];
+  const bootIds = await survey(roll, waiting, causes);
+  if (!(await roll.approve(await renderPlan(roll, todo, isResumed), { all, todo }))) return;
+  for (const node of waiting.filter((one) => stateOf(one) === undefined)) {
+    const state = { bootId: bootIds.get(node.id) ?? '' };
+    await roll.persist(() => writeState(roll.context, node, { state }, signal));
+  }
+  // The leader may change, so the order is decided again after each node.
+  for (const left = new Set(todo.map(({ id }) => id)); ;) {
+    const node = rebootOrder(await roll.persist(() => roll.nodes())).find(({ id }) => left.has(id));
+    if (node === undefined) break;
+    const turn = new NodeReboot(roll, node);
+    await roll.step(
+      node,
+      () => turn.run(),
+      () => turn.giveUp(),
+    );
+    left.delete(node.id);
+  }
+  context.out(`${counted(todo.length, 'node')} rebooted\n`);
+}
+
+function rebootOrder(nodes: readonly RollNode[]): readonly RollNode[] {
+  return inOrder(nodes).toSorted(
+    (left, right) => Number(isUnderWay(right)) - Number(isUnderWay(left)),
+  );
+}
+
+async function versionCauses(
+  { context, signal }: Roll,
+  all: readonly RollNode[],
+): Promise<string[]> {
+  const versions = await nodeVersions(context, signal);
+  const isOld = ({ id, manager }: RollNode): boolean =>
+    manager !== undefined && compareVersions(versions.get(id) || '0', versionMin) < 0;
+  return all.some(isOld)
+    ? [
+        'a manager runs an older Shoal, which would start tasks on empty volumes. Run "shoal cluster upgrade" first',
+      ]
+    : [];
+}
+
+/** Returns the nodes' boot ids. */
+async function survey(
+  roll: Roll,
+  nodes: readonly RollNode[],
+  causes: readonly string[],
+): Promise<ReadonlyMap<string, string>> {
+  const own = await orFailure(roll.context.readFile(bootIdPath, 64, roll.signal));
+  return await roll.survey(nodes, causes, async ({ name }, destination) => {
+    const bootId = await bootIdAt(roll, destination);
+    if (own instanceof CliError || decodeText(own).trim() !== bootId) return bootId;
+    throw new CliError(
+      printable(
+        `${name} is this machine, and its reboot would end the command. Run it elsewhere, or give --skip ${name}`,
+      ),
+    );
+  });
+}
+
+async function renderPlan(
+  roll: Roll,
+  nodes: readonly RollNode[],
+  isResumed: boolean,
+): Promise<string> {
+  const services = await listServices(roll.context, {}, roll.signal);
+  const rows: string[][] = [];
+  for (const node of nodes) {
+    const interrupted = (await interruptedBy(roll, node, services)).join(', ') || '-';
+    rows.push([node.name, roleOf(node), roll.hosts.known(node) ?? '(under way)', interrupted]);
+  }
+  const table = renderTable(['NODE', 'ROLE', 'SSH', 'SERVICES INTERRUPTED'], rows);
+  const start = isResumed ? 'Continue an interrupted reboot' : 'Reboot';
+  return `${start}, one node at a time. Tasks with local data stop and wait for their node; the others move.\n\n${table}\n`;
+}
+
+/** The services whose running tasks are all on the node, and stop before a replacement runs. */
+async function interruptedBy(
+  { context, signal }: Roll,
+  node: RollNode,
+  services: readonly ServiceView[],
+): Promise<readonly string[]> {
+  const tasks = await callRoute(context, 'GET /shoal/nodes/:id/drain', node, signal);
+  const stopping = Map.groupBy(
+    tasks.filter(({ State, StopsFirst }) => State === 'active' && StopsFirst !== ''),
+    ({ Name }) => Name.replace(/\.\d+$/, ''),
+  );
+  return services
+    .filter(({ name, status }) => (stopping.get(name)?.length ?? -1) >= (status?.running ?? 0))
+    .map(({ name }) => name);
+}

@@ -1,0 +1,311 @@
+import { at, listAt, textAt } from '../../render/json-fields.ts';
+import { printable } from '../../render/text.ts';
+import { isJob, type ServiceView } from '../../render/views.ts';
+import { confirm } from '../confirm.ts';
+import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
+import { askList, filterQuery, getNode, isNotFound, listServices } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { parseDurationNanoseconds } from '../spec/quantities.ts';
+import { parseDestination, SshError } from '../ssh-port.ts';
+import { isOutage } from './manager-link.ts';
+import { askInfo, NodeHosts, orFailure, reasonOf } from './node-hosts.ts';
+import type { ClusterPorts } from './ports.ts';
+import { readRollNode, type RollNode, whyNeeded, whyUnhealthy } from './roll-nodes.ts';
+
+export interface RollFlags {
+  readonly node?: readonly string[];
+  readonly skip?: readonly string[];
+  readonly sshUser?: string;
+  readonly timeout: string;
+  readonly plan?: boolean;
+  readonly yes?: boolean;
+}
+
+export interface RollRequest {
+  readonly hosts: readonly string[];
+  /** The destination of the daemon's address, if that starts with `ssh://`. */
+  readonly entry: string | undefined;
+  readonly flags: RollFlags;
+}
+
+/** The number of running tasks that each service must have again, by service id. */
+export type Baseline = ReadonlyMap<string, number>;
+
+const pollMs = 500;
+/** The pause after a failed login. `ufw limit` blocks a client that connects six times in 30 s. */
+const loginPollMs = 6500;
+/** How long a wait stays silent. */
+const quietMs = 10_000;
+/** Time for the controllers to act on a node's return, before the counts of tasks are read. */
+const settleMs = 2000;
+
+interface RollParts {
+  readonly context: CommandContext;
+  readonly ports: ClusterPorts;
+  readonly hosts: NodeHosts;
+  readonly flags: RollFlags;
+  readonly timeoutMs: number;
+  readonly signal: AbortSignal;
+}
+
+/** The steps that `cluster upgrade` and `cluster reboot` share, which take one node at a time out of service. */
+export class Roll {
+  /** Its `api` survives the restart of a manager. */
+  readonly context: CommandContext;
+  readonly ports: ClusterPorts;
+  readonly hosts: NodeHosts;
+  readonly signal: AbortSignal;
+  readonly #flags: RollFlags;
+  readonly #timeoutMs: number;
+  #unlockKey = '';
+
+  private constructor({ context, ports, hosts, flags, timeoutMs, signal }: RollParts) {
+    this.context = { ...context, api: hosts.link };
+    this.ports = ports;
+    this.hosts = hosts;
+    this.signal = signal;
+    this.#flags = flags;
+    this.#timeoutMs = timeoutMs;
+  }
+
+  static async open(
+    context: CommandContext,
+    ports: ClusterPorts,
+    { hosts: named, entry, flags }: RollRequest,
+    signal: AbortSignal,
+  ): Promise<Roll> {
+    const { sshUser } = flags;
+    for (const host of named) parseDestination(host);
+    if (sshUser !== undefined && !/^\w[\w.@-]*$/.test(sshUser))
+      throw usageError(`--ssh-user "${printable(sshUser)}" is not a user name`);
+    const timeoutMs = parseDurationNanoseconds('--timeout', flags.timeout) / 1e6;
+    if (timeoutMs < 1000) throw usageError('--timeout must be at least 1s');
+    const hints = { hosts: named, entry, sshUser };
+    const hosts = await NodeHosts.open(context.api, ports, hints, signal);
+    return new Roll({ context, ports, hosts, flags, timeoutMs, signal });
+  }
+
+  async nodes(): Promise<readonly RollNode[]> {
+    return (await askList(this.context, '/nodes', {}, this.signal)).map(readRollNode);
+  }
+
+  /** Applies `--node` and `--skip`. @param isOwed true for a node that only `--skip` leaves out */
+  async select(
+    nodes: readonly RollNode[],
+    isOwed: (node: RollNode) => boolean = () => false,
+  ): Promise<readonly RollNode[]> {
+    const idsOf = (refs: readonly string[] = []): Promise<string[]> =>
+      Promise.all(
+        refs.map(async (ref) => textAt(await getNode(this.context, ref, this.signal), 'ID')),
+      );
+    const [only, skipped] = [await idsOf(this.#flags.node), await idsOf(this.#flags.skip)];
+    return nodes.filter(
+      (node) =>
+        !skipped.includes(node.id) && (only.length === 0 || only.includes(node.id) || isOwed(node)),
+    );
+  }
+
+  /**
+   * Checks that each node is healthy and can be reached over ssh, and runs `inspect` on it.
+   * @throws CliError with a line for each node that fails, and for each of `causes`
+   */
+  async survey<Facts>(
+    nodes: readonly RollNode[],
+    causes: readonly string[],
+    inspect: (node: RollNode, destination: string) => Promise<Facts>,
+  ): Promise<ReadonlyMap<string, Facts>> {
+    const facts = new Map<string, Facts>();
+    const check = async (node: RollNode): Promise<void> => {
+      const why = whyUnhealthy(node);
+      if (why !== undefined)
+        throw new CliError(
+          printable(`${why}. Bring it back, or leave it out with --skip ${node.name}`),
+        );
+      facts.set(node.id, await inspect(node, await this.hosts.locate(node, this.signal)));
+    };
+    const outcomes = await Promise.all(nodes.map((node) => orFailure(check(node))));
+    refuse([...causes, ...outcomes.flatMap((one) => (one ? [reasonOf(one)] : []))]);
+    return facts;
+  }
+
+  /** Prints the plan with its warnings, and asks. @returns false if only the plan was asked for */
+  async approve(
+    plan: string,
+    { all, todo }: { readonly all: readonly RollNode[]; readonly todo: readonly RollNode[] },
+  ): Promise<boolean> {
+    const { context, signal } = this;
+    const managers = all.filter(({ manager }) => manager !== undefined).length;
+    const hasManager = todo.some(({ manager }) => manager !== undefined);
+    const pause = `with ${managers === 1 ? 'one manager' : 'two managers'}, the cluster accepts no changes and replaces no task while a manager restarts`;
+    const degraded = (await this.#services())
+      .filter((service) => runningOf(service) < desiredOf(service))
+      .map((one) => `service ${one.name} runs ${runningOf(one)} of ${desiredOf(one)} tasks`);
+    context.out(plan);
+    for (const warning of [...(hasManager && managers <= 2 ? [pause] : []), ...degraded])
+      context.err(`Warning: ${printable(warning)}\n`);
+    if (this.#flags.plan === true) return false;
+    await confirm(
+      context,
+      { consequences: [], question: 'Continue?', yes: this.#flags.yes },
+      signal,
+    );
+    const swarm = await context.api.call({ method: 'GET', path: '/swarm' }, signal);
+    if (hasManager && at(swarm, 'Spec', 'EncryptionConfig', 'AutoLockManagers') === true) {
+      const answer = await context.api.call({ method: 'GET', path: '/swarm/unlockkey' }, signal);
+      this.#unlockKey = textAt(answer, 'UnlockKey');
+    }
+    return true;
+  }
+
+  /**
+   * Runs the work on one node. A failure or an interruption ends the command.
+   * @param advice says in which state that leaves the node, and what to do
+   */
+  async step(
+    node: RollNode,
+    work: () => Promise<void>,
+    advice: () => Promise<string>,
+  ): Promise<void> {
+    this.hosts.link.avoidedId = node.id;
+    try {
+      await work();
+    } catch (error) {
+      const { aborted } = this.signal;
+      const cause = aborted ? 'interrupted' : error instanceof CliError && reasonOf(error);
+      if (cause === false) throw error;
+      const text = `Stopped at ${printable(node.name)}: ${cause}\n${printable(await advice())}`;
+      throw new CliError(text, aborted ? exitCodes.interrupted : exitCodes.failed, error);
+    }
+  }
+
+  say({ name }: RollNode, text: string): void {
+    this.context.err(`${printable(`${name}: ${text}`)}\n`);
+  }
+
+  /** Polls until `whyNot` returns undefined. An outage counts as a reason. @throws CliError with the last reason, after `--timeout` */
+  async until(whyNot: () => Promise<string | undefined>): Promise<void> {
+    const { clock, err } = this.context;
+    const startMs = clock.nowMs();
+    for (let shown = ''; ;) {
+      const answer = await whyNot().catch((error: unknown) => {
+        if (isOutage(error) && !this.signal.aborted) return error;
+        throw error;
+      });
+      if (answer === undefined) return;
+      const reason = typeof answer === 'string' ? printable(answer) : reasonOf(answer);
+      const waitedMs = clock.nowMs() - startMs;
+      if (waitedMs >= this.#timeoutMs)
+        throw new CliError(`after ${this.#flags.timeout}, ${reason}`);
+      if (waitedMs >= quietMs && reason !== shown) err(`  waiting: ${(shown = reason)}\n`);
+      const isLogin = answer instanceof SshError && answer.failure !== 'noDaemon';
+      await clock.sleep(isLogin ? loginPollMs : pollMs, this.signal);
+    }
+  }
+
+  /** Repeats an idempotent action during an outage. */
+  async persist<Result>(action: () => Promise<Result>): Promise<Result> {
+    const last: { result?: Result } = {};
+    await this.until(async () => {
+      last.result = await action();
+      return undefined;
+    });
+    return last.result as Result;
+  }
+
+  /** Waits until the managers keep their quorum without the node. */
+  untilSpare(node: RollNode): Promise<void> {
+    return this.until(async () => whyNeeded(await this.nodes(), node));
+  }
+
+  /** Waits until the node's daemon and the cluster both call it healthy. It unlocks a manager. */
+  untilHealthy(node: RollNode): Promise<void> {
+    return this.until(async () => {
+      const { context, signal } = this;
+      const api = this.ports.ssh.api(await this.hosts.locate(node, signal));
+      const { swarmState, error, nodeId } = await askInfo(api, signal);
+      if (swarmState === 'locked' && this.#unlockKey !== '') {
+        const body = { UnlockKey: this.#unlockKey };
+        await api.call({ method: 'POST', path: '/swarm/unlock', body }, signal);
+      }
+      if (swarmState !== 'active' || error !== '' || nodeId !== node.id)
+        return `its swarm state is ${swarmState}${error === '' ? '' : `: ${error}`}`;
+      // A manager answers a read only once it has caught up with the leader.
+      if (node.manager !== undefined) await getNode({ ...context, api }, node.id, signal);
+      const seen = readRollNode(await getNode(context, node.id, signal));
+      return whyUnhealthy(seen) ?? (await this.#whyUnconnected(node));
+    });
+  }
+
+  async baseline(): Promise<Baseline> {
+    const services = await this.persist(() => this.#services());
+    return new Map(services.map((service) => [service.id, runningOf(service)]));
+  }
+
+  /** Waits until each service has run as many tasks as in the baseline, or as it should. */
+  async untilServices(baseline: Baseline): Promise<void> {
+    await this.context.clock.sleep(settleMs, this.signal);
+    let open = baseline;
+    await this.until(async () => {
+      const lacking = (await this.#services()).filter(
+        (one) => runningOf(one) < Math.min(open.get(one.id) ?? 0, desiredOf(one)),
+      );
+      open = new Map(lacking.map(({ id }) => [id, baseline.get(id) ?? 0]));
+      const [first] = lacking;
+      return (
+        first &&
+        `service ${first.name} runs ${runningOf(first)} of ${desiredOf(first)} tasks; see "shoal explain ${first.name}"`
+      );
+    });
+  }
+
+  /** The version of the daemon that runs at a destination. 0.2.0 calls itself 0.1.0. */
+  async versionAt(destination: string): Promise<string> {
+    const request = { method: 'GET', path: '/version' } as const;
+    const answer = await this.ports.ssh.api(destination).call(request, this.signal);
+    const shoal = listAt(answer, 'Components').find((one) => textAt(one, 'Name') === 'Shoal');
+    return textAt(shoal, 'Version');
+  }
+
+  async #services(): Promise<readonly ServiceView[]> {
+    return (await listServices(this.context, {}, this.signal)).filter((one) => !isJob(one));
+  }
+
+  /** A node stays `ready` for some seconds without a session, so this asks the managers to call it. */
+  async #whyUnconnected({ id, name }: RollNode): Promise<string | undefined> {
+    try {
+      const query = filterQuery({ node: [id] });
+      const [missing] = (await callRoute(this.context, 'GET /shoal/usage', { query }, this.signal))
+        .Missing;
+      if (missing === undefined || missing.Reason.includes('older release')) return undefined;
+      return `the managers cannot call ${name}: ${missing.Reason}`;
+    } catch (error) {
+      // A manager of 0.1.0 lacks the route.
+      if (isNotFound(error)) return undefined;
+      throw error;
+    }
+  }
+}
+
+/** @throws CliError if there is a cause */
+export function refuse(causes: readonly string[]): void {
+  if (causes.length > 0) throw new CliError([...causes, 'Nothing was changed.'].join('\n'));
+}
+
+/** Says for which of `todo` the cluster has no manager to spare. */
+export function quorumCauses(
+  all: readonly RollNode[],
+  todo: readonly RollNode[],
+): readonly string[] {
+  return todo
+    .flatMap((node) => whyNeeded(all, node) ?? [])
+    .slice(0, 1)
+    .map(printable);
+}
+
+function runningOf({ status }: ServiceView): number {
+  return status?.running ?? 0;
+}
+
+function desiredOf({ status }: ServiceView): number {
+  return status?.desired ?? 0;
+}
