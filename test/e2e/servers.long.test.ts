@@ -3,6 +3,8 @@
  *
  * All steps share the servers and run in order. To add steps, write a module in servers/ and call it here.
  */
+import { rebootSteps } from './servers/reboot-steps.ts';
+import { sshSteps } from './servers/ssh-steps.ts';
 import { describe, expect, test } from 'vitest';
 
 import { sharedServers } from './servers/cluster.ts';
@@ -20,5 +22,9 @@ describe('fresh servers', () => {
 });
 
 upSteps(servers);
+
+sshSteps(servers);
+
+rebootSteps(servers);
 
 growSteps(servers);

@@ -1,0 +1,182 @@
+import { CliError, DaemonError } from '../../../cli/commands/context.ts';
+import { SshError } from '../../../cli/commands/ssh-port.ts';
+
+/** How long a fake daemon is away after an installation or a reboot. */
+const awayMs = 20_000;
+
+/** Managers m1 (the leader) and up, and a worker w1, behind a fake `ssh`. Node number N has the address 10.0.0.N. */
+export class RollRig {
+  nowMs = 0;
+  /** What was done to the nodes, in order. */
+  log = [];
+  out = '';
+  err = '';
+  unlockKey = '';
+  isWebBroken = false;
+  /** Called with each entry of the log. */
+  onLog = (_) => {};
+  controller = new AbortController();
+  nodes;
+
+  constructor({ managers = 3, version = '0.3.0' } = {}) {
+    const names = [...['m1', 'm2', 'm3'].slice(0, managers), 'w1'];
+    this.nodes = names.map((name, index) => ({
+      name,
+      address: `10.0.0.${index + 1}`,
+      version,
+      boot: 1,
+      upAtMs: 0,
+      isLocked: false,
+      spec: { Availability: 'active', Labels: {} },
+    }));
+  }
+
+  node(name) {
+    return this.nodes.find((node) => node.name === name);
+  }
+
+  /** Runs a verb through m1. @returns the error message, or '' */
+  async run(verb, flags = {}, hosts = []) {
+    this.controller = new AbortController();
+    const { signal } = this.controller;
+    const sleep = async (durationMs) => {
+      signal.throwIfAborted();
+      this.nowMs += durationMs;
+    };
+    const context = {
+      api: this.#api('10.0.0.1'),
+      clock: { nowMs: () => this.nowMs, sleep },
+      out: (text) => (this.out += text),
+      err: (text) => (this.err += text),
+      terminal: { isInteractive: () => false },
+      readFile: async () => new TextEncoder().encode(flags.ownBootId ?? 'laptop'),
+    };
+    const ports = {
+      ssh: {
+        api: (host) => this.#api(host),
+        run: async (host, { script }) => this.#script(this.#at(host), script),
+        disconnect: () => {},
+      },
+      packages: { version: '0.3.0', missing: () => undefined, read: async () => new Uint8Array(1) },
+      settings: { records: () => flags.records ?? new Map() },
+    };
+    try {
+      await verb(context, ports, { hosts, flags: { timeout: '5m', yes: true, ...flags } }, signal);
+      return '';
+    } catch (error) {
+      if (!(error instanceof CliError)) throw error;
+      return error.message;
+    }
+  }
+
+  #isUp = (node) => this.nowMs >= node.upAtMs && !node.isLocked;
+
+  #at(host) {
+    const address = host.replace(/.*@/, '');
+    const node = this.nodes.find((one) => (one.sshHost ?? one.address) === address);
+    if (node === undefined || this.nowMs < node.upAtMs)
+      throw new SshError(host, 'unreachable', 'no route');
+    return node;
+  }
+
+  #note(entry) {
+    this.log.push(entry);
+    this.onLog(entry);
+  }
+
+  #script(node, script) {
+    const done = { code: 0, stdout: '', stderr: '' };
+    const restart = (action) => {
+      const others = this.nodes.filter((one) => one !== node && one.upAtMs < Infinity);
+      node.upAtMs = this.nowMs + awayMs;
+      node.isLocked = this.unlockKey !== '' && node.name.startsWith('m');
+      this.#note(`${action} ${node.name}${others.every(this.#isUp) ? '' : ' too early'}`);
+      return done;
+    };
+    if (script.includes('apt-get')) {
+      node.version = '0.3.0';
+      return restart('install');
+    }
+    if (script.includes('dpkg -S'))
+      return { ...done, code: node.isFromNpm ? 1 : 0, stdout: 'amd64' };
+    if (!script.includes('systemctl reboot'))
+      return { ...done, stdout: `${node.name}-${node.boot}\n` };
+    if (node.refusal) return { ...done, code: 1, stderr: node.refusal };
+    node.boot += 1;
+    return restart('reboot');
+  }
+
+  #api(host) {
+    return {
+      call: async (request, signal) => {
+        signal.throwIfAborted();
+        const node = this.#at(host);
+        return this.#ownAnswer(node, request) ?? this.#clusterAnswer(request);
+      },
+    };
+  }
+
+  #ownAnswer(node, { path, body }) {
+    const { name, isLocked, version } = node;
+    const ControlAvailable = name.startsWith('m');
+    const active = { LocalNodeState: 'active', NodeID: name, ControlAvailable };
+    if (path === '/info')
+      return { Name: name, Swarm: isLocked ? { LocalNodeState: 'locked' } : active };
+    if (path === '/version') return { Components: [{ Name: 'Shoal', Version: version }] };
+    if (path === '/swarm/unlock') return (node.isLocked = body.UnlockKey !== this.unlockKey);
+    if (isLocked || !ControlAvailable) throw new DaemonError(503, 'not a manager');
+    return undefined;
+  }
+
+  #clusterAnswer({ path, body, query }) {
+    const node = this.node(/\/nodes\/(\w+)/.exec(path)?.[1]);
+    if (path.endsWith('/update')) {
+      const isNew = body.Availability !== node.spec.Availability;
+      const kept = body.Labels['shoal.keep-volumes'];
+      if (body.Availability !== 'drain') delete body.Labels['shoal.keep-volumes'];
+      node.spec = body;
+      if (isNew)
+        this.#note(
+          `${body.Availability} ${node.name}${body.Availability === 'drain' ? ` (${kept})` : ''}`,
+        );
+      return {};
+    }
+    if (path.endsWith('/drain')) {
+      const State = node.spec.Availability !== 'drain' ? 'active' : (node.taskState ?? 'stopped');
+      return [{ Name: node.name === 'w1' ? 'db.1' : 'web.1', StopsFirst: 'volume data', State }];
+    }
+    if (node !== undefined) return this.#json(node);
+    if (query?.services !== undefined) this.#note(`rebalance ${query.services}`);
+    const service = (ID, Replicas, RunningTasks) => ({
+      ID,
+      Spec: { Name: ID, Mode: { Replicated: { Replicas } } },
+      ServiceStatus: { RunningTasks, DesiredTasks: Replicas },
+    });
+    return {
+      '/nodes': this.nodes.map((one) => this.#json(one)),
+      '/services': [service('web', 3, this.isWebBroken ? 2 : 3), service('db', 1, 1)],
+      '/tasks': [{ ServiceID: 'web' }, { ServiceID: 'db' }],
+      '/swarm': { Spec: { EncryptionConfig: { AutoLockManagers: this.unlockKey !== '' } } },
+      '/swarm/unlockkey': { UnlockKey: this.unlockKey },
+      '/shoal/usage': { Missing: [] },
+      '/shoal/rebalance': query?.services === undefined ? [] : { Moves: [] },
+      '/shoal/node-versions': this.nodes.map(({ name, version }) => ({
+        ID: name,
+        Version: version,
+      })),
+    }[path];
+  }
+
+  #json(node) {
+    const isUp = this.#isUp(node);
+    const Reachability = isUp ? 'reachable' : 'unreachable';
+    const manager = { Leader: node.name === 'm1', Reachability, Addr: `${node.address}:2377` };
+    return {
+      ID: node.name,
+      Spec: structuredClone(node.spec),
+      Description: { Hostname: node.name },
+      Status: { State: isUp ? 'ready' : 'down', Addr: node.address },
+      ManagerStatus: node.name.startsWith('m') ? manager : undefined,
+    };
+  }
+}

@@ -1,0 +1,138 @@
+/** Shows the order, the refusals and the resumption of `cluster upgrade` and `cluster reboot`. */
+import { describe, expect, test } from 'vitest';
+
+import { runClusterReboot as reboot } from '../../../../../cli/commands/cluster/reboot.ts';
+import { compareVersions } from '../../../../../cli/commands/cluster/roll-nodes.ts';
+import { runClusterUpgrade as upgrade } from '../../../../../cli/commands/cluster/upgrade.ts';
+import { RollRig } from '../../../../lib/cli/roll-rig.ts';
+
+const old = (options = {}) => new RollRig({ version: '0.1.0', ...options });
+const turn = (name) => [
+  `drain ${name} (reboot)`,
+  `reboot ${name}`,
+  `active ${name}`,
+  'rebalance web',
+];
+const rebooted = (rig) => rig.log.filter((entry) => entry.startsWith('reboot '));
+const labelsOf = (rig) => rig.nodes.flatMap(({ spec }) => Object.keys(spec.Labels));
+
+test('versions compare by number, and a pre-release comes first', () => {
+  const sorted = ['0.3.0-rc.2', '0.3.0-rc.10', '0.3.0', '0.10.0'];
+  expect(sorted.toReversed().toSorted(compareVersions)).toEqual(sorted);
+});
+
+describe('cluster upgrade', () => {
+  test('takes the outdated managers, the leader last, and then the workers, and unlocks them', async () => {
+    const rig = Object.assign(old(), { unlockKey: 'key' });
+    rig.node('m2').version = '0.3.0';
+    expect(await rig.run(upgrade)).toBe('');
+    expect(await rig.run(upgrade)).toBe('');
+    expect(rig.log).toEqual(['install m3', 'install m1', 'install w1']);
+  });
+
+  test('changes nothing with --plan, or without a confirmation', async () => {
+    const rig = old();
+    expect(await rig.run(upgrade, { plan: true, sshUser: 'me' })).toBe('');
+    expect(rig.out).toMatch(/m1 +leader +me@10\.0\.0\.1 +0\.2\.0 or older +upgrade/);
+    expect(await rig.run(upgrade, { yes: false })).toContain('confirm with --yes');
+    expect(rig.log).toEqual([]);
+  });
+
+  test.each([
+    ['There is no downgrade', 'w1', { version: '0.4.0' }, {}],
+    ['m3 is down. Bring it back, or leave it out', 'm3', { upAtMs: Infinity }, {}],
+    ['would lose their quorum', 'm3', { upAtMs: Infinity }, { skip: ['m3', 'w1'] }],
+    ['not the systemd service of the Debian package', 'w1', { isFromNpm: true }, {}],
+    ['10.0.0.2 is the manager m2', 'w1', { address: '10.0.0.2' }, {}],
+    ['upgrade or demote m1 first', 'w1', {}, { node: ['w1'] }],
+  ])('refuses with "%s"', async (cause, name, facts, flags) => {
+    const rig = old();
+    Object.assign(rig.node(name), facts);
+    expect(await rig.run(upgrade, flags)).toContain(cause);
+    expect(rig.log).toEqual([]);
+  });
+
+  test('finds nodes through named hosts and the record', async () => {
+    const rig = old();
+    rig.node('m2').sshHost = 'named';
+    rig.node('w1').sshHost = 'recorded';
+    expect(await rig.run(upgrade)).toMatch(/m2: cannot reach the node[^]*w1: cannot reach/);
+    const records = new Map([['c1', { destinations: new Map([['w1', 'recorded']]) }]]);
+    expect(await rig.run(upgrade, { records }, ['me@named'])).toBe('');
+  });
+
+  test('stops at a node that does not return, and does not pass it the next time', async () => {
+    const rig = old();
+    rig.onLog = () => (rig.node('m2').upAtMs = Infinity);
+    expect(await rig.run(upgrade)).toMatch(/^Stopped at m2: after 5m[^]*journalctl -u shoal/);
+    expect(await rig.run(upgrade)).toContain('m2 is down');
+    expect(rig.log).toEqual(['install m2']);
+  });
+
+  test('stops when a service does not recover', async () => {
+    const rig = old();
+    rig.onLog = () => (rig.isWebBroken = true);
+    expect(await rig.run(upgrade)).toContain('service web runs 2 of 3 tasks');
+    expect(rig.log).toEqual(['install m2']);
+  });
+});
+
+describe('cluster reboot', () => {
+  test('drains, reboots, reactivates and rebalances one node at a time', async () => {
+    const rig = new RollRig();
+    expect(await rig.run(reboot)).toBe('');
+    expect(rig.out).toMatch(/m1 +leader +10\.0\.0\.1 +-\nw1 +worker +10\.0\.0\.4 +db\n/);
+    expect(rig.log).toEqual(['m2', 'm3', 'm1', 'w1'].flatMap(turn));
+    expect(labelsOf(rig)).toEqual([]);
+  });
+
+  test('works with one manager, after a warning', async () => {
+    const rig = new RollRig({ managers: 1 });
+    expect(await rig.run(reboot)).toBe('');
+    expect(rig.err).toContain('Warning: with one manager');
+    expect(rebooted(rig)).toEqual(['reboot m1', 'reboot w1']);
+  });
+
+  test('restores a pause, and leaves a drain alone', async () => {
+    const rig = new RollRig();
+    rig.node('m2').spec.Availability = 'pause';
+    rig.node('w1').spec.Availability = 'drain';
+    expect(await rig.run(reboot, { node: ['m2', 'w1'] })).toBe('');
+    expect(rig.log).toEqual([...turn('m2').slice(0, 3), 'pause m2', 'reboot w1']);
+  });
+
+  test.each(['m3', 'm1'].flatMap((name) => turn(name).slice(0, 3)))(
+    'interrupted after "%s", the next run reboots each node once',
+    async (entry) => {
+      const rig = new RollRig();
+      rig.onLog = (last) => last === entry && rig.controller.abort(new Error('interrupted'));
+      const message = await rig.run(reboot);
+      const isDrained = rig.nodes.some(({ spec }) => spec.Availability === 'drain');
+      expect([message.includes('is still drained'), isDrained]).toEqual(
+        [1, 2].map(() => entry.startsWith('reboot')),
+      );
+      rig.onLog = () => {};
+      expect(await rig.run(reboot, {}, ['10.0.0.2'])).toBe('');
+      expect(rebooted(rig)).toEqual(['m2', 'm3', 'm1', 'w1'].map((name) => `reboot ${name}`));
+      expect(rig.nodes.filter(({ spec }) => spec.Availability !== 'active')).toEqual([]);
+      expect(labelsOf(rig)).toEqual([]);
+    },
+  );
+
+  test.each([
+    ['web.1: stopping', { taskState: 'stopping' }],
+    ['systemctl reboot failed: inhibited', { refusal: 'inhibited' }],
+  ])('ends the drain after "%s"', async (cause, facts) => {
+    const rig = new RollRig();
+    Object.assign(rig.node('m2'), facts);
+    expect(await rig.run(reboot)).toContain(`${cause}\nm2 was not rebooted, and is active again`);
+    expect(rig.log).toEqual(['drain m2 (reboot)', 'active m2']);
+  });
+
+  test('refuses older managers, and the machine that it runs on', async () => {
+    expect(await old().run(reboot)).toContain('Run "shoal cluster upgrade" first');
+    expect(await new RollRig().run(reboot, { ownBootId: 'm1-1\n' })).toContain(
+      'm1 is this machine',
+    );
+  });
+});
