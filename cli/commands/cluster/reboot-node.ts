@@ -36,7 +36,7 @@ export class NodeReboot {
   constructor(roll: Roll, node: RollNode) {
     this.#roll = roll;
     this.#node = node;
-    this.#phase = isUnderWay(node) ? 'away' : 'untouched';
+    this.#phase = isDrainedForReboot(node) ? 'away' : 'untouched';
   }
 
   async run(): Promise<void> {

@@ -14,7 +14,7 @@ export class RollRig {
   unlockKey = '';
   isWebBroken = false;
   /** Called with each entry of the log. */
-  onLog = (_) => {};
+  onLog: (entry: string) => unknown = () => undefined;
   controller = new AbortController();
   nodes;
 
@@ -69,7 +69,7 @@ export class RollRig {
     }
   }
 
-  #isUp = (node) => this.nowMs >= node.upAtMs && !node.isLocked;
+  readonly #isUp = (node) => this.nowMs >= node.upAtMs && !node.isLocked;
 
   #at(host) {
     const address = host.replace(/.*@/, '');
