@@ -15,9 +15,12 @@ import {
 import { joined } from './findings.ts';
 import { sourceLabel } from './plan-objects.ts';
 import { setState, type MovedService, type MoveRecord } from './record.ts';
-import { remove, tasksOf, until, untilStopped, untilUp, update } from './services.ts';
-import { confined, isMarked, marked, stopped, withReplicas } from './specs.ts';
+import { remove, untilSlotStarted, untilStopped, untilUp, update } from './services.ts';
+import { confined, isMarked, marked, onePerNode, stopped, withReplicas } from './specs.ts';
 import { survey, type Survey } from './survey.ts';
+
+/** Time for the nodes to remove Shoal's bridges, whose subnets the swarm's tasks may need. */
+const bridgeRemovalMs = 4000;
 
 /** @throws CliError if the swarm would not find the data that Shoal's tasks have written */
 export function checkHandBack(seen: Survey, record: MoveRecord): void {
@@ -98,12 +101,17 @@ export async function handBack(
   checkHandBack(await survey(run, signal), record);
   for (const id of ids) await remove(run.api, apiPath('services', id), signal);
   await removeObjects(run, seen, record, signal);
+  if (ids.length > 0) await run.clock.sleep(bridgeRemovalMs, signal);
   run.say("starting the swarm's tasks");
   const returning = record.services.filter(({ id }) =>
     seen.swarm.services.some((one) => one.ID === id && isMarked(one)),
   );
   const nodes = await list(run.swarm, 'nodes', {}, signal);
-  for (const service of returning) await startInSwarm(run, service, nodes, signal);
+  // The slow starts come last, because their tasks may need the other services.
+  for (const service of returning.toSorted(
+    (a, b) => Number(isSpreadBySlot(a)) - Number(isSpreadBySlot(b)),
+  ))
+    await startInSwarm(run, service, nodes, signal);
   await untilUp(run, 'swarm', returning, signal);
   for (const { id, spec } of returning) await update(run.swarm, id, () => spec, signal);
   await remove(run.swarm, apiPath('configs', record.configId), signal);
@@ -138,8 +146,8 @@ async function removeObjects(
 }
 
 /**
- * The swarm knows nothing of data, so it gets only the nodes that have it. Slots with volumes of
- * their own start one by one, each with one more node, which is then the emptiest.
+ * The swarm knows nothing of data, so it gets only the nodes that have it. Slots with volumes on
+ * different nodes start one by one, each with one more node, which is then the only free one.
  */
 async function startInSwarm(
   run: Import,
@@ -154,23 +162,17 @@ async function startInSwarm(
   const places = service.places
     .map(({ swarm }) => swarm)
     .filter((one) => hasData || usable.some(({ ID }) => ID === one));
-  const counts = service.hasSlotVolumes ? places.map((_, index) => index + 1).slice(0, -1) : [];
-  for (const count of counts) {
-    const first = marked(confined(withReplicas(spec, count), places.slice(0, count), nodes));
-    await update(
-      run.swarm,
-      id,
-      ({ Spec }) => ((Spec.Mode.Replicated?.Replicas ?? 0) < count ? first : undefined),
-      signal,
-    );
-    const look = async (): Promise<string | undefined> => {
-      const tasks = await tasksOf(run.swarm, [id], signal);
-      const isPlaced = tasks.some(
-        (task) => task.Slot === count && task.NodeID !== undefined && mayRun(task),
-      );
-      return isPlaced ? undefined : `slot ${count} of service ${spec.Name} has no node`;
-    };
-    await until(run, look, signal);
+  if (!isSpreadBySlot(service))
+    return await update(run.swarm, id, () => marked(confined(spec, places, nodes)), signal);
+  for (let count = 1; count <= places.length; count += 1) {
+    const next = onePerNode(confined(withReplicas(spec, count), places.slice(0, count), nodes));
+    const grow = ({ Spec }: Service): typeof spec | undefined =>
+      (Spec.Mode.Replicated?.Replicas ?? 0) < count ? marked(next) : undefined;
+    await update(run.swarm, id, grow, signal);
+    await untilSlotStarted(run, service, count, signal);
   }
-  await update(run.swarm, id, () => marked(confined(spec, places, nodes)), signal);
+}
+
+function isSpreadBySlot({ hasSlotVolumes, places }: MovedService): boolean {
+  return hasSlotVolumes && new Set(places.map(({ swarm }) => swarm)).size > 1;
 }

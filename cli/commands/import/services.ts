@@ -14,6 +14,7 @@ import {
 } from './cluster.ts';
 import { joined } from './findings.ts';
 import type { MovedService } from './record.ts';
+import { stopped } from './specs.ts';
 import { readVolumes } from './survey.ts';
 
 const pollMs = 250;
@@ -120,6 +121,29 @@ export async function untilReleased(
   if (names.length > 0) await until(run, look, signal);
 }
 
+/** Waits until the container of a slot in the swarm has run for a while. It may need its peers to become healthy. */
+export async function untilSlotStarted(
+  run: Import,
+  { id, spec }: MovedService,
+  slot: number,
+  signal: AbortSignal,
+): Promise<void> {
+  let seen = { id: '', sinceMs: 0 };
+  const look = async (): Promise<string | undefined> => {
+    const task = (await tasksOf(run.swarm, [id], signal)).find(
+      ({ Slot, DesiredState, Status }) =>
+        Slot === slot &&
+        DesiredState === 'running' &&
+        ['starting', 'running'].includes(Status.State),
+    );
+    if (task?.ID !== seen.id) seen = { id: task?.ID ?? '', sinceMs: run.clock.nowMs() };
+    const hasStarted =
+      task !== undefined && (isRunning(task) || run.clock.nowMs() - seen.sinceMs >= steadyMs);
+    return hasStarted ? undefined : `slot ${slot} of service ${spec.Name} has not started`;
+  };
+  await until(run, look, signal);
+}
+
 /** Waits until each service runs as many tasks as before, on the nodes of its data. */
 export async function untilUp(
   run: Import,
@@ -136,6 +160,14 @@ export async function untilUp(
     const tasks = await tasksOf(api, services.map(idOf), signal);
     const own = (service: MovedService): Task[] =>
       tasks.filter(({ ServiceID }) => ServiceID === idOf(service));
+    for (const service of services.filter((one) => hasStrayed(one, side, own(one)))) {
+      await update(api, idOf(service), ({ Spec }) => stopped(Spec, false), signal);
+      throw new CliError(
+        printable(
+          `service ${service.spec.Name} was stopped, because a slot got another node than that of its volume: run the command again`,
+        ),
+      );
+    }
     const settled = services.filter(({ running }) => running > 0).flatMap(own);
     const ids = joined(settled.filter(isRunning).map(({ ID }) => ID));
     if (ids !== steady.ids) steady = { ids, sinceMs: run.clock.nowMs() };
@@ -146,6 +178,19 @@ export async function untilUp(
     );
   };
   await until({ ...run, timeoutMs: Math.max(run.timeoutMs, 2 * steadyMs) }, look, signal);
+}
+
+function hasStrayed(
+  { hasSlotVolumes, places }: MovedService,
+  side: Side,
+  tasks: readonly Task[],
+): boolean {
+  const placed = tasks.filter(
+    (task) => task.NodeID !== undefined && ['ready', 'running'].includes(task.DesiredState),
+  );
+  return (
+    hasSlotVolumes && placed.some(({ Slot = 0, NodeID }) => places[Slot - 1]?.[side] !== NodeID)
+  );
 }
 
 function shortfall(service: MovedService, side: Side, tasks: readonly Task[]): string | undefined {

@@ -94,6 +94,11 @@ export function confined(spec: Spec, allowed: readonly string[], nodes: readonly
   return withPlacement(spec, added);
 }
 
+export function onePerNode(spec: Spec): Spec {
+  const Placement = { ...spec.TaskTemplate.Placement, MaxReplicas: 1 };
+  return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
+}
+
 function withPlacement(spec: Spec, added: readonly string[]): Spec {
   const { Placement: old } = spec.TaskTemplate;
   const Constraints = [...(old?.Constraints ?? []), ...added];

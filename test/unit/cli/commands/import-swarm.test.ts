@@ -166,6 +166,21 @@ test.each([
   expect(count).toBeGreaterThan(15);
 });
 
+test('a hand-back stops a service whose slots the swarm has swapped, and then starts it anew', async () => {
+  const { world, expectIn } = shop();
+  await world.run(['shop']);
+  world.afterWrite = () => {
+    const [first, second] = world.swarm.tasks.filter(({ name }) => name.startsWith('shard'));
+    if (second !== undefined) Object.assign(first, { NodeID: second.NodeID });
+  };
+  expect((await world.run(['shop'], { handBack: true })).text).toContain(
+    'service shard was stopped',
+  );
+  world.afterWrite = () => {};
+  expect((await world.run(['shop'], { handBack: true })).code).toBe(0);
+  expectIn('swarm');
+});
+
 describe('a failed import', () => {
   test('hands a stack back that does not come up', async () => {
     const { world, expectIn } = shop();
