@@ -318,10 +318,13 @@ describe('the data plane', { timeout: 90_000 }, () => {
     expect(await askUdp(two.host.engine.inside, '10.200.0.1', dnsPort)).toBe('timeout');
   });
 
-  test('drops VXLAN from a host that is no peer', async () => {
+  test("drops VXLAN from a host that is no peer, and lets no peer reach the host's ports", async () => {
     using _host = await serve(one.host.engine.inside, 'host', ['10.200.0.1', 8080]);
     const received = (): Promise<string> => one.sh('ip -s link show shvx | sed -n "/RX/{n;p}"');
-    expect(await get(two.host.engine.inside, '10.200.0.1:8080')).toBe('host 10.200.0.2');
+    const before = await received();
+    expect(await get(one.host.engine.inside, '10.200.0.1:8080')).toBe('host 10.200.0.1');
+    expect(await get(two.host.engine.inside, '10.200.0.1:8080', 1)).toBe('timeout');
+    expect(await received()).not.toBe(before);
     await one.networks.apply(newNetworkUpdate({ topology: topologyOf(all, 1) }), signal);
     const count = await received();
     expect(await get(two.host.engine.inside, '10.200.0.1:8080', 1)).toBe('timeout');
