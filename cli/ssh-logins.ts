@@ -38,6 +38,8 @@ export class SshLogins implements Disposable {
   #directory: string | undefined;
   #count = 0;
   #lastLogin: Promise<unknown> = Promise.resolve();
+  /** A second Ctrl-C exits without disposing anything. */
+  readonly #onExit = (): void => this[Symbol.dispose]();
 
   /** @param commandLine the program and its first options */
   constructor(commandLine: string = process.env['SHOAL_SSH'] ?? '') {
@@ -66,11 +68,13 @@ export class SshLogins implements Disposable {
   [Symbol.dispose](): void {
     for (const destination of this.#logins.keys()) this.disconnect(destination);
     if (this.#directory === undefined) return;
+    process.off('exit', this.#onExit);
     process.getBuiltinModule('node:fs').rmSync(this.#directory, { recursive: true, force: true });
   }
 
   #open(destination: string): Login {
     parseDestination(destination);
+    if (this.#directory === undefined) process.once('exit', this.#onExit);
     // On a terminal ssh may ask questions, so logins take turns.
     const isTerminal = process.getBuiltinModule('node:tty').isatty(2);
     const login: Login = {

@@ -3,11 +3,11 @@
  *
  * All steps share the servers and run in order. To add steps, write a module in servers/ and call it here.
  */
-import { rebootSteps } from './servers/reboot-steps.ts';
-import { sshSteps } from './servers/ssh-steps.ts';
 import { describe, expect, test } from 'vitest';
 
 import { sharedServers } from './servers/cluster.ts';
+import { rebootSteps } from './servers/reboot-steps.ts';
+import { sshSteps } from './servers/ssh-steps.ts';
 import { growSteps, upSteps } from './servers/up-steps.ts';
 
 const servers = sharedServers();
