@@ -106,7 +106,7 @@ export class Server {
 
   /** Boots for the first time. */
   async start(): Promise<void> {
-    for (const name of ['upper', 'work', 'root', 'docker', 'containerd'])
+    for (const name of ['upper', 'scratch', 'root', 'docker', 'containerd'])
       await mkdir(join(this.#place.directory, name), { recursive: true });
     await (this.#booting = this.#boot(true));
     if (this.#place.firewall === 'ufw') await this.must('ufw allow ssh; ufw --force enable');
@@ -141,7 +141,7 @@ export class Server {
       await this.#namespaces.end();
     }
     const lower = (hasEngine ? ['engine', 'base'] : ['base']).map((name) => join(tree, name));
-    const layers = `lowerdir=${lower.join(':')},upperdir=${directory}/upper,workdir=${directory}/work`;
+    const layers = `lowerdir=${lower.join(':')},upperdir=${directory}/upper,workdir=${directory}/scratch`;
     const namespaces = await Namespaces.hold(this.name, {
       // systemd-nspawn keeps its locks in /run, where those of different testbeds must not meet.
       setUp: `mkdir "$2"; mount -t tmpfs tmpfs /run; mount -t overlay -o '${layers}' overlay '${root}'`,
