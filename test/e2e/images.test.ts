@@ -459,8 +459,11 @@ describe('an image that cannot be had', () => {
     await forgetImages();
     await registry.spoil(layer);
     try {
+      const cause = hasContainerdStore
+        ? 'failed commit on ref "layer-'
+        : 'filesystem layer verification failed for digest ';
       expect(await errorOf(`${open}/web:2`)).toContain(
-        ': the downloaded content does not match its digest: filesystem layer verification failed for digest sha256:',
+        `: the downloaded content does not match its digest: ${cause}sha256:`,
       );
     } finally {
       await registry.spoil(layer);
