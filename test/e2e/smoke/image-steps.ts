@@ -35,7 +35,7 @@ export function imageSteps(cluster: Cluster): void {
     const [manager, worker] = [cluster.bed.host(1), cluster.bed.host(4)];
     built = await build(manager, 'first');
     const temporary = worker.engine.socketPath.replace(/docker\.sock$/, 'data/tmp');
-    await worker.engine.exec('mount', ['-t', 'tmpfs', '-o', 'size=16k', 'none', temporary]);
+    await worker.engine.exec('mount', ['-t', 'tmpfs', '-o', 'size=4k', 'none', temporary]);
     try {
       const { code, stdout, stderr } = await manager.shoal('push', 'app:1');
       expect(stderr).toMatch(/n2: fetching app:1 from n\d: 0B of /);
