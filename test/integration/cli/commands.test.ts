@@ -347,8 +347,8 @@ describe('failures', () => {
     [['join', '--token', 'x'], "error: missing required argument 'manager'"],
     [['join-token', 'boss'], 'Allowed choices are worker, manager'],
     [
-      ['-H', 'ssh://host', 'status'],
-      '--host (or SHOAL_HOST) "ssh://host" is not a daemon\'s address',
+      ['-H', 'ftp://host', 'status'],
+      '--host (or SHOAL_HOST) "ftp://host" is not a daemon\'s address',
     ],
     [['-H', 'unix:///x', 'daemon'], '"daemon" must be the first word'],
   ])('%j is a wrong use: exit code 2, nothing asked of the daemon', async (args, text) => {
