@@ -6,8 +6,10 @@
 import { describe, expect, test } from 'vitest';
 
 import { sharedServers } from './servers/cluster.ts';
+import { firewallLeaveSteps, firewallSteps } from './servers/firewall-steps.ts';
 import { rebootSteps } from './servers/reboot-steps.ts';
 import { sshSteps } from './servers/ssh-steps.ts';
+import { systemdSteps } from './servers/systemd-steps.ts';
 import { growSteps, upSteps } from './servers/up-steps.ts';
 
 const servers = sharedServers();
@@ -25,6 +27,12 @@ upSteps(servers);
 
 sshSteps(servers);
 
+firewallSteps(servers);
+
+systemdSteps(servers);
+
 rebootSteps(servers);
 
 growSteps(servers);
+
+firewallLeaveSteps(servers);
