@@ -1,5 +1,6 @@
 // The drain of `shoal cluster reboot`: a task that writes to its node's disk stops there, and its successor waits for the node.
 import { keepVolumesLabel } from '../../common/pure/labels.ts';
+import { showsHost } from '../../common/pure/volume-options.ts';
 import {
   MountType,
   NodeAvailability,
@@ -36,7 +37,8 @@ function isWrittenLocally(mount: Mount): boolean {
   const { type, source, readOnly, volumeDriver, volumeDriverOptions } = mount;
   if (readOnly || source === '') return false;
   if (type === MountType.bind) return !systemPaths.test(source);
-  const isRemote = /^(?:nfs|cifs|smb|ceph|tmpfs)/.test(volumeDriverOptions.get('type') ?? '');
+  const isRemote =
+    volumeDriverOptions.has('device') && !showsHost(Object.fromEntries(volumeDriverOptions));
   return type === MountType.volume && ['', 'local'].includes(volumeDriver) && !isRemote;
 }
 

@@ -21,6 +21,7 @@ import type {
 } from '../../../common/ports/volume-host.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { showsHost } from '../../../common/pure/volume-options.ts';
 import { isHostPath } from '../users.ts';
 import { explained, unless } from './file-errors.ts';
 import { measureTree } from './measure-tree.ts';
@@ -33,8 +34,6 @@ import {
 
 const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 const anonymousName = /^[0-9a-f]{64}$/;
-/** The file systems that show nothing of the host. */
-const hostlessTypes = /^(nfs4?|cifs|smb3|ceph|tmpfs)$/;
 /** The errors of a daemon that is not root, or whose engine runs on another host. */
 const outOfReach = ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM'];
 const reconnectBackoff = { firstMs: 250, maxMs: 2_000 };
@@ -227,10 +226,7 @@ function isPlain({ driver, options }: EngineVolume): boolean {
 
 /** A plugin's options have no fixed meaning, so any absolute path among them counts. */
 function mapsHostPath({ driver, options }: EngineVolume): boolean {
-  if (driver !== 'local') return Object.values(options).some(isHostPath);
-  const { device, type = '', o: flags = '' } = options;
-  // With `bind`, the kernel ignores the type.
-  return device !== undefined && (!hostlessTypes.test(type) || /\br?bind\b/.test(flags));
+  return driver === 'local' ? showsHost(options) : Object.values(options).some(isHostPath);
 }
 
 async function describe(volume: EngineVolume): Promise<HostVolume> {

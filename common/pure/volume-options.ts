@@ -1,0 +1,9 @@
+/** The file systems that show nothing of the host. */
+const hostlessTypes = /^(nfs4?|cifs|smb3|ceph|tmpfs)$/;
+
+/** True when the options of a volume of the `local` driver mount a path or a device of the host. */
+export function showsHost(options: Readonly<Record<string, string>>): boolean {
+  const { device, type = '', o: flags = '' } = options;
+  // With `bind`, the kernel ignores the type.
+  return device !== undefined && (!hostlessTypes.test(type) || /\br?bind\b/.test(flags));
+}
