@@ -54,10 +54,11 @@ export async function moveServices(run: Import, move: Move, signal: AbortSignal)
     volumes.map(({ name }) => name),
     signal,
   );
-  await adoptVolumes(run, move, signal);
-  run.say("starting Shoal's tasks");
   const nodes = await list(api, 'nodes', {}, signal);
   const existing = new Set((await list(api, 'services', {}, signal)).map(({ Spec }) => Spec.Name));
+  const hasStarted = services.some(({ shoalSpec }) => existing.has(shoalSpec.Name));
+  await adoptVolumes(run, { volumes, hasStarted }, signal);
+  run.say("starting Shoal's tasks");
   for (const { shoalSpec, places } of services) {
     if (existing.has(shoalSpec.Name)) continue;
     const body = confined(
@@ -102,11 +103,18 @@ async function stopInSwarm(
   );
 }
 
-async function adoptVolumes(run: Import, { volumes }: Move, signal: AbortSignal): Promise<void> {
+/** @throws CliError if a volume has moved since Shoal's tasks started, because the swarm's copy is then stale */
+async function adoptVolumes(
+  run: Import,
+  { volumes, hasStarted }: Pick<Move, 'volumes'> & { readonly hasStarted: boolean },
+  signal: AbortSignal,
+): Promise<void> {
   const known = await readVolumes(run, signal);
   for (const { name, home } of volumes) {
     if (home === undefined || known.find(({ Name }) => Name === name)?.Home?.NodeID === home.shoal)
       continue;
+    if (hasStarted)
+      throw new CliError(printable(`the home of volume ${name} is no longer ${home.hostname}`));
     await callRoute(
       run,
       'POST /shoal/volumes/adopt',

@@ -5,7 +5,7 @@ import { parseUntrustedJson } from '../../../proto/http/json.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
 import { hostnameOf, isRunning, mayRun, type Port, type Service, type Task } from './cluster.ts';
 import { joined, type Findings } from './findings.ts';
-import { usesOf, volumeMounts } from './plan-volumes.ts';
+import { pathMounts, usesOf, volumeMounts } from './plan-volumes.ts';
 import type { MovedService } from './record.ts';
 import { constrainedId, translated, withAssignedPorts } from './specs.ts';
 import { placeOf, type Survey } from './survey.ts';
@@ -24,15 +24,13 @@ export function planService(seen: Survey, service: Service, findings: Findings):
   const spec = withAssignedPorts(service);
   const tasks = runningTasks(seen.swarm.tasks, service.ID);
   const places = tasks.flatMap(({ NodeID }) => placeOf(seen, NodeID) ?? []);
-  const mounts = spec.TaskTemplate.ContainerSpec?.Mounts ?? [];
-  const writesPath = mounts.some(({ Type, ReadOnly }) => Type === 'bind' && !ReadOnly);
   const moved = {
     id: service.ID,
     spec,
     shoalSpec: translated(spec, seen, seen.twins),
     places,
     running: spec.Mode.Replicated ? tasks.length : places.length,
-    hasData: writesPath || volumeMounts(service).length > 0,
+    hasData: pathMounts(service).length > 0 || volumeMounts(service).length > 0,
     hasSlotVolumes: usesOf(seen, service, tasks).some(({ isOfSlot }) => isOfSlot),
   };
   const about = (text: string): string => `service ${spec.Name} ${text}`;
@@ -112,8 +110,13 @@ function checkData({ seen, service, moved, tasks, warn, refuse }: Subject): void
     refuse(
       `${count}, or one is still stopping, so it is not known where its data is: repair it, or scale it to 0`,
     );
-  if (!moved.hasSlotVolumes) return;
   const nodes = new Set(tasks.map(({ NodeID }) => NodeID)).size;
+  const hasSlotPaths = JSON.stringify(pathMounts(service)).includes('.Task.Slot');
+  if (hasSlotPaths && nodes > 1 && service.Spec.Mode.Replicated)
+    refuse(
+      'writes to a path for each slot, and a slot could start on another node: make it one service for each node',
+    );
+  if (!moved.hasSlotVolumes) return;
   if (tasks.some(({ Slot }, index) => Slot !== index + 1))
     refuse('has a volume for each slot, and gaps in its slot numbers');
   else if (nodes > 1 && nodes < tasks.length)

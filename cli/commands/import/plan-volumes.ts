@@ -2,6 +2,7 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
+import { showsHost } from '../../../common/pure/volume-options.ts';
 import {
   hostnameOf,
   isJob,
@@ -33,6 +34,14 @@ export function volumeMounts({ Spec }: Service): readonly Mount[] {
     const isLocal = ['', 'local'].includes(Name) && Options['device'] === undefined;
     return mount.Type === 'volume' && (mount.Source ?? '') !== '' && isLocal;
   });
+}
+
+/** The writable mounts of host paths: bind mounts, and local volumes whose options name one. */
+export function pathMounts({ Spec }: Service): readonly Mount[] {
+  return (Spec.TaskTemplate.ContainerSpec?.Mounts ?? []).filter(
+    ({ Type, ReadOnly, VolumeOptions }) =>
+      !ReadOnly && (Type === 'bind' || showsHost(VolumeOptions?.DriverConfig?.Options ?? {})),
+  );
 }
 
 export function usesOf(seen: Survey, service: Service, tasks: readonly Task[]): readonly Use[] {
@@ -93,7 +102,14 @@ export function planVolumes(
     );
   return [...Map.groupBy(uses, ({ name }) => name)].map(([name, own]) => {
     checkSharing(seen, { name, own, others: others.filter((use) => use.name === name) }, findings);
-    return { name, home: homeOf(seen, { name, own }, findings) };
+    const home = homeOf(seen, { name, own }, findings);
+    // Only a home takes a slot to the node of its volume.
+    for (const { service, nodeId } of own.filter(({ isOfSlot }) => isOfSlot && home === undefined))
+      if (uses.some((use) => use.service === service && use.nodeId !== nodeId))
+        findings.obstacles.add(
+          `service ${service.Spec.Name} has a volume for each slot, and a slot could start on another node: its volumes must be plain, writable and not per-node`,
+        );
+    return { name, home };
   });
 }
 

@@ -166,6 +166,17 @@ test.each([
   expect(count).toBeGreaterThan(15);
 });
 
+test('a continued import does not return to the copy that a move in Shoal has left behind', async () => {
+  const { world } = shop();
+  world.afterWrite = (controller) => world.shoal.services.length === 4 && controller.abort();
+  await world.run(['shop']);
+  world.afterWrite = () => {};
+  world.homes.set('data', 'n3');
+  const { text } = await world.run(['shop']);
+  expect(world.homes.get('data')).toBe('n3');
+  expect(text).toContain('first run "shoal volume move data n2"');
+});
+
 test('a hand-back stops a service whose slots the swarm has swapped, and then starts it anew', async () => {
   const { world, expectIn } = shop();
   await world.run(['shop']);
@@ -260,6 +271,30 @@ test.each([
       addService(world, 'b', ['n1', 'n1', 'n2'], {
         container: { Mounts: [volume('v{{.Task.Slot}}')] },
       }),
+  ],
+  [
+    'b writes to a path for each slot',
+    (world) =>
+      addService(world, 'b', ['n3', 'n1'], {
+        container: { Mounts: [volume('/srv/{{.Task.Slot}}', { Type: 'bind' })] },
+      }),
+  ],
+  [
+    'b has a volume for each slot, and a slot could start on another node',
+    (world) =>
+      addService(world, 'b', ['n3', 'n1'], {
+        Labels: { 'com.docker.stack.namespace': 'shop', 'shoal.volumes': 'per-node' },
+        container: { Mounts: [volume('v{{.Task.Slot}}')] },
+      }),
+  ],
+  [
+    'b may have data on n1, which has not joined',
+    (world) => {
+      const DriverConfig = { Options: { type: 'none', o: 'bind', device: '/srv/pg' } };
+      const Mounts = [volume('pg', { VolumeOptions: { DriverConfig } })];
+      addService(world, 'b', ['n1'], { container: { Mounts } });
+      world.shoal.nodes.shift();
+    },
   ],
   [
     'job once has not ended',
