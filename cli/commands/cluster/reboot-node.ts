@@ -1,4 +1,5 @@
 import { drainProgress, moveProgress } from '../../render/moves.ts';
+import { isJob } from '../../render/views.ts';
 import { CliError } from '../context.ts';
 import { getNode, listServices, listTasks } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -97,7 +98,7 @@ export class NodeReboot {
 
   async #drain(): Promise<void> {
     const [roll, node] = [this.#roll, this.#node];
-    await roll.untilSpare(node);
+    await this.#untilIdle();
     const wasDrained = this.#state?.availability === 'drain';
     if (this.#phase === 'untouched' && !wasDrained) this.#phase = 'draining';
     roll.say(node, 'draining');
@@ -116,7 +117,42 @@ export class NodeReboot {
       await this.#write(this.#state && { bootId: this.#state.bootId });
       throw new CliError("the drain was cancelled: the node's availability was changed");
     }
-    await roll.untilSpare(node);
+    await this.#untilIdle();
+  }
+
+  /** Waits until a reboot would interrupt no work, and the managers can spare the node. */
+  async #untilIdle(): Promise<void> {
+    const roll = this.#roll;
+    await roll.until(async () => (await this.#volumeWork()) ?? (await this.#runningJob()));
+    await roll.untilSpare(this.#node);
+  }
+
+  /** An operation on any volume counts, because it involves two nodes and the leader. */
+  async #volumeWork(): Promise<string | undefined> {
+    const { context, signal } = this.#roll;
+    const volumes = await callRoute(
+      context,
+      'GET /shoal/volumes',
+      { query: { size: false } },
+      signal,
+    );
+    for (const { Name, Operation, Copies } of volumes) {
+      if (Operation !== undefined && Operation.EndedAt === undefined)
+        return `a ${Operation.Kind} of volume ${Name} has not ended`;
+      const { Node, Activity } = Copies.find(({ NodeID }) => NodeID === this.#node.id) ?? {};
+      if (Activity !== undefined) return `volume ${Name} on ${Node}: ${Activity.Text}`;
+    }
+    return undefined;
+  }
+
+  async #runningJob(): Promise<string | undefined> {
+    const { context, signal } = this.#roll;
+    const tasks = await listTasks(context, { node: [this.#node.id] }, signal);
+    const started = tasks.filter(({ state }) => ['starting', 'running'].includes(state));
+    const job = (await listServices(context, {}, signal))
+      .filter(isJob)
+      .find(({ id }) => started.some(({ serviceId }) => serviceId === id));
+    return job && `job ${job.name} has not ended`;
   }
 
   async #reboot(destination: string, bootId: string): Promise<void> {

@@ -43,21 +43,33 @@ export async function runClusterUpgrade(
   refuse([...quorumCauses(all, outdated), ...(await orderCauses(roll, all, chosen))]);
   if (!(await roll.approve(renderPlan(version, chosen, facts), { all, todo: outdated }))) return;
   for (const { architecture } of todo.values()) await ports.packages.read(architecture);
+  // An interrupted run may have left a node that is not healthy, and that still counts as ready.
+  for (const node of chosen.filter(({ id }) => !todo.has(id)))
+    await roll.step(
+      node,
+      () => roll.untilHealthy(node),
+      () => adviceFor(facts.get(node.id)),
+    );
   // The leader may change, so the order is decided again after each node.
   for (;;) {
     const nodes = await roll.persist(() => roll.nodes());
     const node = inOrder(nodes).find(({ id }) => todo.has(id));
     const installed = node && todo.get(node.id);
     if (node === undefined || installed === undefined) break;
-    const advice = `No further node was upgraded. Look at "journalctl -u shoal" on ${installed.destination}, then run the command again to continue.`;
     await roll.step(
       node,
       () => upgrade(roll, node, installed),
-      () => Promise.resolve(advice),
+      () => adviceFor(installed),
     );
     todo.delete(node.id);
   }
   context.out(`${counted(outdated.length, 'node')} upgraded to Shoal ${version}\n`);
+}
+
+function adviceFor(installed: Installed | undefined): Promise<string> {
+  return Promise.resolve(
+    `No further node was upgraded. Look at "journalctl -u shoal" on ${installed?.destination}, then run the command again to continue.`,
+  );
 }
 
 async function inspect(roll: Roll, { name }: RollNode, destination: string): Promise<Installed> {

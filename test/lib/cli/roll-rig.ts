@@ -13,6 +13,9 @@ export class RollRig {
   err = '';
   unlockKey = '';
   isWebBroken = false;
+  /** The answer of `GET /shoal/volumes`, and the tasks of a job. */
+  volumes = () => [];
+  jobTasks = () => [];
   /** Called with each entry of the log. */
   onLog: (entry: string) => unknown = () => undefined;
   controller = new AbortController();
@@ -119,7 +122,7 @@ export class RollRig {
   #ownAnswer(node, { path, body }) {
     const { name, isLocked, version } = node;
     const ControlAvailable = name.startsWith('m');
-    const active = { LocalNodeState: 'active', NodeID: name, ControlAvailable };
+    const active = { LocalNodeState: 'active', NodeID: name, ControlAvailable, Error: node.error };
     if (path === '/info')
       return { Name: name, Swarm: isLocked ? { LocalNodeState: 'locked' } : active };
     if (path === '/version') return { Components: [{ Name: 'Shoal', Version: version }] };
@@ -154,8 +157,13 @@ export class RollRig {
     });
     return {
       '/nodes': this.nodes.map((one) => this.#json(one)),
-      '/services': [service('web', 3, this.isWebBroken ? 2 : 3), service('db', 1, 1)],
-      '/tasks': [{ ServiceID: 'web' }, { ServiceID: 'db' }],
+      '/services': [
+        service('web', 3, this.isWebBroken ? 2 : 3),
+        service('db', 1, 1),
+        { ID: 'dump', Spec: { Name: 'dump', Mode: { ReplicatedJob: {} } } },
+      ],
+      '/tasks': [{ ServiceID: 'web' }, { ServiceID: 'db' }, ...this.jobTasks()],
+      '/shoal/volumes': this.volumes(),
       '/swarm': { Spec: { EncryptionConfig: { AutoLockManagers: this.unlockKey !== '' } } },
       '/swarm/unlockkey': { UnlockKey: this.unlockKey },
       '/shoal/usage': { Missing: [] },

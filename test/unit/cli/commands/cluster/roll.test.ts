@@ -69,6 +69,25 @@ describe('cluster upgrade', () => {
     expect(rig.log).toEqual(['install m2']);
   });
 
+  test.each(['m2', 'm1'])(
+    'interrupted at %s, the next run upgrades each node once',
+    async (name) => {
+      const rig = old();
+      rig.onLog = (last) => last.endsWith(name) && rig.controller.abort(new Error('interrupted'));
+      expect(await rig.run(upgrade)).toContain(`Stopped at ${name}: interrupted`);
+      rig.nowMs = rig.node(name).upAtMs;
+      expect(await rig.run(upgrade)).toBe('');
+      expect(rig.log).toEqual(['m2', 'm3', 'm1', 'w1'].map((one) => `install ${one}`));
+    },
+  );
+
+  test('does not pass an upgraded node that is unhealthy, though the cluster calls it ready', async () => {
+    const rig = old();
+    Object.assign(rig.node('m2'), { version: '0.3.0', error: 'no session' });
+    expect(await rig.run(upgrade)).toMatch(/^Stopped at m2: .*no session/);
+    expect(rig.log).toEqual([]);
+  });
+
   test('stops when a service does not recover', async () => {
     const rig = old();
     rig.onLog = () => (rig.isWebBroken = true);
@@ -126,6 +145,30 @@ describe('cluster reboot', () => {
     const rig = new RollRig();
     Object.assign(rig.node('m2'), facts);
     expect(await rig.run(reboot)).toContain(`${cause}\nm2 was not rebooted, and is active again`);
+    expect(rig.log).toEqual(['drain m2 (reboot)', 'active m2']);
+  });
+
+  const moving = [{ Name: 'pg', Copies: [], Operation: { Kind: 'move' } }];
+  const backup = { NodeID: 'm2', Node: 'm2', Activity: { Text: 'backing up' } };
+
+  test.each([
+    ['a move of volume pg has not ended', 'volumes', moving],
+    ['volume pg on m2: backing up', 'volumes', [{ Name: 'pg', Copies: [backup] }]],
+    ['job dump has not ended', 'jobTasks', [{ ServiceID: 'dump', Status: { State: 'running' } }]],
+  ])('waits with "%s"', async (cause, kind, busy) => {
+    const rig = new RollRig();
+    rig[kind] = () => (rig.nowMs < 400_000 ? busy : []);
+    expect(await rig.run(reboot)).toContain(`after 5m, ${cause}`);
+    expect(rig.log).toEqual([]);
+    expect(await rig.run(reboot)).toBe('');
+  });
+
+  test('waits for a volume operation that begins during the drain, but not for ended work', async () => {
+    const rig = new RollRig();
+    const ended = [{ Name: 'pg', Copies: [], Operation: { Kind: 'move', EndedAt: 'then' } }];
+    rig.volumes = () => (rig.log.length > 0 ? moving : ended);
+    rig.jobTasks = () => [{ ServiceID: 'dump', Status: { State: 'complete' } }];
+    expect(await rig.run(reboot)).toContain('a move of volume pg has not ended');
     expect(rig.log).toEqual(['drain m2 (reboot)', 'active m2']);
   });
 
