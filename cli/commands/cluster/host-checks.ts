@@ -1,6 +1,7 @@
 import { humanBytes } from '../../render/quantities.ts';
-import { compareNatural, printable } from '../../render/text.ts';
+import { printable } from '../../render/text.ts';
 import type { ShoalPackages } from './ports.ts';
+import { compareVersions } from './roll-nodes.ts';
 import type { Host, Survey } from './survey.ts';
 
 /** The space for the packages, their downloads and a first image. */
@@ -69,8 +70,7 @@ function installationProblem(host: Host, packages: ShoalPackages): string | unde
     return `it has no apt. Install a Docker Engine and Shoal ${packages.version} with its systemd unit there yourself`;
   if (host.version !== '' && !host.isPackaged)
     return `its Shoal ${host.version} is not from a Debian package. Uninstall it, or install a Docker Engine and Shoal ${packages.version} there yourself`;
-  // A release is newer than its pre-releases, which the suffix `-~` achieves.
-  if (compareNatural(`${host.version}-~`, `${packages.version}-~`) > 0 && host.version !== '')
+  if (host.version !== '' && compareVersions(host.version, packages.version) > 0)
     return `it has Shoal ${host.version}, which is newer than this ${packages.version}`;
   if (host.freeBytes < freeBytesMin)
     return `its disk has ${humanBytes(host.freeBytes)} free, and the installation needs ${humanBytes(freeBytesMin)}`;

@@ -1,10 +1,11 @@
 /** The first phase of `cluster up`: inspects the hosts and finds their cluster. It changes nothing. */
 import { printable } from '../../render/text.ts';
-import { type InfoView, readInfo } from '../../render/views.ts';
+import type { InfoView } from '../../render/views.ts';
 import { CliError, DaemonError } from '../context.ts';
 import { SshError } from '../ssh-port.ts';
 import { type HostFacts, inspectHost } from './host-facts.ts';
 import { readCluster, type RunningCluster } from './membership.ts';
+import { askInfo, orFailure, reasonOf } from './node-hosts.ts';
 import type { ClusterPorts, ClusterRecord } from './ports.ts';
 
 export interface Host extends HostFacts {
@@ -41,15 +42,11 @@ export async function onEach<Item extends { readonly destination: string }, Resu
     else if (!(outcome.reason instanceof CliError)) throw outcome.reason;
     else {
       const prefix = `${printable(items[index]?.destination ?? '')}: `;
-      const cause = causeOf(outcome.reason);
+      const cause = reasonOf(outcome.reason);
       failures.push(cause.startsWith(prefix) ? cause : prefix + cause);
     }
   }
   return { results, failures };
-}
-
-export function causeOf(error: CliError): string {
-  return error instanceof DaemonError ? error.detail : error.message;
 }
 
 /** @param contextName the value of `--context` */
@@ -80,14 +77,14 @@ async function inspect(
   signal: AbortSignal,
 ): Promise<Host> {
   const facts = await inspectHost(ssh, destination, signal);
-  if (!facts.hasIdentity || facts.version === '') return { ...facts, info: undefined };
-  try {
-    const info = await ssh.api(destination).call({ method: 'GET', path: '/info' }, signal);
-    return { ...facts, info: readInfo(info) };
-  } catch (error) {
-    if (!(error instanceof SshError) || error.failure !== 'noDaemon') throw error;
-    return { ...facts, info: undefined };
-  }
+  const bare = { ...facts, info: undefined };
+  if (facts.version === '') return bare;
+  // The daemon is asked even without an identity file, because it may have another data root.
+  const info = await orFailure(askInfo(ssh.api(destination), signal));
+  if (!(info instanceof CliError))
+    return facts.hasIdentity || info.nodeId !== '' ? { ...facts, hasIdentity: true, info } : bare;
+  if (!facts.hasIdentity || (info instanceof SshError && info.failure === 'noDaemon')) return bare;
+  throw info;
 }
 
 interface Clues {
@@ -111,7 +108,7 @@ async function findCluster(
     return await readCluster(saved.api, signal).catch((error: unknown) => {
       if (!(error instanceof CliError)) throw error;
       throw new CliError(
-        `cannot read the cluster of context "${contextName ?? ''}": ${causeOf(error)}\nFor a new cluster, choose another name with --context`,
+        `cannot read the cluster of context "${contextName ?? ''}": ${reasonOf(error)}\nFor a new cluster, choose another name with --context`,
       );
     });
   }

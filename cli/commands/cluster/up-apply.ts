@@ -2,13 +2,14 @@
 import { rotateLogsLabel } from '../../../common/pure/labels.ts';
 import { defaultListenAddress } from '../../../common/pure/node-address.ts';
 import { printable } from '../../render/text.ts';
-import { type InfoView, readInfo } from '../../render/views.ts';
+import type { InfoView } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { lastLine } from '../ssh-port.ts';
 import { installShoal } from './install.ts';
 import { readCluster, type RunningCluster } from './membership.ts';
+import { askInfo, reasonOf } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
-import { causeOf, onEach } from './survey.ts';
+import { onEach } from './survey.ts';
 import type { HostPlan } from './up-plan.ts';
 
 const pollMs = 250;
@@ -79,9 +80,8 @@ export class ClusterBuilder {
     if (failures.length > 0) stop([...failures, joinHint]);
   }
 
-  async info({ destination }: HostPlan): Promise<InfoView> {
-    const api = this.#ports.ssh.api(destination);
-    return readInfo(await api.call({ method: 'GET', path: '/info' }, this.#signal));
+  info({ destination }: HostPlan): Promise<InfoView> {
+    return askInfo(this.#ports.ssh.api(destination), this.#signal);
   }
 
   async #prepareHost(plan: HostPlan): Promise<void> {
@@ -120,7 +120,7 @@ export class ClusterBuilder {
         if (await holds()) return;
       } catch (error) {
         if (!(error instanceof CliError)) throw error;
-        cause = causeOf(error);
+        cause = reasonOf(error);
       }
       if (clock.nowMs() - startMs > waitMs) throw new CliError(cause);
     }

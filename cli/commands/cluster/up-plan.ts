@@ -2,6 +2,7 @@
 import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
 import { formatIpv4, type Ipv4Cidr, subnetContains } from '../../../common/pure/ipv4.ts';
 import { defaultManagerPort } from '../../../common/pure/node-address.ts';
+import { counted } from '../../render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
@@ -72,6 +73,7 @@ export function planCluster(survey: Survey, packages: ShoalPackages, wishes: Wis
     );
   if (peers.length > 1 && [...addresses.values()].some((address) => !isPrivate(address)))
     warnings.push('the nodes use public addresses, and only encrypted networks hide their traffic');
+  if (wishes.managers === undefined) warnings.push(...promotionAdvice(members, fresh, newManagers));
   return {
     hosts: hosts.filter((each) => survey.hosts.includes(each.host) || stepsOf(each).length > 0),
     warnings: fresh.length === 0 ? [] : warnings,
@@ -160,8 +162,7 @@ function countNewManagers(
   const present = members.filter(({ manager }) => manager !== undefined).length;
   const nodes = members.length + freshCount;
   if (wanted === undefined) {
-    const usual = nodes >= largeClusterNodes ? 5 : nodes >= 3 ? 3 : 1;
-    const possible = Math.min(usual, present + freshCount);
+    const possible = Math.min(usualManagers(nodes), present + freshCount);
     return Math.max(0, possible - (1 - (possible % 2)) - present);
   }
   if (wanted > nodes)
@@ -173,4 +174,27 @@ function countNewManagers(
     ]);
   }
   return wanted - present;
+}
+
+function usualManagers(nodes: number): number {
+  return nodes >= largeClusterNodes ? 5 : nodes >= 3 ? 3 : 1;
+}
+
+/** Says how a cluster that has grown gets as many managers as a new one of its size. */
+function promotionAdvice(
+  members: readonly Member[],
+  fresh: readonly Host[],
+  newManagers: readonly Host[],
+): readonly string[] {
+  const count = members.filter(({ manager }) => manager !== undefined).length + newManagers.length;
+  const usual = usualManagers(members.length + fresh.length);
+  const workers = [
+    ...members.filter(({ manager, state }) => manager === undefined && state === 'ready'),
+    ...fresh.filter((host) => !newManagers.includes(host)),
+  ];
+  if (count >= usual || count + workers.length < usual) return [];
+  const names = workers.slice(0, usual - count).map(({ hostname }) => hostname);
+  return [
+    `the cluster will have ${counted(count, 'manager')}. To get ${usual}, which tolerate more failures, run "shoal node promote ${names.join(' ')}" afterwards`,
+  ];
 }

@@ -114,12 +114,12 @@ export class FakeMachines {
       const created = () =>
         `c${this.clusters.push({ id: `c${this.clusters.length + 1}`, nodes: [] })}`;
       const [, id, role] = (body.JoinToken ?? `SWMTKN-${created()}-manager`).split('-');
-      own.identity = `node${this.changes.length}`;
+      own.identity = own.nodeId = `node${this.changes.length}`;
       const node = { id: own.identity, host, address: body.AdvertiseAddr, role, state: 'ready' };
       return this.clusters.find((each) => each.id === id).nodes.push(node);
     }
-    const cluster = this.clusters.find(({ nodes }) => nodes.some(({ id }) => id === own.identity));
-    const self = cluster?.nodes.find(({ id }) => id === own.identity);
+    const cluster = this.clusters.find(({ nodes }) => nodes.some(({ id }) => id === own.nodeId));
+    const self = cluster?.nodes.find(({ id }) => id === own.nodeId);
     const Swarm = self && {
       NodeID: self.id,
       LocalNodeState: 'active',

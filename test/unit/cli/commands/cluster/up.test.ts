@@ -119,6 +119,15 @@ describe('nothing is changed', () => {
     expect((await machines.up('h1 h2')).changes).toContain('h2 join');
   });
 
+  test('for a node of another cluster whose data root is not the usual one', async () => {
+    const machines = new FakeMachines();
+    await machines.up('h2');
+    machines.records.clear();
+    Object.assign(machines.facts.h2, { identity: '', version: 'shoal 0.1.0' });
+    const error = expect.stringContaining('h2: it is in another Shoal cluster');
+    expect(await machines.up('h1 h2')).toMatchObject({ error, changes: [] });
+  });
+
   test.each([
     ['h1 h2', undefined],
     ['h2', 'h1'],
@@ -173,6 +182,12 @@ describe('a later run', () => {
       expect(machines.records.get('c1').destinations.size).toBe(3);
     },
   );
+
+  test('says how a cluster that has grown gets three managers', async () => {
+    const machines = await cluster('h1 h2');
+    expect((await machines.up('h1 h3')).out).toContain('run "shoal node promote h2 h3"');
+    expect((await machines.up('h1 h4', { managers: '1' })).out).not.toContain('promote');
+  });
 
   test('changes no role', async () => {
     const machines = await cluster('h1 h2 h3', { managers: '1' });
