@@ -249,6 +249,12 @@ export interface PeerReport {
   readonly stoppedAttachments: readonly string[];
   /** True when the receiver should reply with its own report. */
   readonly wantsReply: boolean;
+  /** True when the sender guards its successors and sends alarms. Releases before 0.3.0 do not. */
+  readonly sendsAlarms: boolean;
+  /** An alarm: ids of nodes that have stopped or started to answer the sender. The receiver probes them at once. */
+  readonly checkNodes: readonly string[];
+  /** True when the receiver should probe all its peers at once. */
+  readonly checkAll: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -261,6 +267,9 @@ export function newPeerReport(fields: Partial<PeerReport> = {}): PeerReport {
     deadTasks: fields.deadTasks ?? noItems,
     stoppedAttachments: fields.stoppedAttachments ?? noItems,
     wantsReply: fields.wantsReply ?? false,
+    sendsAlarms: fields.sendsAlarms ?? false,
+    checkNodes: fields.checkNodes ?? noItems,
+    checkAll: fields.checkAll ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -283,10 +292,13 @@ export function writePeerReport(writer: Writer, value: PeerReport): void {
   for (const item of value.deadTasks) writer.string(26, item);
   for (const item of value.stoppedAttachments) writer.string(34, item);
   if (value.wantsReply) writer.bool(40, value.wantsReply);
+  if (value.sendsAlarms) writer.bool(512, value.sendsAlarms);
+  for (const item of value.checkNodes) writer.string(522, item);
+  if (value.checkAll) writer.bool(528, value.checkAll);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const peerReportFields: readonly number[] = [1, 2, 3, 4, 5];
+const peerReportFields: readonly number[] = [1, 2, 3, 4, 5, 64, 65, 66];
 
 export function readPeerReport(reader: Reader): PeerReport {
   const value: Draft<PeerReport> = {
@@ -295,6 +307,9 @@ export function readPeerReport(reader: Reader): PeerReport {
     deadTasks: noItems,
     stoppedAttachments: noItems,
     wantsReply: false,
+    sendsAlarms: false,
+    checkNodes: noItems,
+    checkAll: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -314,6 +329,15 @@ export function readPeerReport(reader: Reader): PeerReport {
         break;
       case 40:
         value.wantsReply = reader.bool('wantsReply');
+        break;
+      case 512:
+        value.sendsAlarms = reader.bool('sendsAlarms');
+        break;
+      case 522:
+        value.checkNodes = reader.added('checkNodes', value.checkNodes, reader.string('checkNodes'));
+        break;
+      case 528:
+        value.checkAll = reader.bool('checkAll');
         break;
       default:
         unknown = reader.skip(tag, peerReportFields, unknown);

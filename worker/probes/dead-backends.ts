@@ -16,8 +16,7 @@ import {
   affectedSets,
   findDead,
   inRotation,
-  nodesToProbe,
-  nodesToWatch,
+  nodesWithBackends,
   noneDead,
   someBackend,
   type DeadContainers,
@@ -90,7 +89,10 @@ export class DeadBackends {
   constructor(parts: DeadBackendsParts) {
     const { peerSockets: sockets, clock, log } = parts;
     const { answeredNodes, silentNodes, deadTasks } = parts.state().peers ?? newPeerMemory();
-    const detector = new PeerDetector({ answered: answeredNodes, silent: silentNodes });
+    const detector = new PeerDetector(parts.nodeId, {
+      answered: answeredNodes,
+      silent: silentNodes,
+    });
     this.#parts = parts;
     this.#detector = detector;
     this.#exclusions = {
@@ -116,6 +118,7 @@ export class DeadBackends {
       changed: (changes) => {
         this.#notePeers(changes);
       },
+      raise: (alarm) => this.#exchange?.raise(alarm),
     });
     this.#exchange = new ReportExchange({
       sockets,
@@ -125,6 +128,10 @@ export class DeadBackends {
       changed: () => {
         this.#evaluate();
       },
+      guardsChanged: () => {
+        this.#stateChanged.notify();
+      },
+      alarmed: (alarm) => this.#prober?.check(alarm),
     });
   }
 
@@ -240,20 +247,21 @@ export class DeadBackends {
   #retarget(): void {
     if (this.#plan === undefined) return;
     const { endpoints, topology } = this.#parts.state();
-    const { tunnel, networks, peers: planned } = this.#plan;
+    const { tunnel, peers: planned } = this.#plan;
     // A node without bridges has no tunnel device.
     const peers = (hasBridges(this.#plan) ? [...planned.values()] : []).map(
       ({ nodeId, tunnelAddress }) => [nodeId, tunnelAddress] as const,
     );
-    const local = { networks: new Set(networks.keys()), silentNodes: this.#detector.silent };
-    const watched = nodesToWatch(endpoints.values(), this.#parts.nodeId);
-    const targets = nodesToProbe(endpoints.values(), local).union(new Set(watched));
+    const targets = nodesWithBackends(endpoints.values());
     this.#prober?.retarget(
       { address: tunnel?.address ?? '', peers: new Map(peers.filter(([id]) => targets.has(id))) },
-      new Set(topology?.peers.map(({ nodeId }) => nodeId)),
+      {
+        members: new Set(topology?.peers.map(({ nodeId }) => nodeId)),
+        alarming: this.#exchange?.alarming ?? new Set(),
+      },
     );
-    this.#exchange?.setPeers(new Map(peers));
-    this.#reportOn(watched);
+    this.#exchange?.setPeers(new Map(peers), targets);
+    this.#reportOn([...this.#detector.watched]);
   }
 
   #reportOn(watched: readonly string[]): void {
@@ -275,8 +283,8 @@ export class DeadBackends {
         log.at('warn', 'peer stopped answering probes; its tasks leave the rotation', fields);
       } else if (kind === 'back') {
         log.at('info', 'peer answers probes again; its tasks return to the rotation', fields);
-        if (peer !== undefined) this.#exchange?.greet(peer.tunnelAddress);
       }
+      if (kind !== 'lost' && peer !== undefined) this.#exchange?.greet(peer.tunnelAddress);
     }
     this.#evaluate();
   }

@@ -6,12 +6,18 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { decodePeerReport, encodePeerReport, newPeerReport } from '../../proto/gen/node.ts';
 import type { PeerReport } from '../../proto/gen/node.ts';
-import { isSameDead, ReportTable } from '../dataplane/liveness/report-table.ts';
+import type { Alarm } from '../dataplane/liveness/peer-detector.ts';
+import { turn } from '../dataplane/liveness/probe-schedule.ts';
+import { isSameDead, reportCyclePeriods, ReportTable } from '../dataplane/liveness/report-table.ts';
 import { noneDead, type DeadContainers } from '../dataplane/liveness/exclusions.ts';
 import type { PeerSockets, ReportSocket } from './port.ts';
 
 /** A new report is sent again after each of these waits, in case it was lost. Milliseconds. */
 const repeatsMs = [100, 400, 1500] as const;
+/** The least number of peers that get the periodic report in one period. */
+const peersPerPeriod = 10;
+/** A wide alarm costs a probe of all peers, so a node follows one from each peer in this time. Milliseconds. */
+const wideAlarmPauseMs = 10_000;
 
 export interface ReportExchangeParts {
   readonly sockets: PeerSockets;
@@ -21,12 +27,15 @@ export interface ReportExchangeParts {
   readonly log: Log;
   /** Called when `reports` has changed. */
   readonly changed: () => void;
+  /** Called when `alarming` has changed. */
+  readonly guardsChanged: () => void;
+  readonly alarmed: (alarm: Alarm) => void;
 }
 
 /**
- * Sends this node's dead containers to all peers, and receives theirs.
+ * Sends this node's dead containers and alarms to all peers, and receives theirs.
  *
- * A report holds the sender's whole state, so any later one repairs a loss. Empty reports are sent periodically too: they keep the flow
+ * A report holds the sender's whole state, so any later one repairs a loss. Empty reports are sent too, to the peers in turn: they keep the flow
  * established in the stateful firewalls of both hosts.
  */
 export class ReportExchange {
@@ -35,6 +44,9 @@ export class ReportExchange {
   readonly #due = new Wakeup();
   /** Node ids by tunnel address. */
   #peers: ReadonlyMap<string, string> = new Map();
+  #targets: ReadonlySet<string> = new Set();
+  /** When each peer's last wide alarm was followed, by node id. */
+  readonly #wideAlarmAtMs = new Map<string, number>();
   #own: DeadContainers = noneDead;
   #sequence = 0;
   #repeats = 0;
@@ -50,8 +62,18 @@ export class ReportExchange {
     return this.#table.reports;
   }
 
-  /** @param peers tunnel addresses by node id */
-  setPeers(peers: ReadonlyMap<string, string>): void {
+  /** The peers whose alarms reach this node. */
+  get alarming(): ReadonlySet<string> {
+    return this.#table.alarming;
+  }
+
+  /**
+   * @param peers tunnel addresses by node id
+   * @param targets ids of the peers that this node probes
+   */
+  setPeers(peers: ReadonlyMap<string, string>, targets: ReadonlySet<string>): void {
+    this.#targets = targets;
+    for (const id of this.#wideAlarmAtMs.keys()) if (!peers.has(id)) this.#wideAlarmAtMs.delete(id);
     if ((peers.size === 0) !== (this.#peers.size === 0)) this.#due.notify();
     this.#peers = new Map(peers.entries().map(([nodeId, address]) => [address, nodeId]));
   }
@@ -75,6 +97,12 @@ export class ReportExchange {
     this.#socket?.send(address, this.#encode({ wantsReply: true }));
   }
 
+  /** Asks all peers to probe some nodes. */
+  raise({ nodeIds, isWide }: Alarm): void {
+    const bytes = this.#encode({ checkNodes: [...nodeIds], checkAll: isWide });
+    for (const address of this.#peers.keys()) this.#socket?.send(address, bytes);
+  }
+
   async run(signal: AbortSignal): Promise<void> {
     while (!signal.aborted) {
       if (this.#peers.size === 0) await this.#due.wait(signal);
@@ -94,7 +122,7 @@ export class ReportExchange {
         if (this.#table.expire(new Set(this.#peers.values()), clock.nowMs())) changed();
         if (this.#peers.size === 0) return;
         const bytes = this.#encode({ wantsReply: round < repeatsMs.length });
-        for (const address of this.#peers.keys()) socket.send(address, bytes);
+        for (const address of this.#recipients(round)) socket.send(address, bytes);
         const durationMs = repeatsMs[this.#repeats] ?? limits.peerReportMs;
         this.#repeats += 1;
         await withDeadline({ clock, durationMs, signal }, (inner) => this.#due.wait(inner));
@@ -102,6 +130,21 @@ export class ReportExchange {
     } finally {
       this.#socket = undefined;
     }
+  }
+
+  /**
+   * A new report goes to all peers, and so does one that names a container. Otherwise the peers take turns, except the
+   * targets that have not been heard: a stateful firewall opens only when both sides send.
+   */
+  #recipients(round: number): Iterable<string> {
+    const all = [...this.#peers.keys()];
+    if (this.#repeats <= repeatsMs.length || !isSameDead(this.#own, noneDead)) return all;
+    const count = Math.max(peersPerPeriod, Math.ceil(all.length / reportCyclePeriods));
+    const unheard = this.#targets.difference(this.alarming);
+    return new Set([
+      ...turn(all, round, count),
+      ...this.#peers.entries().flatMap(([address, id]) => (unheard.has(id) ? [address] : [])),
+    ]);
   }
 
   async #open(): Promise<ReportSocket | undefined> {
@@ -121,15 +164,28 @@ export class ReportExchange {
   }
 
   #receive(from: string, bytes: Uint8Array): void {
-    const { clock, changed } = this.#parts;
+    const { clock, changed, guardsChanged, alarmed } = this.#parts;
     const nodeId = this.#peers.get(from);
     const report = nodeId === undefined ? undefined : decoded(bytes);
     if (nodeId === undefined || report === undefined) return;
+    const wasAlarming = this.alarming.has(nodeId);
     if (this.#table.take(nodeId, report, clock.nowMs())) changed();
-    if (report.wantsReply) this.#socket?.send(from, this.#encode({ wantsReply: false }));
+    const isNew = wasAlarming !== this.alarming.has(nodeId);
+    if (isNew) guardsChanged();
+    if (report.wantsReply || isNew) this.#socket?.send(from, this.#encode({}));
+    const nodeIds = report.checkNodes.slice(0, 2 * limits.reportedPeers);
+    if (nodeIds.length > 0)
+      alarmed({ nodeIds, isWide: report.checkAll && this.#admitWide(nodeId) });
   }
 
-  #encode({ wantsReply }: { wantsReply: boolean }): Uint8Array {
+  #admitWide(nodeId: string): boolean {
+    const nowMs = this.#parts.clock.nowMs();
+    if (nowMs - (this.#wideAlarmAtMs.get(nodeId) ?? -Infinity) < wideAlarmPauseMs) return false;
+    this.#wideAlarmAtMs.set(nodeId, nowMs);
+    return true;
+  }
+
+  #encode(fields: Partial<PeerReport>): Uint8Array {
     const deadTasks = [...this.#own.tasks].slice(0, limits.peerReportIds);
     const room = limits.peerReportIds - deadTasks.length;
     return encodePeerReport(
@@ -138,7 +194,8 @@ export class ReportExchange {
         sequence: this.#sequence,
         deadTasks,
         stoppedAttachments: [...this.#own.attachments].slice(0, room),
-        wantsReply,
+        sendsAlarms: true,
+        ...fields,
       }),
     );
   }

@@ -12,6 +12,7 @@ import {
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { NftCollection } from './entries.ts';
 import { encryptionChains } from './nft-encryption.ts';
+import { probeChains } from './nft-probes.ts';
 import { replyFlag, replyMask } from './reply-path.ts';
 
 export const nftTable = 'ip shoal';
@@ -254,6 +255,7 @@ export const nftChains: readonly NftChain[] = [
   ...replyChains,
   ...hostChains,
   ...encryptionChains,
+  ...probeChains(vni),
 ];
 
 export const pickerPrefix = 'pick_';

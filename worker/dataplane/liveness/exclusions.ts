@@ -1,7 +1,5 @@
 // Decides which backends of the managers' endpoint sets a node excludes from load balancing.
-import { limits } from '../../../common/pure/limits.ts';
 import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
-import { usesIngress } from '../uses-ingress.ts';
 
 /** Ids of containers that do not run. A task never runs again; an attached container may. */
 export interface DeadContainers {
@@ -83,39 +81,11 @@ export function findDead(
   return dead;
 }
 
-/**
- * Ids of the nodes to probe: those whose failure would change this node's traffic. Such a node has
- * a backend of a service that this node can reach and that also has backends elsewhere. An
- * unresponsive node stays a target while it has any backend of a reachable service.
- *
- * @param local `networks`: ids of the networks that have a bridge on this node
- */
-export function nodesToProbe(
-  sets: Iterable<EndpointSet>,
-  local: { networks: ReadonlySet<string>; silentNodes: ReadonlySet<string> },
-): Set<string> {
-  const targets = new Set<string>();
-  for (const set of sets) {
-    const isReached =
-      usesIngress(set) || set.networks.some(({ networkId }) => local.networks.has(networkId));
-    if (!isReached) continue;
-    const nodes = new Set(backendsOf(set).map(({ nodeId }) => nodeId));
-    for (const id of nodes) if (nodes.size > 1 || local.silentNodes.has(id)) targets.add(id);
-  }
-  return targets;
-}
-
-/**
- * Ids of the nodes that `nodeId` probes on behalf of the managers: its successors on the ring of the
- * nodes that have a backend, and hence a tunnel. Each such node thus has several witnesses, while
- * the size of a report does not grow with the cluster.
- */
-export function nodesToWatch(sets: Iterable<EndpointSet>, nodeId: string): string[] {
+/** Ids of the nodes that have a backend, and hence a tunnel. */
+export function nodesWithBackends(sets: Iterable<EndpointSet>): Set<string> {
   const nodes = new Set<string>();
   for (const set of sets) for (const backend of backendsOf(set)) nodes.add(backend.nodeId);
-  const ring = [...nodes].toSorted();
-  const successors = [...ring.filter((id) => id > nodeId), ...ring.filter((id) => id < nodeId)];
-  return successors.slice(0, limits.reportedPeers);
+  return nodes;
 }
 
 export function someBackend(set: EndpointSet, matches: (backend: Backend) => boolean): boolean {

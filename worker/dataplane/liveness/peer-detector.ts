@@ -1,11 +1,15 @@
+import { ProbeSchedule } from './probe-schedule.ts';
+
 /**
- * The length of one tick of the peer failure detector, in milliseconds. A dead peer is marked
- * `silent` after at most 7 ticks.
+ * The length of one tick of the peer failure detector, in milliseconds. A dead peer is marked `silent` after at most 8 ticks by its guards,
+ * and after at most 11 by the nodes that they alarm.
  */
 export const probeTickMs = 170;
 
-/** Number of ticks between probes of a peer whose state is stable. */
-const periodTicks = 3;
+/** Number of ticks between rounds of probes. */
+const roundTicks = 4;
+/** Number of consecutive unanswered probes after which a guard alarms the other nodes. */
+const missesToAlarm = 2;
 /** Number of consecutive unanswered probes after which a peer is marked `silent`. */
 const missesToSilence = 4;
 /**
@@ -20,10 +24,19 @@ export type PeerState = 'unprobed' | 'neverAnswered' | 'answering' | 'silent';
 /** `unsent`: the probe did not leave this node, for a reason that says nothing about the peer. */
 export type ProbeOutcome = 'answered' | 'unsent';
 
+/** A request to probe some peers now. It is no verdict: each node judges by its own probes. */
+export interface Alarm {
+  readonly nodeIds: readonly string[];
+  /** True when several peers fail together. Their guards may have failed with them, so all peers need a probe. */
+  readonly isWide: boolean;
+}
+
 export interface DetectorTick {
   /** Ids of the nodes to probe now. */
   readonly probe: readonly string[];
   readonly changes: readonly PeerChange[];
+  /** What to tell the other nodes. */
+  readonly alarm: Alarm | undefined;
 }
 
 export interface PeerChange {
@@ -31,12 +44,18 @@ export interface PeerChange {
   readonly kind: 'firstAnswer' | 'lost' | 'back';
 }
 
+export interface DetectorTargets {
+  /** The peers to judge. */
+  readonly targets: ReadonlySet<string>;
+  /** All nodes of the cluster. */
+  readonly members: ReadonlySet<string>;
+  /** The peers whose alarms reach this node. */
+  readonly alarming: ReadonlySet<string>;
+}
+
 interface Target {
-  /** The outcome since the last tick; undefined when no probe was due. */
-  outcome: ProbeOutcome | 'pending' | undefined;
   misses: number;
   responses: number;
-  waitTicks: number;
 }
 
 /**
@@ -49,12 +68,20 @@ interface Target {
 export class PeerDetector {
   readonly #answered: Set<string>;
   readonly #silent: Set<string>;
+  readonly #schedule: ProbeSchedule;
   readonly #targets = new Map<string, Target>();
+  /** The outcomes since the last tick. */
+  readonly #outcomes = new Map<string, ProbeOutcome | 'pending'>();
+  /** The peers to probe in the next tick. */
+  readonly #due = new Set<string>();
+  #alarming: ReadonlySet<string> = new Set();
+  #ticksToRound = 0;
 
   /** @param memory the sets `answered` and `silent` from before a restart */
-  constructor(memory: { answered: Iterable<string>; silent: Iterable<string> }) {
+  constructor(nodeId: string, memory: { answered: Iterable<string>; silent: Iterable<string> }) {
     this.#answered = new Set(memory.answered);
     this.#silent = new Set(memory.silent);
+    this.#schedule = new ProbeSchedule(nodeId);
   }
 
   /** Ids of the nodes that have ever answered. */
@@ -66,48 +93,93 @@ export class PeerDetector {
     return this.#silent;
   }
 
+  /** Ids of the nodes that this node probes on behalf of the managers. Each node with a backend has several such witnesses. */
+  get watched(): ReadonlySet<string> {
+    return this.#schedule.watched;
+  }
+
+  /** How many of the next ticks have nothing to do, so that the caller may skip them. */
+  get idleTicks(): number {
+    return this.#due.size + this.#outcomes.size > 0 ? 0 : Math.max(0, this.#ticksToRound - 1);
+  }
+
   stateOf(nodeId: string): PeerState {
     if (this.#silent.has(nodeId)) return 'silent';
     if (!this.#targets.has(nodeId)) return 'unprobed';
     return this.#answered.has(nodeId) ? 'answering' : 'neverAnswered';
   }
 
-  /** Sets the nodes to probe, and forgets the nodes that are no longer `members` of the cluster. */
-  retarget(nodes: { targets: ReadonlySet<string>; members: ReadonlySet<string> }): void {
-    const { targets, members } = nodes;
+  /** Sets the nodes to judge, and forgets the nodes that are no longer members. A new target is probed at once. */
+  retarget({ targets, members, alarming }: DetectorTargets): void {
     for (const id of this.#answered) if (!members.has(id)) this.#answered.delete(id);
-    for (const id of this.#silent) if (!targets.has(id)) this.#silent.delete(id);
-    for (const id of this.#targets.keys()) if (!targets.has(id)) this.#targets.delete(id);
-    for (const id of targets) {
-      if (!this.#targets.has(id))
-        this.#targets.set(id, { outcome: undefined, misses: 0, responses: 0, waitTicks: 0 });
+    for (const ids of [this.#silent, this.#targets, this.#outcomes, this.#due])
+      for (const id of ids.keys()) if (!targets.has(id)) ids.delete(id);
+    for (const id of targets.difference(this.#targets)) {
+      this.#targets.set(id, { misses: 0, responses: 0 });
+      this.#due.add(id);
     }
+    this.#alarming = alarming;
+    this.#reschedule();
   }
 
   /** Takes the outcome of a probe. A late response to an earlier probe counts too. */
   note(nodeId: string, outcome: ProbeOutcome): void {
-    const target = this.#targets.get(nodeId);
-    if (target !== undefined && target.outcome !== 'answered') target.outcome = outcome;
+    if (this.#targets.has(nodeId) && this.#outcomes.get(nodeId) !== 'answered')
+      this.#outcomes.set(nodeId, outcome);
   }
 
-  tick(): DetectorTick {
-    const probe: string[] = [];
+  /** Probes the peers of an alarm in the next tick. */
+  check({ nodeIds, isWide }: Alarm): void {
+    for (const id of isWide ? this.#targets.keys() : nodeIds)
+      if (this.#targets.has(id)) this.#due.add(id);
+  }
+
+  /** @param skippedTicks how many idle ticks the caller has left out before this one */
+  tick(skippedTicks = 0): DetectorTick {
     const changes: PeerChange[] = [];
-    for (const [nodeId, target] of this.#targets) {
-      const kind = this.#judge(nodeId, target);
+    const news: string[] = [];
+    for (const [nodeId, outcome] of this.#outcomes) {
+      const target = this.#targets.get(nodeId);
+      if (target === undefined) continue;
+      const kind = outcome === 'unsent' ? undefined : this.#judge(nodeId, target, outcome);
       if (kind !== undefined) changes.push({ nodeId, kind });
-      target.outcome = undefined;
-      target.waitTicks -= 1;
-      if (target.waitTicks > 0 && !this.#isInDoubt(nodeId, target)) continue;
-      target.outcome = 'pending';
-      target.waitTicks = periodTicks;
-      probe.push(nodeId);
+      if (this.#isInDoubt(nodeId, target)) this.#due.add(nodeId);
+      if (outcome !== 'unsent' && this.#isNews(nodeId, target, kind)) news.push(nodeId);
     }
-    return { probe, changes };
+    this.#outcomes.clear();
+    const alarm = news.length > 0 ? { nodeIds: news, isWide: this.#areSeveralLost() } : undefined;
+    if (alarm?.isWide === true) this.check(alarm);
+    // Peers that were lost together are likely to return together.
+    if (changes.some(({ kind }) => kind === 'back'))
+      for (const id of this.#silent) this.#due.add(id);
+    if (changes.length > 0) this.#reschedule();
+    return { probe: this.#takeDue(skippedTicks), changes, alarm };
   }
 
-  #judge(nodeId: string, target: Target): PeerChange['kind'] | undefined {
-    if (target.outcome === 'answered') {
+  #takeDue(skippedTicks: number): string[] {
+    this.#ticksToRound -= 1 + skippedTicks;
+    if (this.#ticksToRound <= 0) {
+      this.#ticksToRound = roundTicks;
+      for (const id of this.#schedule.nextRound()) this.#due.add(id);
+    }
+    const probe = [...this.#due];
+    this.#due.clear();
+    for (const id of probe) this.#outcomes.set(id, 'pending');
+    return probe;
+  }
+
+  #reschedule(): void {
+    const targets = new Set(this.#targets.keys());
+    const answering = targets.intersection(this.#answered).difference(this.#silent);
+    this.#schedule.update({ targets, answering, alarming: this.#alarming });
+  }
+
+  #judge(
+    nodeId: string,
+    target: Target,
+    outcome: 'answered' | 'pending',
+  ): PeerChange['kind'] | undefined {
+    if (outcome === 'answered') {
       target.misses = 0;
       target.responses += 1;
       if (target.responses >= responsesToReturn && this.#silent.delete(nodeId)) return 'back';
@@ -115,7 +187,6 @@ export class PeerDetector {
       this.#answered.add(nodeId);
       return 'firstAnswer';
     }
-    if (target.outcome !== 'pending') return undefined;
     target.misses += 1;
     if (target.misses < missesToSilence) return undefined;
     target.responses = 0;
@@ -126,5 +197,17 @@ export class PeerDetector {
 
   #isInDoubt(nodeId: string, { misses, responses }: Target): boolean {
     return this.#silent.has(nodeId) ? responses > 0 : this.#answered.has(nodeId) && misses > 0;
+  }
+
+  /** A guard raises the alarm early, so that the others' probes overlap its own, and repeats it with each further miss. */
+  #isNews(nodeId: string, { misses }: Target, kind: PeerChange['kind'] | undefined): boolean {
+    const { guarded, watched } = this.#schedule;
+    if (kind === 'back') return watched.has(nodeId);
+    return guarded.has(nodeId) && misses >= missesToAlarm && kind === undefined;
+  }
+
+  #areSeveralLost(): boolean {
+    const isMissed = (id: string): boolean => (this.#targets.get(id)?.misses ?? 0) >= missesToAlarm;
+    return [...this.#schedule.guarded].filter(isMissed).length > 1;
   }
 }

@@ -1,3 +1,4 @@
+import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
 import { once } from 'node:events';
 import { createConnection } from 'node:net';
@@ -9,17 +10,38 @@ import type { PeerSockets, ReportSocket } from '../port.ts';
 /** These errors count as a lost probe. */
 const unreachable: ReadonlySet<string> = new Set(['EHOSTUNREACH', 'ENETUNREACH']);
 
+/** The first source port of the probes, above Linux's range of ephemeral ports. */
+function pickFirstPort(): number {
+  return randomInt(61_000, 65_000);
+}
+
 /** Probes are TCP connection attempts, and reports are UDP datagrams. */
 export class NodePeerSockets implements PeerSockets {
+  /** The peer addresses and source ports of the probes that are waiting. */
+  readonly #waiting = new Set<string>();
+  #firstPort = pickFirstPort();
+
   probe(path: { from: string; to: string }, done: (outcome: ProbeOutcome) => void): () => void {
+    // Source ports are reused, because conntrack keeps an unanswered connection attempt for two minutes.
+    let localPort = this.#firstPort;
+    while (this.#waiting.has(`${path.to}:${localPort}`)) localPort += 1;
+    const key = `${path.to}:${localPort}`;
+    this.#waiting.add(key);
     // With `localAddress`, a node that has lost its tunnel device sends nothing to its default gateway.
-    const socket = createConnection({ host: path.to, port: peerPort, localAddress: path.from });
+    const socket = createConnection({
+      host: path.to,
+      port: peerPort,
+      localAddress: path.from,
+      localPort,
+    });
+    socket.on('close', () => this.#waiting.delete(key));
     // The DNS server accepts the connection while the peer's nftables table is missing.
-    socket.once('connect', () => {
+    socket.on('connect', () => {
       socket.resetAndDestroy();
       done('answered');
     });
     socket.on('error', ({ code = '' }: NodeJS.ErrnoException) => {
+      if (code === 'EADDRINUSE' || code === 'EADDRNOTAVAIL') this.#firstPort = pickFirstPort();
       if (code === 'ECONNREFUSED' || code === 'ECONNRESET') done('answered');
       else if (!unreachable.has(code)) done('unsent');
     });

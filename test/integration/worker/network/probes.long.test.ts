@@ -30,7 +30,7 @@ iptables -N DOCKER-USER`;
 /** A host firewall that has the documented VXLAN rule, and none for probes or reports. */
 const firewall = `
 iptables -A INPUT -m conntrack --ctstate ESTABLISHED,RELATED -j ACCEPT
-iptables -A INPUT -p udp --dport 4790 -j ACCEPT
+iptables -A INPUT -p udp --dport 4790 --sport 1024: -m conntrack --ctstate NEW -j ACCEPT
 iptables -A INPUT -i lo -j ACCEPT
 iptables -P INPUT DROP`;
 
@@ -91,6 +91,15 @@ describe('peer probes', { timeout: 60_000 }, () => {
     }
   });
 
+  test('leave no conntrack entry for each probe, answered or not', async () => {
+    await sleep(2 * observeMs);
+    const flows = async () => (await one.sh('conntrack -L')).trim().split('\n');
+    const before = await flows();
+    await sleep(2 * observeMs);
+    const after = await flows();
+    expect(after.length).toBeLessThanOrEqual(Math.min(before.length + 1, 25));
+  });
+
   test('do not count a refusal by the own host as an answer', async () => {
     const reject = 'iptables -A OUTPUT -d 10.200.0.4 -p tcp -j REJECT';
     for (const rule of [reject, `${reject} --reject-with tcp-reset`]) {
@@ -103,8 +112,9 @@ describe('peer probes', { timeout: 60_000 }, () => {
 
   test('take out the tasks of an unplugged host, until it returns', async () => {
     await network.setPlugged(3, false);
-    for (const host of [one, two])
-      await expect.poll(() => host.view.rotation, soon).toEqual(['t11', 't12', 't14']);
+    await expect
+      .poll(() => [one, two].map(({ view }) => view.rotation.join(' ')), { ...soon, timeout: 2000 })
+      .toEqual(['t11 t12 t14', 't11 t12 t14']);
     await network.setPlugged(3, true);
     for (const host of hosts) await expect.poll(() => host.view.rotation, soon).toEqual(all);
   });

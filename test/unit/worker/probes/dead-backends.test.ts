@@ -119,7 +119,7 @@ afterEach(() => Promise.all(nodes.map((node) => node.stop())));
 
 test('the tasks of an unplugged node leave the rotation, and return with it', async () => {
   three.isPlugged = false;
-  await clock.advance(1200);
+  await clock.advance(1400);
   expect(nodes.map((node) => node.rotation)).toEqual(['t11 t12 t22', 't11 t12 t22', 't13 t22']);
   expect(Object.fromEntries(one.backends.peers)).toEqual({ node2: 'answering', node3: 'silent' });
   three.isPlugged = true;
@@ -144,7 +144,7 @@ test('tasks leave the rotation when they end with their engine, and not before',
 test('a restarted daemon never puts dead backends back', async () => {
   two.report('t12', { state: TaskState.failed });
   three.isPlugged = false;
-  await clock.advance(1200);
+  await clock.advance(1400);
   await Promise.all([one.stop(), two.stop()]);
   one.start();
   for (let step = 0; step < 50; step += 1) {
@@ -157,7 +157,7 @@ test('a peer that dies while the daemon is down is judged after the restart', as
   await one.stop();
   three.isPlugged = false;
   one.start();
-  await clock.advance(1200);
+  await clock.advance(1400);
   expect(one.rotation).toBe('t11 t12 t22');
 });
 
