@@ -37,4 +37,9 @@ export interface Commands {
    * `commandMs`; the signal's reason
    */
   run(command: Command, signal: AbortSignal): Promise<CommandResult>;
+  /**
+   * Runs a program that prints events, and calls `printed` whenever it writes. The program ends when `signal` aborts, and with this process.
+   * Resolves when it has ended or could not start.
+   */
+  follow?(command: Command, printed: () => void, signal: AbortSignal): Promise<void>;
 }

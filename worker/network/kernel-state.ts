@@ -29,6 +29,7 @@ import { removeKernelState } from './kernel-removal.ts';
 import type { KernelTools } from './kernel-tools.ts';
 import type { CountRepairs } from './metrics.ts';
 import { bridgeNetfilterSetting } from './probe.ts';
+import type { SuspectRules } from './rule-monitors.ts';
 import { Serial } from './serial.ts';
 
 /** The inputs from which the desired kernel network state is computed. */
@@ -124,10 +125,11 @@ export class KernelState {
   }
 
   /** A cheap check for what a firewall reload or a network manager removes. True when a `sync` is needed. */
-  async hasLostRules(signal: AbortSignal): Promise<boolean> {
+  async hasLostRules(suspects: SuspectRules, signal: AbortSignal): Promise<boolean> {
     const { tools } = this.#parts;
     const plan = this.#plan;
-    if (plan === undefined || !hasBridges(plan)) return false;
+    if (suspects === 'none' || plan === undefined || !hasBridges(plan)) return false;
+    if (suspects === 'iptables') return await this.#engineRules.areLost(signal);
     if (!(await tools.hasTable(signal))) return true;
     if (await this.#engineRules.areLost(signal)) return true;
     const rules = nodeEntries(plan).filter(({ collection }) => collection === 'reply_rule');

@@ -38,9 +38,10 @@ import { KernelTools } from './kernel-tools.ts';
 import { repairCounter, type CountRepairs } from './metrics.ts';
 import { probeOverlay } from './probe.ts';
 import { keepReversePathLoose } from './reverse-path-watch.ts';
+import { keepRules } from './rules-check.ts';
 import { StaleState } from './stale-state.ts';
 import type { SubnetGuard } from './subnet-guard.ts';
-import { bridgeSpareMs, networkRulesCheckMs } from './limits.ts';
+import { bridgeSpareMs } from './limits.ts';
 import type { AppliedNetworks } from './trial-network.ts';
 
 /** Shortest pause between two network reconcile passes. */
@@ -239,7 +240,8 @@ export class NodeNetworks implements NetworkSink {
     group.spawn('stale flows and ARP entries', (inner) => this.#stale.run(inner));
     group.spawn('WireGuard', (inner) => this.#encryption.run(inner));
     group.spawn('network reconciliation', (inner) => this.#keepReconciling(inner));
-    group.spawn('rules check', (inner) => this.#keepCheckingRules(inner));
+    const check = { ...this.#parts, kernel: this.#kernel, failed: this.#repairLater.bind(this) };
+    group.spawn('rules check', (inner) => keepRules(check, inner));
     group.spawn('host firewall', (inner) => this.#firewall.run(inner));
     const { hostFiles: files, clock, commands } = this.#parts;
     if (files !== undefined) {
@@ -499,17 +501,6 @@ export class NodeNetworks implements NetworkSink {
     if (!isShoalError(error) || signal.aborted) throw error;
     this.#isSyncDue = true;
     this.#kicked.notify();
-  }
-
-  async #keepCheckingRules(signal: AbortSignal): Promise<void> {
-    while (!signal.aborted) {
-      await this.#parts.clock.sleep(networkRulesCheckMs, signal);
-      try {
-        if (await this.#kernel.hasLostRules(signal)) await this.#kernel.sync(signal);
-      } catch (error) {
-        this.#repairLater(error, signal);
-      }
-    }
   }
 
   async #keepReconciling(signal: AbortSignal): Promise<void> {

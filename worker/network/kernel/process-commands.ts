@@ -1,4 +1,4 @@
-import { execFile, type ExecFileException } from 'node:child_process';
+import { execFile, spawn, type ExecFileException } from 'node:child_process';
 
 import type { Command, CommandResult, Commands } from '../../../common/ports/commands.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
@@ -45,6 +45,23 @@ export class ProcessCommands implements Commands {
     } catch (error) {
       signal.throwIfAborted();
       throw failure(command, error);
+    }
+  }
+
+  async follow(command: Command, printed: () => void, signal: AbortSignal): Promise<void> {
+    // The kernel kills the program when this process ends, even by SIGKILL.
+    const bound = ['setpriv', '--pdeathsig=KILL', command.program, ...command.args];
+    const [file = '', ...args] = [...this.#prefix, ...bound];
+    try {
+      const options = { env: this.#env, signal, killSignal: 'SIGKILL' } as const;
+      const child = spawn(file, args, { ...options, stdio: ['ignore', 'pipe', 'ignore'] });
+      const closed = new Promise((resolve) =>
+        child.on('error', () => undefined).on('close', resolve),
+      );
+      child.stdout.on('data', printed).on('error', printed);
+      await closed;
+    } catch {
+      // The system lacks memory or file descriptors for a new process.
     }
   }
 }

@@ -1,0 +1,34 @@
+import { TaskGroup } from '../../common/run/task-group.ts';
+import { hasBridges } from '../dataplane/kernel/node-plan.ts';
+import type { KernelState } from './kernel-state.ts';
+import { networkRulesCheckMs } from './limits.ts';
+import { RuleMonitors, type RuleMonitorsParts } from './rule-monitors.ts';
+
+interface RulesCheckParts extends RuleMonitorsParts {
+  readonly kernel: Pick<KernelState, 'plan' | 'hasLostRules' | 'sync'>;
+  readonly failed: (error: unknown, signal: AbortSignal) => void;
+}
+
+/**
+ * Restores lost rules until `signal` aborts. A notification only leads to a check, which writes
+ * nothing unless a rule is missing, so the node's own writes cause no loop.
+ */
+export async function keepRules(parts: RulesCheckParts, signal: AbortSignal): Promise<void> {
+  const { clock, kernel, failed } = parts;
+  const monitors = new RuleMonitors(parts);
+  let isMonitoring = false;
+  await using group = new TaskGroup(signal);
+  while (!group.signal.aborted) {
+    await clock.sleep(networkRulesCheckMs, group.signal);
+    if (kernel.plan === undefined || !hasBridges(kernel.plan)) continue;
+    if (!isMonitoring) group.spawn('rule monitors', (inner) => monitors.run(inner));
+    isMonitoring = true;
+    try {
+      if (!(await kernel.hasLostRules(monitors.take(), signal))) continue;
+      await kernel.sync(signal);
+    } catch (error) {
+      failed(error, signal);
+    }
+    monitors.suspectAll();
+  }
+}
