@@ -126,7 +126,7 @@ function commonAndProto(): Folder[] {
     folder('shell', 'proto/rpc', [...shapes, 'common/ports']),
     folder('shell', 'common/run', [...shapes, 'common/ports']),
     folder('edge', 'common/platform', shared, {
-      packages: ['@grpc/grpc-js', 'croner', 'pino', 'prom-client', 'undici'],
+      packages: ['@grpc/grpc-js', 'croner', 'pino', 'prom-client'],
     }),
     folder('edge', 'proto/generate', shapes, { packages: ['protobufjs'] }),
   ];

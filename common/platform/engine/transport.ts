@@ -1,10 +1,10 @@
-import { Readable } from 'node:stream';
-import { buildConnector, Pool, type Dispatcher } from 'undici';
+import type { IncomingMessage } from 'node:http';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { withDeadline } from '../../run/deadline.ts';
 import { NodeClock } from '../clock.ts';
 import type { ActivationGuard } from './activation-guard.ts';
+import { ConnectionPool } from './connection-pool.ts';
 import { member, parseEngineJson } from './parse.ts';
 
 /** Engine connections for long requests: container stops and image pulls. */
@@ -46,8 +46,6 @@ export interface EngineConnection {
   readonly socketPath: string;
 }
 
-type Response = Dispatcher.ResponseData;
-
 /**
  * HTTP client for one engine's unix socket. Every call has a timeout, and fails with the errors
  * that `EngineApi` documents.
@@ -56,28 +54,17 @@ type Response = Dispatcher.ResponseData;
  * from blocking pings, and log readers from blocking anything.
  */
 export class EngineTransport implements AsyncDisposable {
-  readonly #pools: Readonly<Record<EngineCall['pool'], Pool>>;
+  readonly #pools: Readonly<Record<EngineCall['pool'], ConnectionPool>>;
 
   constructor(socketPath: string, guard?: ActivationGuard) {
-    const dial = buildConnector({ socketPath });
-    const connect: typeof dial = (options, done) => {
-      const refusal = guard?.refusal();
-      if (refusal === undefined) dial(options, done);
-      else queueMicrotask(() => done(refusal, null));
-    };
-    const open = (connections: number): Pool =>
-      new Pool('http://engine', {
-        connect,
-        connections,
-        pipelining: 1,
-        headersTimeout: 0,
-        bodyTimeout: 0,
-      });
+    const open = (connections: number, reuses = true): ConnectionPool =>
+      new ConnectionPool({ socketPath, connections, reuses, refusal: () => guard?.refusal() });
     this.#pools = {
       call: open(limits.engineCallConnections),
       stats: open(limits.usageBatch),
       wait: open(maxEngineWaitConnections),
-      stream: open(maxEngineStreamConnections),
+      // An engine that is shutting down still responds on open connections, which would mislead a ping.
+      stream: open(maxEngineStreamConnections, false),
       log: open(limits.engineLogConnections),
     };
   }
@@ -85,10 +72,11 @@ export class EngineTransport implements AsyncDisposable {
   /** Sends a request and buffers the whole response. */
   async request(call: EngineCall, signal: AbortSignal): Promise<EngineTextResponse> {
     return await withEngineDeadline(call.limitMs, signal, async (bounded) => {
-      const response = await this.#send(call, bounded, 0);
-      const text = await readBounded(response.body);
-      refuseFailure(call, response.statusCode, text);
-      return { statusCode: response.statusCode, headers: response.headers, text };
+      const response = await this.#send(call, bounded);
+      const { statusCode = 0, headers } = response;
+      const text = await readBounded(response);
+      refuseFailure(call, statusCode, text);
+      return { statusCode, headers, text };
     });
   }
 
@@ -108,43 +96,39 @@ export class EngineTransport implements AsyncDisposable {
       };
       bounded.addEventListener('abort', stop, { once: true });
       try {
-        const head = await this.#send(call, AbortSignal.any([ended.signal, signal]), silenceMs);
-        // Avoid an unhandled error event if the body is never read. A reader still gets the error.
-        head.body.on('error', () => undefined);
-        if (isFailure(call, head.statusCode)) {
-          refuseFailure(call, head.statusCode, await readBounded(head.body));
-        }
+        const head = await this.#send(call, AbortSignal.any([ended.signal, signal]));
+        const { statusCode = 0 } = head;
+        if (isFailure(call, statusCode)) refuseFailure(call, statusCode, await readBounded(head));
         return head;
       } finally {
         bounded.removeEventListener('abort', stop);
       }
     });
-    return chunksOf(response, signal);
+    return chunksOf(response, silenceMs, signal);
   }
 
-  async close(): Promise<void> {
-    await Promise.all(Object.values(this.#pools).map((pool) => pool.destroy()));
+  close(): Promise<void> {
+    for (const pool of Object.values(this.#pools)) pool.close();
+    return Promise.resolve();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     await this.close();
   }
 
-  async #send(call: EngineCall, signal: AbortSignal, silenceMs: number): Promise<Response> {
-    const hasBody = call.body !== undefined;
-    const upload =
-      call.upload === undefined ? null : Readable.from(call.upload, { objectMode: false });
-    return await this.#pools[call.pool].request({
-      method: call.method,
-      path: call.path,
-      headers: { ...call.headers, ...(hasBody ? { 'content-type': 'application/json' } : {}) },
-      body: hasBody ? JSON.stringify(call.body) : upload,
+  async #send(call: EngineCall, signal: AbortSignal): Promise<IncomingMessage> {
+    const { method, path } = call;
+    const json = call.body === undefined ? undefined : JSON.stringify(call.body);
+    const headers = {
+      ...call.headers,
+      ...(json === undefined
+        ? {}
+        : { 'content-type': 'application/json', 'content-length': Buffer.byteLength(json) }),
+    };
+    return await this.#pools[call.pool].send(
+      { method, path, headers, body: json ?? call.upload },
       signal,
-      bodyTimeout: silenceMs,
-      // Do not reuse the connection: an engine that is shutting down still responds on open
-      // connections, which would mislead a ping.
-      ...(call.pool === 'stream' ? { reset: true } : {}),
-    });
+    );
   }
 }
 
@@ -183,18 +167,29 @@ function asUnavailable(error: unknown): ShoalError {
 }
 
 async function* chunksOf(
-  response: Response,
+  response: IncomingMessage,
+  silenceMs: number,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array, void> {
+  const watch = (): NodeJS.Timeout | undefined =>
+    silenceMs > 0 ? setTimeout(() => response.destroy(new Error('no data')), silenceMs) : undefined;
+  let timer = watch();
   try {
-    for await (const chunk of response.body) yield chunk as Uint8Array;
+    for await (const chunk of response) {
+      // The time that the reader takes is not silence.
+      clearTimeout(timer);
+      yield chunk as Uint8Array;
+      timer = watch();
+    }
   } catch (error) {
     signal.throwIfAborted();
     throw asUnavailable(error);
+  } finally {
+    clearTimeout(timer);
   }
 }
 
-async function readBounded(body: Response['body']): Promise<string> {
+async function readBounded(body: IncomingMessage): Promise<string> {
   const decoder = new TextDecoder();
   let text = '';
   let length = 0;
