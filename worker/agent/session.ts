@@ -116,6 +116,7 @@ export class Session {
   readonly #client: DispatcherClient;
   #sessionId = '';
   #clusterIncarnation = 0;
+  readonly #incarnationHeard = new Wakeup();
   #heartbeatPeriodMs: number = limits.heartbeatPeriodMs;
   #intent: Intent | undefined;
   /** True while the manager asks for extra heartbeats. */
@@ -180,6 +181,7 @@ export class Session {
   #handleMessage(message: SessionMessage, group: TaskGroup): void {
     this.#heartbeatPeriodMs = message.heartbeatPeriodMs;
     this.#clusterIncarnation = message.clusterIncarnation;
+    this.#incarnationHeard.notify();
     if (message.suspected && !this.#isSuspected) this.beatNow();
     this.#isSuspected = message.suspected;
     this.#parts.sink.heard(message);
@@ -198,8 +200,10 @@ export class Session {
     group.spawn('reports', (signal) => this.#sendReports(signal));
     const { logs, calls, certificates, heldImages, channel } = this.#parts;
     if (heldImages !== undefined) {
-      const report = (signal: AbortSignal): Promise<void> =>
-        heldImages.report(channel, this.#clusterIncarnation, signal);
+      const report = async (signal: AbortSignal): Promise<void> => {
+        await heldImages.report(channel, this.#clusterIncarnation, signal);
+        await this.#incarnationHeard.wait(signal);
+      };
       group.spawn('held images', (signal) => this.#keepStream(signal, () => report(signal)));
     }
     for (const [name, server] of Object.entries({ logs, calls, certificates })) {
