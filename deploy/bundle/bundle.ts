@@ -27,7 +27,9 @@ export async function bundleAll(directory: string): Promise<void> {
     bundleYaml(join(directory, 'cli', yamlFile)),
     ...globSync(programPattern, { cwd: root }).map((entry) => bundleProgram(entry, directory)),
   ]);
-  const modules = outputs.flatMap(({ output: [chunk] }) => chunk.moduleIds);
+  const modules = outputs.flatMap(({ output }) =>
+    output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : [])),
+  );
   modules.push(...(await writeDashboard(join(directory, 'dashboard'))));
   await writeFile(join(directory, 'LICENSES.txt'), await licenseNotices(modules));
   await writeFile(join(directory, 'COMMIT'), `${packageCommit() ?? ''}\n`);
@@ -87,18 +89,26 @@ async function bundleYaml(file: string): Promise<RolldownOutput> {
   });
 }
 
-/** One file, so that a running process loads nothing more when an upgrade replaces the package. Not minified, for stack traces. */
+/**
+ * Bundles a program, with a file for each part that it imports on demand. Those names hold a hash,
+ * so a running process never loads a part of another version. Not minified, for stack traces.
+ */
 async function bundleProgram(entry: string, directory: string): Promise<RolldownOutput> {
   return await build({
     cwd: root,
     input: entry,
     platform: 'node',
-    plugins: [keepModuleUrls(entry)],
+    plugins: [keepModuleUrls(entry), lazyBuiltins],
     output: {
-      file: join(directory, builtName(entry)),
+      dir: join(directory, dirname(entry)),
       format: 'esm',
-      codeSplitting: false,
       comments: false,
+      // V8 keeps the source in memory, with two bytes for each character unless all fit into one.
+      minify: {
+        compress: false,
+        mangle: false,
+        codegen: { removeWhitespace: false, asciiOnly: true },
+      },
     },
   });
 }
@@ -120,6 +130,21 @@ function keepModuleUrls(entry: string): Plugin {
     },
   };
 }
+
+const builtinPrefix = '\0builtin:';
+
+/** An `import` of a `node:` module evaluates its lazy parts too, such as the WebSocket client of `node:http`. */
+const lazyBuiltins: Plugin = {
+  name: 'lazy builtins',
+  resolveId: (id, _importer, { kind }) =>
+    id.startsWith('node:') && id !== 'node:module' && kind === 'import-statement'
+      ? `${builtinPrefix}${id}.cjs`
+      : undefined,
+  load: (id) =>
+    id.startsWith(builtinPrefix)
+      ? `module.exports = process.getBuiltinModule('${id.slice(builtinPrefix.length, -'.cjs'.length)}');`
+      : undefined,
+};
 
 const emptyModule = '\0empty';
 

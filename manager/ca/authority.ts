@@ -25,7 +25,7 @@ export async function createAuthority(
   const rootKeys = await signer.newKeyPair();
   const rootDer = await signer.selfSign(rootTemplate(wallMs), rootKeys);
   const rootDigest = signer.sha256(rootDer);
-  const { subject, publicKey } = signer.describe(rootDer);
+  const { subject, publicKey } = await signer.describe(rootDer);
   return {
     keys: newAuthorityKeys({
       rootCertificateDer: rootDer,

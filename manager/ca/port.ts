@@ -47,10 +47,12 @@ export interface CertificateSigner {
   isPublicKey(spki: Uint8Array): Promise<boolean>;
   sha256(bytes: Uint8Array): Uint8Array;
   /** DER of the subject and of the public key, as `TLSInfo` shows the issuer. */
-  describe(certificateDer: Uint8Array): {
-    readonly subject: Uint8Array;
-    readonly publicKey: Uint8Array;
-  };
+  describe(certificateDer: Uint8Array): IssuerInfo | Promise<IssuerInfo>;
+}
+
+export interface IssuerInfo {
+  readonly subject: Uint8Array;
+  readonly publicKey: Uint8Array;
 }
 
 /** A node certificate whose key the caller has proved to hold. */

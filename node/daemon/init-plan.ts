@@ -8,6 +8,7 @@ import type { ClusterId, NodeId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { createAuthority, issueNode } from '../../manager/ca/authority.ts';
 import { toPem } from '../../manager/ca/pem.ts';
+import { ThreadSigner } from '../../manager/ca/signer/thread-signer.ts';
 import { newUnlockKey } from '../../manager/ca/unlock-key.ts';
 import type { Bootstrap } from '../../manager/bootstrap/bootstrap.ts';
 import { dataKeyBytes } from '../identity/identity.ts';
@@ -50,9 +51,7 @@ export async function planInit(
   const nodeId: NodeId = newId(random);
   const raftId = newRaftId(parts.entropy);
   const wallMs = parts.clock.wallMs();
-  // Import lazily: the X.509 library is large, and a running single-node cluster signs nothing.
-  const { X509Signer } = await import('../../manager/ca/signer/x509-signer.ts');
-  const signer = new X509Signer();
+  const signer = new ThreadSigner();
   const foundation = await createAuthority(signer, parts.entropy, wallMs);
   const credentials = await issueNode(signer, foundation.keys, {
     nodeId,

@@ -15,9 +15,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
 import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';
 import { EventHistory } from '../../manager/controlapi/events/event-history.ts';
-import { checkClusterSpec } from '../../manager/controlapi/validate/cluster-spec.ts';
 import type { Bootstrap } from '../../manager/bootstrap/bootstrap.ts';
-import { laterIncarnation } from '../../manager/bootstrap/recovery.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import { IdentityFile } from '../identity/identity.ts';
@@ -31,12 +29,10 @@ import { LockedWorker } from '../roles/locked-worker.ts';
 import { hasSegments } from '../roles/role-tracker.ts';
 import { Roles } from '../roles/roles.ts';
 import { bindAddress, readHostPort, withAdvertise, withDefaultAdvertise } from './addresses.ts';
-import { planInit } from './init-plan.ts';
 import { enrol, planJoin } from './joining.ts';
-import { recoveryAddresses, requireWholeLog } from './recovery.ts';
 import { leaveRefusal } from './leaving.ts';
+import { loadManagerCode } from './load-manager-code.ts';
 import { requireManagerPorts } from './ports-check.ts';
-import { planRestore, writeRestoredLog } from './restoring.ts';
 import { roleHost, startHostWorker, type RoleHostParts } from './role-host.ts';
 import { sweepNode } from './sweep.ts';
 
@@ -203,6 +199,7 @@ export class Node implements NodeControl, AsyncDisposable {
       return await this.#recover(this.#identity, placed);
     if (this.#state.kind !== 'inactive')
       throw new ShoalError('alreadyInSwarm', 'this node is already part of a swarm');
+    const { checkClusterSpec, planInit } = await loadManagerCode();
     checkClusterSpec(request.spec);
     const refusal = this.#parts.room.refusal();
     if (refusal !== undefined) throw refusal;
@@ -253,6 +250,7 @@ export class Node implements NodeControl, AsyncDisposable {
     const { room, log } = this.#parts;
     const refusal = room.refusal();
     if (refusal !== undefined) throw refusal;
+    const { planRestore, writeRestoredLog } = await loadManagerCode();
     const plan = await planRestore(this.#parts, this.#placed(request), signal);
     const { identity, takenAtMs } = plan;
     await requireManagerPorts(bindAddress(identity));
@@ -343,6 +341,7 @@ export class Node implements NodeControl, AsyncDisposable {
     const { clock, disk, interfaces, paths } = this.#parts;
     if (role !== 'manager')
       throw new ShoalError('notSwarmManager', '--force-new-cluster works only on a manager');
+    const { laterIncarnation, recoveryAddresses } = await loadManagerCode();
     const addresses = recoveryAddresses(identity.current, request, interfaces());
     // Check before changing anything: while this manager still knows its peers, it can get the log
     // back from them.
@@ -379,6 +378,7 @@ export class Node implements NodeControl, AsyncDisposable {
     try {
       await this.#endRoles();
       await requireManagerPorts(readHostPort(listenAddress));
+      const { requireWholeLog } = await loadManagerCode();
       await requireWholeLog(identity.current, this.#parts);
     } catch (error) {
       // Resume as after a daemon start: this may wait for other managers, and can be interrupted.

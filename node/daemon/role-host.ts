@@ -14,6 +14,7 @@ import type { Log } from '../../common/ports/log.ts';
 import type { Metrics } from '../../common/ports/metrics.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import type { StreamHandler } from '../../common/ports/streams.ts';
+import { invariant } from '../../common/pure/invariant.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import type { EventBroker } from '../../manager/events/port.ts';
@@ -39,7 +40,7 @@ import { Renewer } from './certificates/renewer.ts';
 import type { ClusterNet, ClusterNets } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
 import { HostWatch } from './host-watch.ts';
-import { ManagerRole } from './manager-role.ts';
+import { loadManagerCode, type ManagerCode } from './load-manager-code.ts';
 import { OwnAddress } from './own-address.ts';
 import { requireManagerPorts } from './ports-check.ts';
 import { renewCertificate } from './certificates/renew-request.ts';
@@ -90,9 +91,16 @@ export interface RoleHostParts {
 
 /** Connects the roles to the real host: engine, threads, sockets and keys. */
 export function roleHost(parts: RoleHostParts): RoleHost {
+  let code: ManagerCode | undefined;
   return {
     startWorker: (session, group) => startHostWorker(parts, session, group),
-    newManager: (launch) => new ManagerRole({ ...parts, ...launch, directory: parts.paths.raft }),
+    loadManager: async () => {
+      code = await loadManagerCode();
+    },
+    newManager: (launch) => {
+      invariant(code !== undefined, 'the code of the manager is loaded');
+      return new code.ManagerRole({ ...parts, ...launch, directory: parts.paths.raft });
+    },
     requireManagerPorts: (listenAddress) => requireManagerPorts(readHostPort(listenAddress)),
     newAddressTracker: (ownManager) =>
       new OwnAddress({ ...parts, dialer: parts.net.dialer, ownManager }),

@@ -14,7 +14,7 @@ const retryMs = 5000;
 export interface ManagerSupervisorParts {
   readonly identity: IdentityStore;
   readonly roleTracker: RoleTracker;
-  readonly host: Pick<RoleHost, 'newManager' | 'requireManagerPorts'>;
+  readonly host: Pick<RoleHost, 'loadManager' | 'newManager' | 'requireManagerPorts'>;
   /** Runs the supervisor's jobs. Its signal aborts when the roles end. */
   readonly group: TaskGroup;
   readonly clock: Clock;
@@ -139,6 +139,7 @@ export class ManagerSupervisor {
     const { raftId, divergedRaftId, listenAddress } = identity.current;
     if (divergedRaftId === raftId)
       throw divergence('the state of this manager differs from that of the others');
+    if (host.loadManager !== undefined) await host.loadManager();
     // The manager binds the cluster port only once it votes. A failure at that point could cost the cluster its quorum.
     if (this.#manager === undefined) await host.requireManagerPorts(listenAddress);
     // Persist `hasLog` first, so that a node that loses its log never restarts empty under the same Raft id.

@@ -12,6 +12,8 @@ import type { ManagerPicks } from './manager-picks.ts';
 export interface RoleHost {
   /** Starts the agent from its journal. Background jobs that belong to the agent go into `group`. */
   startWorker(session: WorkerSession, group: TaskGroup): Promise<Agent>;
+  /** Loads the code that `newManager` needs. Absent in the simulator. @throws ShoalError if it cannot be loaded */
+  readonly loadManager?: () => Promise<void>;
   /** Creates a manager without starting it. */
   newManager(launch: ManagerLaunch): LocalManager;
   /** @throws ShoalError `unavailable` if a manager could not listen on `listenAddress` (host:port) */

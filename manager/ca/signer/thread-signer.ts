@@ -2,8 +2,11 @@ import { setImmediate as nextTurn } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 
 import type {
+  CertificateSigner,
   CertificateTemplate,
   Issuer,
+  IssuerInfo,
+  KeyPair,
   NextRoot,
   NextRootRequest,
   NodeSigner,
@@ -24,7 +27,7 @@ const idleMs = 30_000;
  * Signs certificates in a worker thread that is started on demand. Loading the X.509 library takes
  * 250 ms and 20 MB, which must not block a leader when a node joins.
  */
-export class ThreadSigner implements NodeSigner {
+export class ThreadSigner implements CertificateSigner, NodeSigner {
   readonly isPublicKey: NodeSigner['isPublicKey'] = isPublicKey;
   readonly sha256: NodeSigner['sha256'] = sha256;
   readonly verifyProof: NodeSigner['verifyProof'] = verifyProof;
@@ -32,6 +35,18 @@ export class ThreadSigner implements NodeSigner {
   #worker: Worker | undefined;
   #idle: NodeJS.Timeout | undefined;
   #id = 0;
+
+  async newKeyPair(): Promise<KeyPair> {
+    return (await this.#run({ kind: 'newKeyPair' })) as KeyPair;
+  }
+
+  async selfSign(template: CertificateTemplate, keys: KeyPair): Promise<Uint8Array> {
+    return (await this.#run({ kind: 'selfSign', template, keys })) as Uint8Array;
+  }
+
+  async describe(certificateDer: Uint8Array): Promise<IssuerInfo> {
+    return (await this.#run({ kind: 'describe', certificateDer })) as IssuerInfo;
+  }
 
   async sign(
     template: CertificateTemplate,

@@ -19,7 +19,8 @@ test('the tarball holds the built programs, which load without any other package
   const files = run('tar', ['-xvzf', tarball, '--strip-components=1'], folder.path)
     .trimEnd()
     .split('\n')
-    .map((path) => path.replace('package/', ''));
+    .map((path) => path.replace('package/', ''))
+    .filter((path) => !/^build\/node\/daemon\/.+-[\w-]{8}\.js$/.test(path));
   expect(files).toContain('docs/start/install.md');
   expect(files.filter((path) => !/^docs\/.*\.(md|png|json)$/.test(path)).toSorted()).toEqual([
     'CHANGELOG.md',

@@ -11,6 +11,10 @@ const signer = new X509Signer();
 
 async function answer({ id, job }: SigningRequest): Promise<SigningAnswer> {
   try {
+    if (job.kind === 'newKeyPair') return { id, result: await signer.newKeyPair() };
+    if (job.kind === 'selfSign')
+      return { id, result: await signer.selfSign(job.template, job.keys) };
+    if (job.kind === 'describe') return { id, result: signer.describe(job.certificateDer) };
     if (job.kind === 'newSelfSigned')
       return { id, result: await signer.newSelfSigned(job.template) };
     if (job.kind === 'signingRequest')

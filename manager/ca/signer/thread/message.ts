@@ -1,4 +1,11 @@
-import type { CertificateTemplate, Issuer, NextRoot, NextRootRequest } from '../../port.ts';
+import type {
+  CertificateTemplate,
+  Issuer,
+  IssuerInfo,
+  KeyPair,
+  NextRoot,
+  NextRootRequest,
+} from '../../port.ts';
 
 /** A call of the signer's method of the same name. */
 export type SigningJob =
@@ -8,11 +15,14 @@ export type SigningJob =
       readonly publicKeySpki: Uint8Array;
       readonly issuer: Issuer;
     }
+  | { readonly kind: 'newKeyPair' }
+  | { readonly kind: 'selfSign'; readonly template: CertificateTemplate; readonly keys: KeyPair }
+  | { readonly kind: 'describe'; readonly certificateDer: Uint8Array }
   | { readonly kind: 'newSelfSigned'; readonly template: CertificateTemplate }
   | { readonly kind: 'signingRequest'; readonly host: string; readonly keyPkcs8: Uint8Array }
   | { readonly kind: 'nextRoot'; readonly request: NextRootRequest };
 
-export type SigningResult = Uint8Array | Issuer | NextRoot | string;
+export type SigningResult = Uint8Array | Issuer | IssuerInfo | KeyPair | NextRoot | string;
 
 export interface SigningRequest {
   readonly id: number;
