@@ -1,10 +1,14 @@
 import * as http from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 import { collectDefaultMetrics } from 'prom-client';
 
 import { ShoalError } from '../../common/pure/errors.ts';
 import { PrometheusMetrics } from './prometheus.ts';
+
+/** The interval at which prom-client samples the event loop's lag. */
+const lagSampleMs = 10;
 
 /** A gauge whose value is read at each scrape. */
 export interface MetricSource {
@@ -17,6 +21,7 @@ export interface MetricSource {
 export class MetricsListener implements AsyncDisposable {
   readonly #server: http.Server;
   readonly #metrics: PrometheusMetrics;
+  #standardMetrics: Promise<void> | undefined;
   readonly #refresh: (() => Promise<void>) | undefined;
 
   /** @param refresh called before each scrape, for counts that another process holds. */
@@ -27,7 +32,6 @@ export class MetricsListener implements AsyncDisposable {
   ) {
     this.#refresh = refresh;
     this.#metrics = metrics;
-    collectDefaultMetrics({ register: metrics.registry });
     for (const { name, help, read } of sources) metrics.gauge({ name, help }, read);
     this.#server = http.createServer((request, response) => {
       // Prometheus shows the failed scrape. It must not end the daemon.
@@ -68,11 +72,19 @@ export class MetricsListener implements AsyncDisposable {
     });
   }
 
+  /** Their timer for the event loop's lag fires 100 times a second, which a node that nobody scrapes need not pay for. */
+  async #startStandardMetrics(): Promise<void> {
+    collectDefaultMetrics({ register: this.#metrics.registry });
+    // The lag has no value until that timer has fired twice.
+    for (let sample = 0; sample < 3; sample += 1) await sleep(lagSampleMs);
+  }
+
   async #answer(request: http.IncomingMessage, response: http.ServerResponse): Promise<void> {
     if (request.method !== 'GET' || request.url !== '/metrics') {
       response.writeHead(404).end();
       return;
     }
+    await (this.#standardMetrics ??= this.#startStandardMetrics());
     await Promise.all([this.#refresh?.(), this.#metrics.collect()]);
     const { registry } = this.#metrics;
     const text = await registry.metrics();
