@@ -1,3 +1,4 @@
+import { shortSocketPath, type SocketPath } from './socket-path.ts';
 import {
   createConnection,
   createServer,
@@ -58,7 +59,9 @@ export class NodeNet implements Net {
   }
 
   async dial(address: Address, signal: AbortSignal): Promise<ByteStream> {
-    return await dialByConnect(this, address, signal);
+    if (address.kind !== 'unix') return await dialByConnect(this, address, signal);
+    using short = shortened(address);
+    return await dialByConnect(this, { ...address, path: short.path }, signal);
   }
 
   connect(address: Address, outcome: ConnectOutcome): Connecting {
@@ -235,6 +238,14 @@ export class SocketStream implements ByteStream {
     // Only a plain TCP socket can be reset.
     if (this.#known?.kind === 'unix' || 'encrypted' in this.#socket) this.#socket.destroy();
     else this.#socket.resetAndDestroy();
+  }
+}
+
+function shortened(address: Address & { readonly kind: 'unix' }): SocketPath {
+  try {
+    return shortSocketPath(address.path);
+  } catch (error) {
+    throw netError(error, address);
   }
 }
 

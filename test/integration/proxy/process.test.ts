@@ -74,6 +74,23 @@ describe('proxy process', () => {
     expect(Number(await readFile(files.pid, 'utf8'))).toBe(daemon.client.status().pid);
   });
 
+  it('is started, adopted and killed under a path that is too long for a socket', async () => {
+    await using group = await startNamed(1);
+    await using short = await startProxyDaemon();
+    const directory = join(short.directory, 'x'.repeat(120), 'proxy');
+    const first = await startProxyDaemon(directory);
+    const sets = [endpointSetOf(await freePort(), group)];
+    expect(await first.client.apply(1, sets, never)).toEqual({ version: 1, failures: [] });
+    const { pid } = first.client.status();
+    await first.leave();
+    await using second = await startProxyDaemon(directory);
+    await second.client.apply(2, sets, never);
+    expect(second.client.status()).toMatchObject({ running: true, pid });
+    await second.leave();
+    expect(await new ProxyProcess(short.directory, 'test').killFrozen(pid)).toBeUndefined();
+    expect(await new ProxyProcess(directory, 'test').killFrozen(pid)).toBe(pid);
+  });
+
   it('serves on when its daemon is killed, and is adopted by the next one', async () => {
     await using group = await startNamed(2);
     const directory = await newDirectory();

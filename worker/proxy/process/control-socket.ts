@@ -1,4 +1,5 @@
 import { rename, rm, stat } from 'node:fs/promises';
+import { shortSocketPath } from '../../../common/platform/socket-path.ts';
 import type { ByteStream, Net, StreamListener } from '../../../common/ports/net.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { ProxyFiles } from './files.ts';
@@ -32,7 +33,8 @@ export class ControlSocket implements AsyncDisposable {
   ): Promise<ControlSocket> {
     const path = `${files.socket}.${String(process.pid)}`;
     await rm(path, { force: true });
-    const listener = await net.listen({ kind: 'unix', path }, accept);
+    // The short path stays valid for the life of the process, because `killProxy` resolves it.
+    const listener = await net.listen({ kind: 'unix', path: shortSocketPath(path).path }, accept);
     const { ino } = await stat(path);
     await rename(path, files.socket);
     return new ControlSocket(files, listener, ino);

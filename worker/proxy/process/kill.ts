@@ -1,4 +1,5 @@
-import { readdir, readFile, readlink } from 'node:fs/promises';
+import { readdir, readFile, readlink, realpath } from 'node:fs/promises';
+import { basename } from 'node:path';
 import type { ProxyFiles } from './files.ts';
 
 /**
@@ -25,15 +26,24 @@ export async function killProxy(
 /** The kernel lists a socket under the name that it was bound to, which ends in the proxy's pid. */
 async function holdsControlSocket(files: ProxyFiles, pid: string): Promise<boolean> {
   const table = await readFile(`/proc/${pid}/net/unix`, 'utf8');
-  const sockets = table
-    .split('\n')
-    .filter((line) => line.endsWith(` ${files.socket}.${pid}`))
+  const suffix = `/${basename(files.socket)}.${pid}`;
+  const sockets: string[] = [];
+  for (const line of table.split('\n').filter((one) => one.endsWith(suffix))) {
     // The seventh column is the inode number.
-    .map((line) => `socket:[${line.split(/ +/)[6] ?? ''}]`);
+    if (line.endsWith(` ${files.socket}.${pid}`) || (await isShortPathOf(files, pid, line)))
+      sockets.push(`socket:[${line.split(/ +/)[6] ?? ''}]`);
+  }
   if (sockets.length === 0) return false;
   for (const descriptor of await readdir(`/proc/${pid}/fd`)) {
     const target = await readlink(`/proc/${pid}/fd/${descriptor}`).catch(() => '');
     if (sockets.includes(target)) return true;
   }
   return false;
+}
+
+/** True when the line's socket was bound through a descriptor of this data root's directory. */
+async function isShortPathOf(files: ProxyFiles, pid: string, line: string): Promise<boolean> {
+  const descriptor = / \/proc\/self\/fd\/(\d+)\//.exec(line)?.[1];
+  if (descriptor === undefined) return false;
+  return (await readlink(`/proc/${pid}/fd/${descriptor}`)) === (await realpath(files.directory));
 }

@@ -19,9 +19,6 @@ const nodeFlags = [
   '--disable-warning=ExperimentalWarning',
 ];
 
-/** The kernel's limit on the length of a Unix socket path. */
-const socketPathBytes = 107;
-
 /** How long a run that only fills the compile cache may take. */
 const compileMs = 3_000;
 
@@ -41,7 +38,6 @@ export class ProxyProcess implements ProxySpawner {
    * already has a proxy.
    */
   async spawn(): Promise<void> {
-    checkLength(this.files.socket);
     try {
       await mkdir(this.files.directory, { recursive: true, mode: 0o700 });
       // Redirect stdout and stderr so that Node's own crash output also reaches the proxy's log.
@@ -78,18 +74,6 @@ export class ProxyProcess implements ProxySpawner {
       env: { UV_THREADPOOL_SIZE: '1', NODE_COMPILE_CACHE: this.files.cache },
     });
   }
-}
-
-/**
- * Checks that the control socket's path fits, including the pid suffix under which each proxy binds
- * it first.
- */
-function checkLength(socket: string): void {
-  const length = Buffer.byteLength(socket) + '.4194304'.length;
-  if (length <= socketPathBytes) return;
-  throw new ShoalError('unavailable', 'path of the data root is too long for a unix socket', {
-    fields: { length, limit: socketPathBytes },
-  });
 }
 
 /** `main.ts` in a checkout, `main.js` in a build: whichever kind this file is. */
