@@ -30,6 +30,11 @@ export class EngineNetworks {
     return isJsonObject(network) && isOfDockerSwarm(network);
   }
 
+  /** True for a plugin that was installed with `docker plugin`, false for a legacy plugin. */
+  async hasManagedPlugin(name: string): Promise<boolean> {
+    return isJsonObject(await this.#tryGet(`/plugins/${encodeURIComponent(name)}/json`));
+  }
+
   /** As `hasNamed`, but false when the engine does not respond. */
   async isKnownToHave(name: string): Promise<boolean> {
     try {

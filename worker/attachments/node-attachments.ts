@@ -57,7 +57,11 @@ export class NodeAttachments implements ContainerAttachments {
     return this.#parts
       .networks()
       .filter(({ ingress }) => !ingress)
-      .map((network) => this.#bridged(network));
+      .map((network) => this.bridged(network));
+  }
+
+  bridged(network: NodeNetwork): BridgedNetwork {
+    return { network, engineName: this.#parts.bridges.engineName(network) };
   }
 
   held(): readonly AttachmentSpec[] {
@@ -74,7 +78,7 @@ export class NodeAttachments implements ContainerAttachments {
         const client = await this.#link.connected(inner);
         return await client.findNetwork({ ref }, { signal: inner });
       });
-      return network && this.#bridged(network);
+      return network && this.bridged(network);
     } catch (error) {
       if (signal.aborted || !isShoalError(error) || error.code === 'ambiguous') throw error;
       if (!isKnown || error.code === 'notFound' || error.code === 'notImplemented')
@@ -154,10 +158,6 @@ export class NodeAttachments implements ContainerAttachments {
     if (client === undefined) throw noManager(network.name);
     const spec = newAttachmentSpec({ networkId: network.id, containerName, aliases, nameservers });
     return await client.attach({ spec, address }, { signal });
-  }
-
-  #bridged(network: NodeNetwork): BridgedNetwork {
-    return { network, engineName: this.#parts.bridges.engineName(network) };
   }
 }
 

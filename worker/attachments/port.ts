@@ -37,6 +37,8 @@ export interface ContainerAttachments {
    * contact a manager.
    */
   knownNetworks(): readonly BridgedNetwork[];
+  /** Adds the name that the network has on an engine. */
+  bridged(network: NodeNetwork): BridgedNetwork;
   /** This node's attachments as of the last reconcile pass. */
   held(): readonly AttachmentSpec[];
   /**

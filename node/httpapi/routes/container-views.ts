@@ -1,3 +1,7 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
+import { newNodeNetwork, type NodeNetwork } from '../../../proto/gen/dispatcher.ts';
+import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { isJsonObject, parseExactJson } from '../../../proto/http/json.ts';
 import type { JsonObject, JsonValue } from '../../../proto/http/json.ts';
 import type { AttachmentSpec } from '../../../proto/gen/specs.ts';
@@ -6,7 +10,7 @@ import type { Call, Route } from '../call.ts';
 import { type EngineAnswer, type EngineCalls, relayAnswer } from '../engine-calls.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
-import { objectAt, parseObject } from '../shapes/container-networks.ts';
+import { isUserDefined, objectAt, parseObject } from '../shapes/container-networks.ts';
 
 const decoder = new TextDecoder();
 
@@ -19,23 +23,67 @@ export function containerViewRoutes(parts: ApiParts, engine: EngineCalls): reado
   ];
 }
 
-/** Lists or inspects local containers. The request passes through unless the cluster has an overlay network besides `ingress`. */
+/** Lists or inspects local containers. The request passes through unless this node knows a cluster network besides `ingress`. */
 export async function localContainerView(
   parts: ApiParts,
   engine: EngineCalls,
   call: Call,
 ): Promise<Response | undefined> {
-  const networks = parts.attachments?.()?.knownNetworks() ?? [];
+  const networks = bridgedNetworks(parts, parts.nodeNetworks?.() ?? []);
   if (networks.length === 0) return undefined;
   const query = engineQuery(call.request.query, networks);
-  return withClusterNetworks(parts, await engine.forward(call, { query }));
+  return withClusterNetworks(parts, networks, await engine.forward(call, { query }));
+}
+
+/** As `localContainerView`, for what another node's engine says of a task. This node need not have the task's networks. */
+export async function remoteContainerView(
+  parts: ApiParts,
+  call: Call,
+  answer: EngineAnswer,
+): Promise<Response> {
+  const own = parts.nodeNetworks?.() ?? [];
+  const known = new Set(own.map((network) => parts.attachments?.()?.bridged(network).engineName));
+  const settings = objectAt(parseObject(decoder.decode(answer.body)), 'NetworkSettings');
+  const hasOther = Object.keys(objectAt(settings, 'Networks')).some(
+    (name) => isUserDefined(name) && !known.has(name),
+  );
+  const others = hasOther ? await nodeLocalNetworks(parts, call) : own;
+  return withClusterNetworks(parts, bridgedNetworks(parts, others), answer);
+}
+
+/** The cluster's networks that are not overlays. Without a quorum there are none, so that `inspect` and `logs` still work. */
+async function nodeLocalNetworks(parts: ApiParts, call: Call): Promise<readonly NodeNetwork[]> {
+  try {
+    return (await parts.control.cluster().listNetworks(call.context))
+      .filter(({ meta, spec }) => !isOverlay(spec) && !isPredefinedNetwork(meta.id))
+      .map(({ meta, spec }) =>
+        newNodeNetwork({ id: meta.id, name: spec.name, localDriver: spec.driver }),
+      );
+  } catch (error) {
+    if (isShoalError(error, 'lostQuorum')) return [];
+    throw error;
+  }
+}
+
+/** The overlay networks, which every node knows, and those of `others` that have another driver. */
+function bridgedNetworks(
+  parts: ApiParts,
+  others: readonly NodeNetwork[],
+): readonly BridgedNetwork[] {
+  const attachments = parts.attachments?.();
+  if (attachments === undefined) return [];
+  const local = others.filter(({ localDriver, predefined }) => localDriver !== '' && !predefined);
+  return [...attachments.knownNetworks(), ...local.map((network) => attachments.bridged(network))];
 }
 
 /** Shows the cluster's networks in place of their bridges: Compose and Traefik look a container's network up by name and id. */
-export function withClusterNetworks(parts: ApiParts, answer: EngineAnswer): Response {
+function withClusterNetworks(
+  parts: ApiParts,
+  networks: readonly BridgedNetwork[],
+  answer: EngineAnswer,
+): Response {
   const attachments = parts.attachments?.();
   const text = answer.status === 200 ? decoder.decode(answer.body) : '';
-  const networks = attachments?.knownNetworks() ?? [];
   const used = networks.filter(({ engineName }) => text.includes(`"${engineName}"`));
   if (attachments === undefined || used.length === 0) return relayAnswer(answer);
   const show = (container: JsonValue): JsonValue =>
@@ -62,7 +110,7 @@ function shownContainer(
     const attachment = held.find(
       ({ containerId, networkId }) => containerId === container['Id'] && networkId === network.id,
     );
-    const aliases = attachment?.aliases.length ? { Aliases: attachment.aliases } : {};
+    const aliases = attachment?.aliases.length ? withAliases(endpoint, attachment.aliases) : {};
     // The container may be on a local network of the same name as well.
     const key = Object.hasOwn(endpoints, network.name) ? name : network.name;
     return [key, { ...endpoint, NetworkID: network.id, ...aliases }];
@@ -73,6 +121,16 @@ function shownContainer(
     ...container,
     ...(mode === undefined ? {} : { HostConfig: { ...hostConfig, NetworkMode: mode } }),
     NetworkSettings: { ...settings, Networks: Object.fromEntries(shown) },
+  };
+}
+
+/** The engine does not know the aliases. Its own names, such as the short id, stay: which it lists depends on the API version. */
+function withAliases(endpoint: JsonObject, aliases: readonly string[]): JsonObject {
+  const fields = new JsonFields(endpoint);
+  const [name, ...others] = fields.texts('DNSNames');
+  return {
+    Aliases: [...new Set([...aliases, ...fields.texts('Aliases')])],
+    ...(name !== undefined && { DNSNames: [...new Set([name, ...aliases, ...others])] }),
   };
 }
 

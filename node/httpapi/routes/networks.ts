@@ -1,6 +1,6 @@
 import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import { requireRole } from '../access/require-role.ts';
 import { readJsonBody } from '../body.ts';
@@ -134,7 +134,24 @@ async function createNetwork(scope: Scope): Promise<Response> {
   requireRole(call.caller, 'admin', "creating a network of the node's Docker Engine");
   if ((await swarmNetworks(scope)).some(({ spec }) => spec.name === name)) throw nameTaken(name);
   const bytes = encodeUtf8(JSON.stringify(body));
-  return relayAnswer(await engine.ask(call, apiEngineAnswerMs, bytes));
+  const answer = await engine.ask(call, apiEngineAnswerMs, bytes);
+  // The engine leaves a driver of global scope to the managers of its own swarm.
+  const isGlobal = answer.status === 503 && decodeUtf8(answer.body).includes('not a swarm manager');
+  if (isGlobal && parts.control.facts().controlAvailable)
+    throw await globalDriverRefusal(local, fields.text('Driver'));
+  return relayAnswer(answer);
+}
+
+async function globalDriverRefusal(local: EngineNetworks, driver: string): Promise<ShoalError> {
+  if (await local.hasManagedPlugin(driver))
+    return new ShoalError(
+      'notImplemented',
+      `network plugin ${driver} has global scope, which Shoal does not support: use the overlay driver`,
+    );
+  return new ShoalError(
+    'invalidArgument',
+    `legacy plugin ${driver} of type NetworkDriver is not supported in swarm mode`,
+  );
 }
 
 function nameTaken(name: string): ShoalError {

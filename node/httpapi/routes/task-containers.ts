@@ -15,7 +15,7 @@ import { type EngineCalls, readWhole, relayAnswer } from '../engine-calls.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
 import { jsonReply } from '../reply.ts';
-import { localContainerView, withClusterNetworks } from './container-views.ts';
+import { localContainerView, remoteContainerView } from './container-views.ts';
 
 /** `docker exec`, `logs`, `inspect`, `top`, `stats`, `cp` and `kill` for a task on any node. Other containers pass through to the engine. */
 export function taskContainerRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
@@ -74,7 +74,7 @@ async function relay(parts: ApiParts, call: Call, request: NodeRequest): Promise
       body: operation === 'logs' ? withErrorInBand(body, container.tty) : body,
     };
   const answer = await readWhole({ status, headers, body }, call.request.signal);
-  if (operation === 'inspect') return withClusterNetworks(parts, answer);
+  if (operation === 'inspect') return await remoteContainerView(parts, call, answer);
   if (status >= 300 || (operation !== 'execCreate' && operation !== 'execInspect'))
     return relayAnswer(answer);
   // The first id in both responses is that of the exec.

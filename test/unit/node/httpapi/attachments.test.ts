@@ -6,7 +6,8 @@ import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { nodeNetworkOf } from '../../../../manager/dispatcher/assignment.ts';
 import type { EngineHttp } from '../../../../node/httpapi/engine-port.ts';
-import type { NodeNetwork } from '../../../../proto/gen/dispatcher.ts';
+import { remoteContainerView } from '../../../../node/httpapi/routes/container-views.ts';
+import { newNodeNetwork, type NodeNetwork } from '../../../../proto/gen/dispatcher.ts';
 import { NodeAttachments } from '../../../../worker/attachments/node-attachments.ts';
 import { ApiFixture, silentLog } from '../../../lib/api-fixture.ts';
 import { AttachmentRig } from '../../../lib/manager/attachment-rig.ts';
@@ -266,4 +267,55 @@ test('inspect and ps show the cluster network, and pass through when the cluster
   ]);
   networks = [];
   expect(await api.passesThrough('GET', '/containers/json')).toBe(true);
+});
+
+/** An API whose engine describes the container `id` with these endpoints. */
+function inspecting(id: string, Networks: object) {
+  const fixture = new ApiFixture(undefined, undefined, { attachments: () => attachments });
+  const HostConfig = { NetworkMode: Object.keys(Networks)[0] };
+  fixture.engine.json('/containers/one/json', {
+    Id: id,
+    HostConfig,
+    NetworkSettings: { Networks },
+  });
+  return fixture;
+}
+
+test("inspect shows the aliases before the engine's own names, such as the short id", async () => {
+  await create('one', 'front', { Aliases: ['db'] });
+  const id = attachments.held()[0].containerId;
+  const short = id.slice(0, 12);
+  const fixture = inspecting(id, { br_front: { Aliases: [short], DNSNames: ['one', short] } });
+  const { json } = await fixture.ask('GET', '/containers/one/json');
+  expect(json.NetworkSettings.Networks).toMatchObject({
+    front: { Aliases: ['db', short], DNSNames: ['one', 'db', short] },
+  });
+});
+
+test('inspect shows a swarm-scoped bridge under its own name', async () => {
+  networks = [];
+  const fixture = inspecting('c1', { br_lan: { NetworkID: 'of the engine' } });
+  fixture.nodeNetworks = [newNodeNetwork({ id: 'id-lan', name: 'lan', localDriver: 'bridge' })];
+  expect((await fixture.ask('GET', '/containers/one/json')).json).toEqual({
+    Id: 'c1',
+    HostConfig: { NetworkMode: 'lan' },
+    NetworkSettings: { Networks: { lan: { NetworkID: 'id-lan' } } },
+  });
+});
+
+test("inspect of another node's task asks the cluster for the bridge's name, and does without a quorum", async () => {
+  const body = encodeUtf8('{"NetworkSettings":{"Networks":{"br_lan":{}}}}');
+  const shown = async (listNetworks) => {
+    const parts = {
+      attachments: () => attachments,
+      control: { cluster: () => ({ listNetworks }) },
+    };
+    const answer = { status: 200, headers: new Map(), body };
+    return (await remoteContainerView(parts, {}, answer)).body;
+  };
+  const lan = { meta: { id: 'id-lan' }, spec: { name: 'lan', driver: 'bridge' } };
+  expect(await shown(() => [lan])).toContain('{"lan":{"NetworkID":"id-lan"}}');
+  expect(await shown(() => Promise.reject(new ShoalError('lostQuorum', 'no leader')))).toEqual(
+    body,
+  );
 });

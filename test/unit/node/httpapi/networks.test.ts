@@ -62,6 +62,17 @@ test.each([
   expect([answer.status, answer.text]).toEqual([501, expect.stringContaining(text)]);
 });
 
+test.each([
+  ['old', 400, 'legacy plugin old of type NetworkDriver is not supported in swarm mode'],
+  ['managed', 501, 'network plugin managed has global scope'],
+])('a manager says why it refuses the global plugin %s', async (Driver, status, text) => {
+  const api = new ApiFixture();
+  api.engine.json('/networks/create', { message: 'This node is not a swarm manager. Use' }, 503);
+  api.engine.json('/plugins/managed/json', { Name: 'managed:latest' });
+  const answer = await api.ask('POST', '/networks/create', { body: { Name: 'n', Driver } });
+  expect([answer.status, answer.text]).toEqual([status, expect.stringContaining(text)]);
+});
+
 describe('prune', () => {
   test.each([
     ['{}', ['shoal.network.id']],
