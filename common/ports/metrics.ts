@@ -44,7 +44,8 @@ export interface Metrics {
   gauge(spec: MetricSpec, read: () => number, labelValue?: string): () => void;
   /**
    * Registers a function that is called at each scrape, and returns a function that unregisters it.
-   * A series exists only while a collector returns it.
+   * A series exists only while a collector returns it. The samples are read in slices, so a generator
+   * can spread its work, but other code runs between its steps.
    */
   collector(collect: Collector): () => void;
 }

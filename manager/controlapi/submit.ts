@@ -20,6 +20,8 @@ export interface Change<Result> {
   readonly needsFreshView?: boolean;
 }
 
+type Compute<Result> = (view: StoreView) => Change<Result> | Promise<Change<Result>>;
+
 /** Maximum number of attempts when a change set is refused because of a conflict. */
 const attemptsMax = 8;
 
@@ -39,7 +41,7 @@ export interface SubmitParts {
 export async function submitChange<Result>(
   parts: SubmitParts,
   context: RequestContext,
-  compute: (view: StoreView) => Change<Result>,
+  compute: Compute<Result>,
 ): Promise<Result> {
   const refusal = parts.refusal?.();
   if (refusal !== undefined) throw refusal;
@@ -50,7 +52,7 @@ export async function submitChange<Result>(
 export async function submitAnyway<Result>(
   parts: Omit<SubmitParts, 'refusal'>,
   context: RequestContext,
-  compute: (view: StoreView) => Change<Result>,
+  compute: Compute<Result>,
 ): Promise<Result> {
   for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
     const change = await computeSoundly(parts.proposer, context, compute);
@@ -87,17 +89,17 @@ export async function submitAnyway<Result>(
 async function computeSoundly<Result>(
   proposer: ProposerPort,
   { signal }: RequestContext,
-  compute: (view: StoreView) => Change<Result>,
+  compute: Compute<Result>,
 ): Promise<Change<Result>> {
   try {
-    const change = compute(proposer.view);
+    const change = await compute(proposer.view);
     const isLevelReached = minLevelOf(change) <= proposer.view.level;
     if (change.needsFreshView !== true && isLevelReached) return change;
   } catch (error) {
     if (!isShoalError(error)) throw error;
   }
   await proposer.barrier(signal);
-  return compute(proposer.view);
+  return await compute(proposer.view);
 }
 
 function dropped(reason: DropReason): ShoalError {

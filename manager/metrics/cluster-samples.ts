@@ -78,12 +78,17 @@ const updateStates: Readonly<Record<UpdateState, string | undefined>> = {
   [UpdateState.rollbackCompleted]: 'rollback_completed',
 };
 
-/** The series of all nodes, services and jobs. Replicas are counted as `service ls` counts them. */
+/**
+ * The series of all nodes, services and jobs. Replicas are counted as `service ls` counts them. The
+ * store may change between samples, but all series of one service are of one moment.
+ */
 export function* clusterSamples(view: StoreView): Generator<Sample> {
   const nodes = view.nodes();
   const liveNodes = liveNodeIds(nodes);
-  yield* nodes.map(nodeSample);
-  for (const row of view.services()) {
+  for (const node of nodes) yield nodeSample(node);
+  for (const { id } of view.eachService()) {
+    const row = view.service(id);
+    if (row === undefined) continue;
     const { spec } = row.current;
     const labels = { service: spec.name, stack: spec.labels.get(stackNamespaceLabel) ?? '' };
     if (row.job !== undefined) {

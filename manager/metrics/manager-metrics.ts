@@ -1,8 +1,14 @@
-import { noMetrics, type Metrics, type MetricSpec } from '../../common/ports/metrics.ts';
+import {
+  noMetrics,
+  type Metrics,
+  type MetricSpec,
+  type Sample,
+} from '../../common/ports/metrics.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
 import type { Problem } from '../../proto/http/problems.ts';
 import type { Leadership } from '../consensus/port.ts';
 import type { Proposer } from '../proposer/proposer.ts';
+import type { StoreView } from '../store/view.ts';
 import { clusterSamples } from './cluster-samples.ts';
 import { problemSamples } from './problem-samples.ts';
 import { volumeSamples } from './volume-samples.ts';
@@ -29,7 +35,7 @@ const leaderChanges: MetricSpec = {
 export interface ManagerMetricsParts {
   readonly metrics?: Metrics;
   readonly nodeId: NodeId;
-  readonly problems: () => readonly Problem[];
+  readonly problems: () => Promise<readonly Problem[]>;
   readonly proposer: Pick<Proposer, 'view' | 'onLeadership'>;
   /** Returns the Raft ids of the voters. */
   readonly voters: () => readonly number[];
@@ -61,14 +67,8 @@ export class ManagerMetrics implements Disposable {
       metrics.gauge(term, () => this.#leadership.term),
       metrics.gauge(voters, () => parts.voters().length),
       metrics.gauge(reachableVoters, () => countReachable(parts)),
-      metrics.collector(() =>
-        this.#leadership.self
-          ? [
-              ...clusterSamples(proposer.view),
-              ...volumeSamples(proposer.view),
-              ...problemSamples(proposer.view, parts.problems()),
-            ]
-          : [],
+      metrics.collector(async () =>
+        this.#leadership.self ? leaderSamples(proposer.view, await parts.problems()) : [],
       ),
     ];
   }
@@ -76,6 +76,12 @@ export class ManagerMetrics implements Disposable {
   [Symbol.dispose](): void {
     for (const end of this.#ends) end();
   }
+}
+
+function* leaderSamples(view: StoreView, problems: readonly Problem[]): Generator<Sample> {
+  yield* clusterSamples(view);
+  yield* volumeSamples(view);
+  yield* problemSamples(view, problems);
 }
 
 function countReachable(parts: ManagerMetricsParts): number {

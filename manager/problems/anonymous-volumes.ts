@@ -1,4 +1,5 @@
 import { anonymousVolumesIn } from '../../common/pure/image-volumes.ts';
+import { mapInSteps, type Steps } from '../../common/pure/steps.ts';
 import { Table, TaskState } from '../../proto/gen/objects.ts';
 import { servicesOfStack } from '../releases/stack.ts';
 import type { ServiceRow } from '../store/rows.ts';
@@ -6,12 +7,13 @@ import type { StoreView } from '../store/view.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 
 /** Services of releases whose image declares a volume that they do not mount. Compose would keep its data across updates. */
-export function anonymousVolumeFindings({ view }: ProblemSources): readonly Finding[] {
-  return view
-    .rows(Table.stacks)
-    .flatMap(({ id }) => servicesOfStack(view, id))
-    .filter(({ job }) => job === undefined)
-    .flatMap((service) => findingOf(view, service) ?? []);
+export function* anonymousVolumeFindings({ view }: ProblemSources): Steps<readonly Finding[]> {
+  const found = yield* mapInSteps(view.rows(Table.stacks), ({ id }) =>
+    servicesOfStack(view, id)
+      .filter(({ job }) => job === undefined)
+      .flatMap((service) => findingOf(view, service) ?? []),
+  );
+  return found.flat();
 }
 
 function findingOf(view: StoreView, { id, current }: ServiceRow): Finding | undefined {

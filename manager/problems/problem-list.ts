@@ -1,4 +1,5 @@
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { mapInSteps, type Steps } from '../../common/pure/steps.ts';
 import { problemId, problemKinds, type Problem } from '../../proto/http/problems.ts';
 import { compareText } from '../store/order.ts';
 import { anonymousVolumeFindings } from './anonymous-volumes.ts';
@@ -11,16 +12,15 @@ import { releaseFindings } from './releases.ts';
 import { serviceFindings } from './services.ts';
 import { volumeFindings } from './volumes.ts';
 
+/** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   quorumFindings,
   nodeFindings,
-  serviceFindings,
   releaseFindings,
   treeFindings,
   networkFindings,
   certificateFindings,
   volumeFindings,
-  anonymousVolumeFindings,
 ];
 
 /** How many problems of one list get a suggested change. Each tries a placement on every node. */
@@ -38,9 +38,18 @@ export class ProblemList {
   #starts: ReadonlyMap<string, number> = new Map();
   #computedAtMs = 0;
 
-  /** Returns the problems, most urgent first. */
-  compute(sources: ProblemSources, { suggests }: { readonly suggests: boolean }): Problem[] {
-    const findings = checks.flatMap((check) => check(sources)).toSorted(compareFindings);
+  /** Returns the problems, most urgent first. The store may change between steps. */
+  *compute(
+    sources: ProblemSources,
+    { suggests }: { readonly suggests: boolean },
+  ): Steps<Problem[]> {
+    const found = [
+      yield* serviceFindings(sources),
+      ...(yield* mapInSteps(checks, (check) => check(sources))),
+      yield* anonymousVolumeFindings(sources),
+    ];
+    const findings = found.flat().toSorted(compareFindings);
+    yield;
     const suggested = new Set(
       suggests ? findings.filter(({ suggest }) => suggest).slice(0, suggestionsMax) : [],
     );
@@ -62,6 +71,7 @@ export class ProblemList {
         Since: formatRfc3339(sinceMs),
         Remedy: joined(same.map(remedyOf)),
       });
+      yield;
     }
     [this.#starts, this.#computedAtMs] = [starts, sources.nowMs];
     return problems;

@@ -1,3 +1,4 @@
+import { mapInSteps, type Steps } from '../../common/pure/steps.ts';
 import { JobRunState, Table, TaskState, UpdateState } from '../../proto/gen/objects.ts';
 import { allocationHold } from '../allocator/allocation-hold.ts';
 import { endOf, waitScope } from '../explain/waits.ts';
@@ -33,9 +34,14 @@ const creatingMs = 30_000;
 type ServiceFinding = Omit<Finding, 'subject'>;
 
 /** Missing replicas, failed jobs and updates that do not finish. A normal start or rollout has none. */
-export function serviceFindings(sources: ProblemSources): readonly Finding[] {
+export function* serviceFindings(sources: ProblemSources): Steps<readonly Finding[]> {
   const checker = new ServiceChecker(sources);
-  return sources.view.services().flatMap((service) => checker.findingsOf(service));
+  const found = yield* mapInSteps(sources.view.eachService(), ({ id }) => {
+    // The service may have changed since the first step, and must match its tasks.
+    const service = sources.view.service(id);
+    return service === undefined ? [] : checker.findingsOf(service);
+  });
+  return found.flat();
 }
 
 /** Checks each service once, and its dependencies before it. */

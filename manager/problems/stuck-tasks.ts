@@ -61,7 +61,10 @@ export function stuckTasks(scope: StuckScope): readonly StuckTask[] {
 
 /** The first change that `shoal explain` suggests for tasks without a node. */
 export function suggestedChange({ view, service, clusterMs }: WaitScope): string | undefined {
-  const [change] = explainService(view, service, clusterMs).Waiting.flatMap((one) => one.Changes);
+  // The list of problems asks in a later step than the one that found the problem.
+  const row = view.service(service.id);
+  if (row === undefined) return undefined;
+  const [change] = explainService(view, row, clusterMs).Waiting.flatMap((one) => one.Changes);
   if (change === undefined) return undefined;
   const commands = change.Commands.length === 0 ? '' : `: ${change.Commands.join(' && ')}`;
   return `${change.Description}${commands}`;

@@ -1,3 +1,4 @@
+import { mapInSteps, runSteps, type Steps } from '../../common/pure/steps.ts';
 import { newPlannedMove, type PlannedMove } from '../../proto/gen/objects.ts';
 import { isRebalancing, whyNeverMoved, whyUnsettled } from '../orchestrator/rebalance/movable.ts';
 import type { SpreadPlanner } from '../orchestrator/rebalance/rebalance.ts';
@@ -5,6 +6,7 @@ import { NodeIndex } from '../scheduler/node-index.ts';
 import { PlannedNodes, ServiceSpread, type SpreadMove } from '../scheduler/service-spread.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import type { PinnedView } from './pinned-view.ts';
 
 /** Moves in one rebalance. The plans of all its services must fit one change set. */
 const maxRebalanceMoves = 400;
@@ -30,26 +32,31 @@ export interface RebalancePlan {
  * @param named the services to move, or undefined for all. A named service that cannot be moved is
  *   always listed in `notMoved`.
  */
-export function planRebalance(
-  view: StoreView,
+export function* planRebalance(
+  view: PinnedView,
   clusterMs: number,
   named?: readonly ServiceRow[],
-): RebalancePlan {
-  const nodes = new PlannedNodes(view, NodeIndex.of(view), clusterMs);
+): Steps<RebalancePlan> {
+  const index = new NodeIndex();
+  yield* index.restart(view);
+  const nodes = new PlannedNodes(view, index, clusterMs);
   const services = named ?? view.services().filter(isReplicated);
-  const spreads = services.map((service) => new ServiceSpread(nodes, service));
-  const reasons = new Map(services.map((service) => [service, whyNotMoved(view, service)]));
-  const movable = spreads.filter(({ service }) => reasons.get(service) === undefined);
+  const spreads = yield* mapInSteps(services, (service) => ({
+    spread: new ServiceSpread(nodes, service),
+    reason: whyNotMoved(view, service),
+  }));
+  const movable = spreads.filter(({ reason }) => reason === undefined).map(({ spread }) => spread);
   const moves = new Moves();
-  for (const spread of movable) evenOut(spread, moves, (node) => spread.fits(node));
+  for (const spread of movable) yield* evenOut(spread, moves, (node) => spread.fits(node));
   // The task counts are about to change while another rebalance runs.
-  if (!view.services().some(isRebalancing)) evenOutTotals(nodes, movable, moves);
+  if (!view.services().some(isRebalancing)) yield* evenOutTotals(nodes, movable, moves);
   const notMoved = new Map<ServiceRow, string>();
-  for (const spread of spreads) {
-    const reason = reasons.get(spread.service);
-    const isShown = reason !== undefined && (named !== undefined || wouldMove(nodes, spread));
+  for (const { spread, reason } of spreads) {
+    const isShown =
+      reason !== undefined && (named !== undefined || (yield* wouldMove(nodes, spread)));
     const why = isShown ? reason : reason === undefined && whyStillUneven(spread);
     if (why) notMoved.set(spread.service, why);
+    yield;
   }
   return {
     moves: moves.byService,
@@ -72,7 +79,7 @@ export function spreadPlanner(shared?: NodeIndex): SpreadPlanner {
     const index = shared?.covers(view) === true ? shared : NodeIndex.of(view);
     const spread = new ServiceSpread(new PlannedNodes(view, index, clusterMs), service);
     const moves = new Moves();
-    evenOut(spread, moves, (node) => targets.has(node.id) && spread.fits(node));
+    runSteps(evenOut(spread, moves, (node) => targets.has(node.id) && spread.fits(node)));
     return moves.byService.get(service) ?? [];
   };
 }
@@ -107,26 +114,44 @@ function whyNotMoved(view: StoreView, service: ServiceRow): string | undefined {
   return whyNeverMoved(view, service) ?? whyUnsettled(view, service);
 }
 
-function evenOut(spread: ServiceSpread, moves: Moves, accepts: (node: NodeRow) => boolean): void {
+function* evenOut(
+  spread: ServiceSpread,
+  moves: Moves,
+  accepts: (node: NodeRow) => boolean,
+): Steps<void> {
+  do yield;
   while (moves.add(spread, spread.bestMove({ accepts })));
 }
 
 /** Takes tasks from the fullest node, until none of its tasks has a better place, and so on. */
-function evenOutTotals(nodes: PlannedNodes, spreads: readonly ServiceSpread[], moves: Moves): void {
+function* evenOutTotals(
+  nodes: PlannedNodes,
+  spreads: readonly ServiceSpread[],
+  moves: Moves,
+): Steps<void> {
   const open = new Map<NodeRow, Targets[]>();
   for (const spread of spreads) {
     const targets = lighterNodes(nodes, spread);
     for (const node of spread.sources) open.set(node, [...(open.get(node) ?? []), targets]);
+    yield;
   }
   while (open.size > 0 && !moves.isFull) {
     const from = [...open.keys()].reduce((most, node) =>
       nodes.tasksOn(node.id) > nodes.tasksOn(most.id) ? node : most,
     );
-    const isMoved = open
-      .get(from)
-      ?.some((targets) => moves.add(targets.spread, lighterPlace(nodes, targets, from)));
-    if (isMoved !== true) open.delete(from);
+    const isMoved = yield* someInSteps(open.get(from) ?? [], (targets) =>
+      moves.add(targets.spread, lighterPlace(nodes, targets, from)),
+    );
+    if (!isMoved) open.delete(from);
   }
+}
+
+function* someInSteps<Item>(items: Iterable<Item>, test: (item: Item) => boolean): Steps<boolean> {
+  for (const item of items) {
+    yield;
+    if (test(item)) return true;
+  }
+  return false;
 }
 
 /** The nodes to which a task of one service could move to even out the total task counts. */
@@ -156,10 +181,13 @@ function lighterPlace(
   return spread.bestMove({ from, among, accepts });
 }
 
-function wouldMove(nodes: PlannedNodes, spread: ServiceSpread): boolean {
+function* wouldMove(nodes: PlannedNodes, spread: ServiceSpread): Steps<boolean> {
   if (spread.bestMove({ accepts: (node) => spread.fits(node) }) !== undefined) return true;
   const targets = lighterNodes(nodes, spread);
-  return [...spread.sources].some((from) => lighterPlace(nodes, targets, from) !== undefined);
+  return yield* someInSteps(
+    spread.sources,
+    (from) => lighterPlace(nodes, targets, from) !== undefined,
+  );
 }
 
 function whyStillUneven(spread: ServiceSpread): string | undefined {

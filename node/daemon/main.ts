@@ -188,8 +188,8 @@ async function serve(
     traceId: traceIdSource(random.fork('traces')),
   };
   await using api = new ApiServer(served);
-  const gauges = daemonMetrics(node, proxy, room);
-  await using metrics = new MetricsListener(gauges, counted, dnsMetrics(proxy, counted, clock));
+  const [gauges, dns] = [daemonMetrics(node, proxy, room), dnsMetrics(proxy, counted, clock)];
+  await using metrics = new MetricsListener(clock, gauges, counted, dns);
   await using group = new TaskGroup();
   group.spawn('proxy', (signal) => proxy.run(signal));
   await room.poll();

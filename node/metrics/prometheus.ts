@@ -1,13 +1,8 @@
 import { Counter, Gauge, Histogram, Registry } from 'prom-client';
 
-import type {
-  CollectedSpec,
-  Collector,
-  HistogramSpec,
-  Metrics,
-  MetricSpec,
-  Sample,
-} from '../../common/ports/metrics.ts';
+import type { Collector, HistogramSpec, Metrics, MetricSpec } from '../../common/ports/metrics.ts';
+import type { Slicer } from '../../common/run/slicer.ts';
+import { exposition } from './exposition.ts';
 
 interface GaugeFamily {
   readonly gauge: Gauge;
@@ -25,8 +20,6 @@ export class PrometheusMetrics implements Metrics {
   readonly #histograms = new Map<string, Histogram>();
   readonly #gauges = new Map<string, GaugeFamily>();
   readonly #collectors = new Set<Collector>();
-  readonly #collected = new Map<string, Counter | Gauge>();
-  readonly #collectedHistograms = new Map<string, Sample[]>();
 
   counter(spec: MetricSpec, labelValue?: string): (by: number) => void {
     const { name } = spec;
@@ -67,47 +60,12 @@ export class PrometheusMetrics implements Metrics {
     };
   }
 
-  /** Replaces the collected series in `registry` with what the collectors return now. */
-  async collect(): Promise<void> {
-    const results = await Promise.all(
+  /** Returns the series of the collectors in the text format. `registry` has all others. */
+  async collect(slicer: Slicer, signal: AbortSignal): Promise<readonly Uint8Array[]> {
+    const collected = await Promise.all(
       [...this.#collectors].map(async (collect) => await collect()),
     );
-    for (const metric of this.#collected.values()) metric.reset();
-    for (const samples of this.#collectedHistograms.values()) samples.length = 0;
-    for (const samples of results) {
-      for (const sample of samples) {
-        const { spec, labels, value } = sample;
-        if (spec.type === 'histogram') {
-          (this.#collectedHistograms.get(spec.name) ?? this.#newHistogram(spec)).push(sample);
-          continue;
-        }
-        const metric = this.#collected.get(spec.name) ?? this.#newCollected(spec);
-        if (metric instanceof Gauge) metric.set(labels, value);
-        else metric.inc(labels, value);
-      }
-    }
-  }
-
-  #newCollected({ name, help, type, labels }: CollectedSpec): Counter | Gauge {
-    const config = { name, help, labelNames: labels, registers: [this.registry] };
-    const metric = type === 'gauge' ? new Gauge(config) : new Counter(config);
-    this.#collected.set(name, metric);
-    return metric;
-  }
-
-  /** The library's histogram cannot be set to given counts, but its registry needs only a name and `get`. */
-  #newHistogram({ name, help, type }: CollectedSpec): Sample[] {
-    const samples: Sample[] = [];
-    const values = (): object[] =>
-      samples.map(({ part = '', labels, value }) => ({
-        metricName: `${name}_${part}`,
-        labels,
-        value,
-      }));
-    const metric = { name, get: () => ({ name, help, type, values: values() }) };
-    this.registry.registerMetric(metric as unknown as Histogram);
-    this.#collectedHistograms.set(name, samples);
-    return samples;
+    return await slicer.run(exposition(collected), signal);
   }
 
   #newGauge(spec: MetricSpec): GaugeFamily {

@@ -1,10 +1,14 @@
 import * as http from 'node:http';
 import type { AddressInfo } from 'node:net';
+import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import { collectDefaultMetrics } from 'prom-client';
 
+import type { Clock } from '../../common/ports/clock.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
+import { SingleFlight } from '../../common/run/single-flight.ts';
+import { Slicer } from '../../common/run/slicer.ts';
 import { PrometheusMetrics } from './prometheus.ts';
 
 /** The interval at which prom-client samples the event loop's lag. */
@@ -23,13 +27,18 @@ export class MetricsListener implements AsyncDisposable {
   readonly #metrics: PrometheusMetrics;
   #standardMetrics: Promise<void> | undefined;
   readonly #refresh: (() => Promise<void>) | undefined;
+  readonly #slicer: Slicer;
+  /** Requests that arrive during a scrape share its result. */
+  readonly #scrapes = new SingleFlight<readonly Uint8Array[]>();
 
   /** @param refresh called before each scrape, for counts that another process holds. */
   constructor(
+    clock: Clock,
     sources: readonly MetricSource[],
     metrics: PrometheusMetrics = new PrometheusMetrics(),
     refresh?: () => Promise<void>,
   ) {
+    this.#slicer = new Slicer(clock);
     this.#refresh = refresh;
     this.#metrics = metrics;
     for (const { name, help, read } of sources) metrics.gauge({ name, help }, read);
@@ -85,9 +94,20 @@ export class MetricsListener implements AsyncDisposable {
       return;
     }
     await (this.#standardMetrics ??= this.#startStandardMetrics());
-    await Promise.all([this.#refresh?.(), this.#metrics.collect()]);
-    const { registry } = this.#metrics;
-    const text = await registry.metrics();
-    response.writeHead(200, { 'content-type': registry.contentType }).end(text);
+    const client = new AbortController();
+    response.once('close', () => {
+      client.abort();
+    });
+    const chunks = await this.#scrapes.run('', (signal) => this.#scrape(signal), client.signal);
+    response.writeHead(200, { 'content-type': this.#metrics.registry.contentType });
+    await pipeline(chunks, response).catch(() => response.destroy());
+  }
+
+  async #scrape(signal: AbortSignal): Promise<readonly Uint8Array[]> {
+    const [, collected] = await Promise.all([
+      this.#refresh?.(),
+      this.#metrics.collect(this.#slicer, signal),
+    ]);
+    return [Buffer.from(await this.#metrics.registry.metrics()), ...collected];
   }
 }

@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { Collector } from '../../common/ports/metrics.ts';
+import type { Collector, Sample } from '../../common/ports/metrics.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { connectionCountMs, portConnections } from '../dataplane/connection-metric.ts';
@@ -25,7 +25,10 @@ export function proxyConnections(
         labels: { service: serviceName, port: String(port), protocol, path: 'proxy' },
         value: accepted,
       }));
-      return [...connections, ...http.flatMap(routeSamples)];
+      return (function* samples(): Generator<Sample> {
+        yield* connections;
+        for (const route of http) yield* routeSamples(route);
+      })();
     } catch (error) {
       if (!isShoalError(error)) throw error;
       return [];

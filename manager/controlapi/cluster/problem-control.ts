@@ -1,6 +1,9 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
 import type { ProblemApi } from '../../../common/ports/problem-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
+import type { Steps } from '../../../common/pure/steps.ts';
+import { Slicer } from '../../../common/run/slicer.ts';
 import type { Problem } from '../../../proto/http/problems.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
 import type { ProblemSources } from '../../problems/finding.ts';
@@ -16,6 +19,7 @@ export interface DaemonFacts {
 }
 
 interface ProblemParts extends DaemonFacts, Pick<ProblemSources, 'isReachable'> {
+  readonly ca: { readonly clock: Clock };
   readonly nodeId?: string;
   readonly proposer: ProposerPort;
   readonly certificates?: RouteCertificates | undefined;
@@ -27,9 +31,11 @@ interface ProblemParts extends DaemonFacts, Pick<ProblemSources, 'isReachable'> 
 export class ProblemControl implements ProblemApi {
   readonly #parts: ProblemParts;
   readonly #list = new ProblemList();
+  readonly #slicer: Slicer;
 
   constructor(parts: ProblemParts) {
     this.#parts = parts;
+    this.#slicer = new Slicer(parts.ca.clock);
   }
 
   async list({ signal }: RequestContext): Promise<readonly Problem[]> {
@@ -40,12 +46,17 @@ export class ProblemControl implements ProblemApi {
       if (!isShoalError(error, 'lostQuorum')) throw error;
       hasLeader = false;
     }
-    return this.#list.compute(this.#sources(hasLeader), { suggests: true });
+    return await this.#slicer.run(this.#compute(hasLeader, { suggests: true }), signal);
   }
 
   /** The list for the leader's metrics, without a read barrier or suggested changes. */
-  ofLeader(): readonly Problem[] {
-    return this.#list.compute(this.#sources(true), { suggests: false });
+  ofLeader(): Promise<readonly Problem[]> {
+    return this.#slicer.run(this.#compute(true, { suggests: false }), new AbortController().signal);
+  }
+
+  /** Reads the sources when the computation gets its turn. */
+  *#compute(hasLeader: boolean, options: { readonly suggests: boolean }): Steps<Problem[]> {
+    return yield* this.#list.compute(this.#sources(hasLeader), options);
   }
 
   #sources(hasLeader: boolean): ProblemSources {

@@ -1,8 +1,11 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { MoveApi } from '../../../common/ports/move-api.ts';
+import type { Steps } from '../../../common/pure/steps.ts';
+import { Slicer } from '../../../common/run/slicer.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../proto/http/moves.ts';
 import { putPlan, readRebalance } from '../../orchestrator/rebalance/rebalance-ops.ts';
+import { PinnedView } from '../../relocation/pinned-view.ts';
 import { planRebalance } from '../../relocation/rebalance-plan.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -19,9 +22,11 @@ interface MoveParts extends SubmitParts {
 /** The use cases of drains and rebalances on one manager. */
 export class MoveControl implements MoveApi {
   readonly #parts: MoveParts;
+  readonly #slicer: Slicer;
 
   constructor(parts: MoveParts) {
     this.#parts = parts;
+    this.#slicer = new Slicer(parts.ca.clock);
   }
 
   async drainProgress(context: RequestContext, nodeRef: string): Promise<readonly DrainedTask[]> {
@@ -30,13 +35,14 @@ export class MoveControl implements MoveApi {
   }
 
   async planRebalance(context: RequestContext, refs: readonly string[]): Promise<RebalanceReport> {
-    return rebalanceChange(await this.#freshView(context), refs, this.#wallMs()).result;
+    const steps = rebalanceChange(await this.#freshView(context), refs, this.#wallMs());
+    return (await this.#slicer.run(steps, context.signal)).result;
   }
 
   async rebalance(context: RequestContext, refs: readonly string[]): Promise<RebalanceReport> {
     await this.#freshView(context);
     return submitChange(this.#parts, context, (view) =>
-      rebalanceChange(view, refs, this.#wallMs()),
+      this.#slicer.run(rebalanceChange(view, refs, this.#wallMs()), context.signal),
     );
   }
 
@@ -61,11 +67,12 @@ export class MoveControl implements MoveApi {
  *
  * @throws ShoalError `notFound`, `ambiguous`, `levelTooLow`
  */
-export function rebalanceChange(
-  view: StoreView,
+export function* rebalanceChange(
+  live: StoreView,
   refs: readonly string[],
   wallMs: number,
-): Change<RebalanceReport> {
+): Steps<Change<RebalanceReport>> {
+  const view = new PinnedView(live);
   if (!hasFeature(view, 'moves'))
     throw new ShoalError(
       'levelTooLow',
@@ -74,7 +81,7 @@ export function rebalanceChange(
   const named = [...new Set(refs.map((ref) => findService(view, ref)))];
   // The store's time stands still while nothing changes.
   const clusterMs = Math.max(view.clusterMs, wallMs);
-  const plan = planRebalance(view, clusterMs, named.length === 0 ? undefined : named);
+  const plan = yield* planRebalance(view, clusterMs, named.length === 0 ? undefined : named);
   return {
     reason: 'rebalance',
     reads: [...plan.moves.keys()].flatMap(readRebalance),

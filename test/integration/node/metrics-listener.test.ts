@@ -1,5 +1,8 @@
+import { subscribe, unsubscribe } from 'node:diagnostics_channel';
 import { expect, test } from 'vitest';
 
+import { NodeClock } from '../../../common/platform/clock.ts';
+import { PrometheusMetrics } from '../../../node/metrics/prometheus.ts';
 import { MetricsListener } from '../../../node/metrics/server.ts';
 
 test('a scrape that fails gets 500, and the next one works', async () => {
@@ -8,10 +11,40 @@ test('a scrape that fails gets 500, and the next one works', async () => {
     if (isBroken) throw new Error('no reading');
     return 7;
   };
-  await using listener = new MetricsListener([{ name: 'sample', help: 'A sample.', read }]);
+  await using listener = new MetricsListener(new NodeClock(), [
+    { name: 'sample', help: 'A sample.', read },
+  ]);
   const url = `http://127.0.0.1:${await listener.listen('127.0.0.1', 0)}/metrics`;
   const failed = await fetch(url);
   expect([failed.status, await failed.text()]).toEqual([500, 'Error: no reading\n']);
   isBroken = false;
   expect(await (await fetch(url)).text()).toContain('\nsample 7\n');
+});
+
+test('a long scrape lets other work run, and concurrent requests share it', async () => {
+  const metrics = new PrometheusMetrics();
+  const spec = { name: 'many_total', help: 'Many.', type: 'counter', labels: ['id'] } as const;
+  const arrived = Promise.withResolvers<void>();
+  let [collections, isInterrupted] = [0, false];
+  function* samples() {
+    let hasOtherWorkRun = false;
+    setImmediate(() => (hasOtherWorkRun = true));
+    for (let id = 0; id < 20_000; id++) yield { spec, labels: { id: `${id % 10_000}` }, value: 1 };
+    isInterrupted = hasOtherWorkRun;
+  }
+  metrics.collector(async () => {
+    collections += 1;
+    await arrived.promise;
+    return samples();
+  });
+  await using listener = new MetricsListener(new NodeClock(), [], metrics);
+  const port = await listener.listen('127.0.0.1', 0);
+  let requests = 0;
+  const count = () => void (++requests === 3 && arrived.resolve());
+  subscribe('http.server.request.start', count);
+  const scrape = async () => await (await fetch(`http://127.0.0.1:${port}/metrics`)).text();
+  const texts = await Promise.all([scrape(), scrape(), scrape()]);
+  unsubscribe('http.server.request.start', count);
+  expect({ collections, isInterrupted }).toEqual({ collections: 1, isInterrupted: true });
+  for (const text of texts) expect(text.match(/^many_total\{id="\d+"\} 2$/gm)).toHaveLength(10_000);
 });

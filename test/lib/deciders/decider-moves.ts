@@ -1,4 +1,5 @@
 import { drainProgress, renderDrainPlan, renderPlan } from '../../../cli/render/moves.ts';
+import { runSteps } from '../../../common/pure/steps.ts';
 import { rebalanceChange } from '../../../manager/controlapi/moves/move-control.ts';
 import { drainedTasks } from '../../../manager/controlapi/moves/move-views.ts';
 import { findNode } from '../../../manager/controlapi/nodes/node.ts';
@@ -7,7 +8,7 @@ import type { DeciderRig } from './decider-rig.ts';
 
 /** Does what `shoal rebalance --detach` does, and returns the lines that it prints. */
 export function startRebalance(rig: DeciderRig, services: readonly string[]): readonly string[] {
-  const { result, reads, ops } = rebalanceChange(rig.view, services, rig.fixture.wallMs);
+  const { result, reads, ops } = runSteps(rebalanceChange(rig.view, services, rig.fixture.wallMs));
   if (ops.length > 0) rig.fixture.change({ reads, ops });
   return renderPlan(result).trimEnd().split('\n');
 }

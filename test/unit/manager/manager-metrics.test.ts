@@ -6,6 +6,7 @@ import { PrometheusMetrics } from '../../../node/metrics/prometheus.ts';
 import { JobRunState, newJobRun, newServiceJob } from '../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../proto/gen/specs.ts';
 import { StoreFixture } from '../../lib/manager/store-fixture.ts';
+import { scrapeText } from '../../lib/scrape.ts';
 
 function setUp(problems = []) {
   const fixture = new StoreFixture();
@@ -25,8 +26,7 @@ function setUp(problems = []) {
     isAnswering: () => false,
   });
   const scrape = async (prefix) => {
-    await metrics.collect();
-    return (await metrics.registry.metrics()).split('\n').filter((line) => line.startsWith(prefix));
+    return (await scrapeText(metrics)).split('\n').filter((line) => line.startsWith(prefix));
   };
   const elect = (term, leader?) => notify({ term, leader, self: leader === 1 });
   return { fixture, manager, scrape, elect };

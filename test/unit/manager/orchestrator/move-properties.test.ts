@@ -2,12 +2,18 @@
 // even, minimal and within the placement rules.
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { runSteps } from '../../../../common/pure/steps.ts';
 import { rebalanceChange } from '../../../../manager/controlapi/moves/move-control.ts';
 import { isRebalancing } from '../../../../manager/orchestrator/rebalance/movable.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
-import { newCluster, newClusterLifecycle, TaskState } from '../../../../proto/gen/objects.ts';
+import {
+  newCluster,
+  newClusterLifecycle,
+  Table,
+  TaskState,
+} from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
-import { createOp, homeOf, putOp } from '../../../../manager/store/ops.ts';
+import { createOp, deleteOp, homeOf, putOp } from '../../../../manager/store/ops.ts';
 import {
   action,
   calmDown,
@@ -109,11 +115,32 @@ function counts(rig: DeciderRig, service: string, groupOf = (nodeId: string) => 
 }
 
 function rebalance(rig: DeciderRig) {
-  const { Moves } = rebalanceChange(rig.view, [], rig.fixture.wallMs).result;
+  const { Moves } = runSteps(rebalanceChange(rig.view, [], rig.fixture.wallMs)).result;
   startRebalance(rig, []);
   work(rig, Moves.length + 2);
   return Moves;
 }
+
+test('a plan stays sound when the store changes after any of its steps', () => {
+  for (let before = 1, isDone = false; !isDone; before += 1) {
+    const rig = grownCluster(['replicas=4', 'replicas=4'], 1, 1);
+    const expected = runSteps(rebalanceChange(rig.view, [], rig.fixture.wallMs));
+    const steps = rebalanceChange(rig.view, [], rig.fixture.wallMs);
+    for (let step = 0; step < before; step += 1) isDone ||= steps.next().done === true;
+    if (isDone) expect(before).toBeGreaterThan(expected.result.Moves.length);
+    else {
+      rig.nodeDescription('n0', { hostname: 'renamed' });
+      rig.node('n9');
+      rig.scale('s0', 1);
+      rig.fixture.change({ ops: [deleteOp(Table.services, 's1')] });
+      work(rig, 1);
+      const { result, reads, ops } = runSteps(steps);
+      expect(result).toEqual(expected.result);
+      // The services have changed, so the store refuses the plan and the API makes another.
+      expect(rig.fixture.apply({ reads, ops }).outcome.kind).toBe('refused');
+    }
+  }
+});
 
 const nodeCount = fc.integer({ min: 1, max: 3 });
 

@@ -1,6 +1,7 @@
 // The list of problems, on three nodes with all deciders.
 import { describe, expect, test } from 'vitest';
 
+import { runSteps } from '../../../../common/pure/steps.ts';
 import { ProblemList } from '../../../../manager/problems/problem-list.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import {
@@ -38,6 +39,10 @@ class Rig extends HomesRig {
   }
 
   all(sources = {}) {
+    return runSteps(this.steps(sources));
+  }
+
+  steps(sources = {}) {
     const { view, wallMs: nowMs } = this.fixture;
     const usual = {
       hasLeader: true,
@@ -372,4 +377,17 @@ describe('the cluster', () => {
     rig.change('web', { task, replicas: 29 });
     expect(rig.kinds()).toEqual(['service-degraded web', 'network-nearly-full front']);
   });
+});
+
+test('a service that is removed between two steps of the list is left out', () => {
+  const rig = new Rig();
+  for (const name of ['one', 'two']) rig.create(name, { task: never });
+  rig.run();
+  for (const name of ['one', 'two']) rig.end(name);
+  expect(rig.kinds()).toEqual(['service-down one', 'service-down two']);
+  const [first, second] = rig.fixture.view.services().map(({ current }) => current.spec.name);
+  const steps = rig.steps();
+  steps.next();
+  rig.remove(second);
+  expect(runSteps(steps).map(({ Subject }) => Subject.Name)).toEqual([first]);
 });

@@ -2,6 +2,7 @@ import { expect, test } from 'vitest';
 import { PrometheusMetrics } from '../../../../node/metrics/prometheus.ts';
 import { routeSamples } from '../../../../worker/proxy/route-metrics.ts';
 import { RequestCounts } from '../../../../worker/dataplane/http/request-counts.ts';
+import { scrapeText } from '../../../lib/scrape.ts';
 
 test("the proxy's counts become series of a service, which end with its route", async () => {
   const metrics = new PrometheusMetrics();
@@ -10,8 +11,7 @@ test("the proxy's counts become series of a service, which end with its route", 
   counts.add(204, 4);
   counts.add(502, 19_995);
   const stop = metrics.collector(() => routeSamples(counts.toStats('s1')));
-  await metrics.collect();
-  expect((await metrics.registry.metrics()).split('\n')).toEqual(
+  expect((await scrapeText(metrics)).split('\n')).toEqual(
     expect.arrayContaining([
       'shoal_http_requests_total{service="shop",code="2xx"} 2',
       'shoal_http_requests_total{service="shop",code="5xx"} 1',
@@ -25,6 +25,5 @@ test("the proxy's counts become series of a service, which end with its route", 
     ]),
   );
   stop();
-  await metrics.collect();
-  expect(await metrics.registry.metrics()).not.toContain('shop');
+  expect(await scrapeText(metrics)).not.toContain('shop');
 });
