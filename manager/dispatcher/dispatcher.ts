@@ -45,6 +45,7 @@ import { streamEndpoints } from './endpoint-stream.ts';
 import type { EndpointProgress } from './endpoint-stream.ts';
 import { FailureDetector } from './failure-detector.ts';
 import { taskFeed } from './feed.ts';
+import { retryHello, writeHello } from './hello.ts';
 import { LivenessExchange } from './liveness-exchange.ts';
 import { RemoteSessions } from './remote-sessions.ts';
 import { sessionState } from './session-state.ts';
@@ -176,8 +177,7 @@ export class Dispatcher implements DispatcherServer {
     const feed = session.stateFeed;
     try {
       const ready = { state: NodeState.nodeReady, message: '' };
-      const { description } = request;
-      await this.#writer.setStatus(nodeId, { ...ready, description }, signal);
+      await writeHello(this.#writer, session, request.description, signal);
       this.#parts.log.at('info', 'node has a session', { nodeId });
       while (!signal.aborted) {
         feed.take();
@@ -202,6 +202,7 @@ export class Dispatcher implements DispatcherServer {
     this.#exchange.publish(call.peer.nodeId);
     if (request.returning || request.leaving)
       await this.#parts.clock.sleep(returnNoticeMs, call.signal);
+    else if (session.unwritten !== undefined) await retryHello(this.#writer, session, call.signal);
     return newHeartbeatResponse({ periodMs });
   }
 
@@ -258,10 +259,11 @@ export class Dispatcher implements DispatcherServer {
   }
 
   async describe(request: DescribeRequest, call: ServerCall): Promise<DescribeResponse> {
-    const { nodeId } = this.#sessions.current(request.sessionId, call);
+    const session = this.#sessions.current(request.sessionId, call);
+    session.unwritten = undefined;
     const { description } = request;
     const ready = { state: NodeState.nodeReady, message: '', description };
-    await this.#writer.setStatus(nodeId, ready, call.signal);
+    await this.#writer.setStatus(session.nodeId, ready, call.signal);
     return newDescribeResponse();
   }
 

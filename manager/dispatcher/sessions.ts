@@ -3,6 +3,7 @@ import type { NodeId, TaskId } from '../../common/pure/ids.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
 import { newHeartbeatRequest, type HeartbeatRequest } from '../../proto/gen/dispatcher.ts';
+import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { EndpointProgress } from './endpoint-stream.ts';
 import { nodeFeed, type Feed } from './feed.ts';
@@ -26,6 +27,8 @@ export interface NodeSession {
   heardAtMs: number;
   /** True while the node is asked for extra heartbeats. */
   isSuspected: boolean;
+  /** The description that opened the session, while the store lacks its warnings. */
+  unwritten: NodeDescription | undefined;
   /** Aborted when the session ends, with the error that its streams return to the agent. */
   readonly ended: AbortController;
 }
@@ -111,6 +114,7 @@ export class Sessions {
       heartbeat: newHeartbeatRequest(),
       heardAtMs: this.#parts.clock.nowMs(),
       isSuspected: false,
+      unwritten: undefined,
       ended: new AbortController(),
     };
     this.#sessions.set(nodeId, session);

@@ -67,6 +67,13 @@ export class StatusWriter {
     await this.#submit({ nodeId, reason, term: term ?? 0, reads }, [op], signal);
   }
 
+  differsOnlyInWarnings(nodeId: NodeId, status: SeenStatus): boolean {
+    const { view } = this.#parts.proposer;
+    const { warnings = [], diskNearlyFull = false } = view.node(nodeId)?.status.description ?? {};
+    const description = status.description && { ...status.description, warnings, diskNearlyFull };
+    return nodeStatusOp(view, nodeId, { ...status, description }) === undefined;
+  }
+
   /**
    * Writes the task statuses that a node reported. Returns the ids of the tasks that are not
    * assigned to it.
