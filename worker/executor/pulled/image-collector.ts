@@ -141,8 +141,8 @@ export class ImageCollector {
       usedPercent: Math.ceil(usedPercent),
     };
     try {
-      await pulled.remove(image, signal);
-      log.at('info', 'removed an unused image to free disk space', fields);
+      if (await pulled.remove(image.id, signal))
+        log.at('info', 'removed an unused image to free disk space', fields);
     } catch (error) {
       if (!isShoalError(error, 'conflict') && !isShoalError(error, 'engineRefused')) throw error;
       log.at('warn', 'the engine refuses to remove an unused image', { ...fields, error });

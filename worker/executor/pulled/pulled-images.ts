@@ -83,21 +83,29 @@ export class PulledImages {
       .filter((one) => this.#foreignNames(one).length === 0);
   }
 
-  /** Removes an image by its names, so that a tag that was added meanwhile keeps it. One call at a time. */
-  async remove({ id, names }: StoredImage, signal: AbortSignal): Promise<void> {
-    const removeAll = async (): Promise<void> => {
+  /**
+   * Removes an image by its names, so that a tag that was added meanwhile keeps it. One call at a time.
+   * @returns false if the image is no longer owned
+   */
+  async remove(id: string, signal: AbortSignal): Promise<boolean> {
+    const removeAll = async (): Promise<boolean> => {
+      // The names are read again, because a build may have moved one to an image of the user.
+      const { names } = (await this.owned(signal)).find((one) => one.id === id) ?? {};
+      if (names === undefined) return false;
       for (const name of names.length === 0 ? [id] : names)
         await this.#parts.store.remove(name, signal);
+      return true;
     };
     const removal = removeAll();
     this.#removal = Promise.allSettled([removal]);
     try {
-      await removal;
+      if (!(await removal)) return false;
     } finally {
       this.#removal = undefined;
     }
     this.#names.delete(id);
     await this.#save();
+    return true;
   }
 
   /** Waits for a removal in progress. A task must not look for its image before that ends. */

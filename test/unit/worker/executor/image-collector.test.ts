@@ -138,6 +138,15 @@ test("the user's images stay", async () => {
   expect(await node.after(90)).toBe('before tagged old moved built again');
 });
 
+test('an image that the user builds under the same name during a collection stays', async () => {
+  const node = await new Node().start();
+  await node.pull('x', 'y');
+  node.removalMs = 3000;
+  await node.after(90);
+  node.name('built', 'y:1');
+  expect(await node.after(90, 10_000)).toContain('built');
+});
+
 test('an image goes after its tag has moved on, and so does one that Shoal pulled under two names', async () => {
   const node = await new Node().start();
   await node.pullAs('old', 'app:1');
