@@ -76,7 +76,7 @@ export class WireGuardDevices {
     if (listing.port !== plan.port) await this.#listen(plan.port, signal);
     const tunnelLines = encryptedTunnelLines(plan, links);
     await tools.script('ip', tunnelLines, signal);
-    await this.#loosenReversePath(signal);
+    await this.#setSysctls(signal);
     await this.#setTunnelPeers(plan, signal);
     for (const args of peerCalls(plan, { ...listing, publicKey: key.publicKey }))
       await tools.output('wg', args, signal);
@@ -138,12 +138,18 @@ export class WireGuardDevices {
    * Sets loose reverse-path filtering on the WireGuard devices, because the route to a peer's
    * tunnel address goes through the unencrypted VXLAN device.
    */
-  async #loosenReversePath(signal: AbortSignal): Promise<void> {
-    const names = [this.#device, encryptedTunnelDevice].map(
-      (device) => `net.ipv4.conf.${device}.rp_filter`,
-    );
-    const actual = await this.#tools.sysctls(names, signal);
-    const wrong = names.filter((name) => actual.get(name) !== '2').map((name) => `${name}=2`);
+  async #setSysctls(signal: AbortSignal): Promise<void> {
+    const wanted = new Map([
+      [`net.ipv4.conf.${this.#device}.rp_filter`, '2'],
+      [`net.ipv4.conf.${encryptedTunnelDevice}.rp_filter`, '2'],
+      // firewalld trusts the device, and Shoal's table filters only IPv4.
+      [`net.ipv6.conf.${encryptedTunnelDevice}.disable_ipv6`, '1'],
+    ]);
+    const actual = await this.#tools.sysctls([...wanted.keys()], signal);
+    // A kernel without IPv6 lacks its settings.
+    const wrong = [...wanted]
+      .filter(([name, value]) => (actual.get(name) ?? value) !== value)
+      .map((setting) => setting.join('='));
     if (wrong.length > 0) await this.#tools.output('sysctl', ['-w', ...wrong], signal);
   }
 

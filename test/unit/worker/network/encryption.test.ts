@@ -179,3 +179,11 @@ test.each([
   await ensure(vault);
   expect(networks.encryption).toMatchObject({ error: '', port: 4791 });
 });
+
+test('neither tunnel takes IPv6, which firewalld would let through to the host', async () => {
+  const { kernel } = await serving();
+  const tunnels = kernel.devices.all().filter(({ name }) => name.startsWith('shvx'));
+  expect(
+    tunnels.map(({ name, sysctls }) => sysctls.get(`net.ipv6.conf.${name}.disable_ipv6`)),
+  ).toEqual(['1', '1']);
+});
