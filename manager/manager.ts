@@ -4,6 +4,7 @@ import type { RpcHandler } from '../common/ports/rpc.ts';
 import type { ConnectionServer } from '../common/ports/streams.ts';
 import { ShoalError } from '../common/pure/errors.ts';
 import { awaitSignal } from '../common/run/await-signal.ts';
+import { sleepAwake } from '../common/run/awake-sleep.ts';
 import { TaskGroup } from '../common/run/task-group.ts';
 import { Wakeup } from '../common/run/wakeup.ts';
 import { Table } from '../proto/gen/objects.ts';
@@ -265,7 +266,7 @@ export class Manager implements AsyncDisposable {
     const leaderless = {};
     this.#leaderless = leaderless;
     this.#spawn('sessions without a leader', async (signal) => {
-      await this.#parts.clock.sleep(sessionsLeaderlessMs, signal);
+      await sleepAwake(this.#parts.clock, sessionsLeaderlessMs, signal);
       if (this.#leaderless === leaderless) this.#components.dispatcher.suspend();
     });
   }

@@ -103,6 +103,7 @@ export interface WorkerParts extends VolumePorts {
   /** The byte streams that other nodes may open to this node. */
   readonly streamHandlers?: readonly StreamHandler[] | undefined;
   readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
+  readonly replaceManager?: (signal: AbortSignal) => Promise<void>;
   readonly describe: (description: NodeDescription) => NodeDescription;
   /**
    * Called with the node's record and the manager list at the start of each session and whenever
@@ -171,6 +172,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     }),
     ...newSessionServers(parts, ports, servers),
     connect: parts.connect,
+    replaceManager: parts.replaceManager,
     describe: (description) => {
       const diskNearlyFull = imageCollector?.isNearlyFull === true;
       const described = parts.describe({ ...description, diskNearlyFull });

@@ -78,7 +78,15 @@ export interface RpcDialer {
    * cluster if that is undefined. The channel connects on first use and reconnects. A call fails as
    * `unavailable` without a connection within `limits.rpcConnectMs`, with the field `refused` if
    * nothing listens there.
-   * @param address host:port
    */
-  dial(manager: { readonly nodeId: string | undefined; readonly address: string }): DialedChannel;
+  dial(manager: {
+    readonly nodeId: string | undefined;
+    /** host:port */
+    readonly address: string;
+    /**
+     * For a caller that times the manager's answers itself. Its calls wait for a slow handshake, and
+     * the connection survives a silence of half a minute instead of a few seconds.
+     */
+    readonly isPatient?: boolean;
+  }): DialedChannel;
 }

@@ -169,9 +169,11 @@ export const limits = {
   decodeElements: 100_000,
   /** Timeout for establishing an RPC connection. */
   rpcConnectMs: 3000,
+  /** How long the handshake of an RPC connection may go on once the manager's kernel has accepted it. */
+  rpcHandshakeMs: 15_000,
   /** Default deadline of a unary RPC. */
   rpcUnaryMs: 30_000,
-  /** Timeout of the TLS handshake on a manager's cluster port. */
+  /** Timeout of a ClientHello, and of the TLS handshakes that `rpcHandshakeMs` does not cover. */
   tlsHandshakeMs: 3000,
   /** Connections that have not sent their ClientHello yet, in total and per address. */
   rpcGreetings: 1024,

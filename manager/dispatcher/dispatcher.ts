@@ -198,12 +198,17 @@ export class Dispatcher implements DispatcherServer {
   async heartbeat(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse> {
     const session = this.#sessions.current(request.sessionId, call);
     const periodMs = this.#detector.heartbeatPeriodMs;
+    if (request.ping) return newHeartbeatResponse({ periodMs });
     this.#detector.recordLocal(session, request);
     this.#exchange.publish(call.peer.nodeId);
     if (request.returning || request.leaving)
       await this.#parts.clock.sleep(returnNoticeMs, call.signal);
     else if (session.unwritten !== undefined) await retryHello(this.#writer, session, call.signal);
     return newHeartbeatResponse({ periodMs });
+  }
+
+  pulse(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse> {
+    return this.heartbeat(request, call);
   }
 
   async *assignments(
@@ -376,6 +381,7 @@ export class Dispatcher implements DispatcherServer {
       clusterIncarnation: this.#clusterIncarnation,
       heartbeatPeriodMs: this.#detector.heartbeatPeriodMs,
       suspected: isSuspected,
+      servesPulse: true,
       ...sessionState(this.#view, row),
     });
   }

@@ -1,12 +1,15 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { DialedChannel, RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
+import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
+import { awaitWithin } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { newReadyRequest } from '../../proto/gen/dispatcher.ts';
 import { dispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import type { IdentityStore } from './identity.ts';
+import { ManagerDials } from './manager-dials.ts';
 import type { LocalManager } from './port.ts';
 
 export interface ManagerSelectorParts {
@@ -26,12 +29,15 @@ const formerAddressesMax = 16;
 /** A manager has caught up when it reports ready within this time. */
 const caughtUpMs = 500;
 
+/** Backoff between the rounds of a search for a manager to replace a silent one. */
+const searchBackoff = { firstMs: 200, maxMs: 6_000 };
+
 /**
  * Picks the manager for the agent's session: the local one if it has caught up, otherwise the first in the address book to respond.
- * One channel is open at a time.
  */
 export class ManagerSelector implements AsyncDisposable {
   readonly #parts: ManagerSelectorParts;
+  readonly #dials: ManagerDials;
   readonly #changed = new Wakeup();
   /** Cancels the current round of probes. */
   #round = new AbortController();
@@ -40,11 +46,11 @@ export class ManagerSelector implements AsyncDisposable {
   #last = '';
   /** Current addresses, then former ones: a manager that was dropped may have recovered the cluster since. */
   #known: readonly string[] = [];
-  #closing: Promise<void> = Promise.resolve();
   #isClosed = false;
 
   constructor(parts: ManagerSelectorParts) {
     this.#parts = parts;
+    this.#dials = new ManagerDials(parts);
   }
 
   /**
@@ -61,8 +67,31 @@ export class ManagerSelector implements AsyncDisposable {
       const addresses = this.#addresses();
       if (own !== undefined) return await this.#unlessBehind(own, addresses, signal);
       if (addresses.length === 0) await this.#changed.wait(signal);
-      else await this.#probeAll(addresses, signal);
+      else this.#take(await this.#probeAll(addresses, signal));
       if (this.#dialed !== undefined) return this.#dialed;
+    }
+  }
+
+  /**
+   * Looks for a manager that answers while that of the session is silent, until `signal` aborts.
+   * Only when it has found one does it close the session's channel. The same manager on a new
+   * connection counts too, as the last choice.
+   * @throws the reason of `signal`
+   */
+  async replace(signal: AbortSignal): Promise<void> {
+    const { clock, random } = this.#parts;
+    const silent = this.#dialed;
+    if (silent === undefined) return;
+    try {
+      for (let retries = 0; this.#dialed === silent; retries += 1) {
+        const found = await this.#probeUnlessRefused(this.#addresses(), signal);
+        signal.throwIfAborted();
+        if (this.#dialed !== silent) return;
+        if (found !== undefined) return this.reset();
+        await clock.sleep(jitterBelow(backoffMs(searchBackoff, retries), random), signal);
+      }
+    } finally {
+      if (this.#dialed === silent) this.#dials.dropAll();
     }
   }
 
@@ -88,7 +117,7 @@ export class ManagerSelector implements AsyncDisposable {
   /** Closes the channel to a remote manager, which makes the agent reconnect. */
   reset(): void {
     this.#round.abort(roundOver);
-    if (this.#dialed !== undefined) this.#close(this.#dialed);
+    if (this.#dialed !== undefined) this.#dials.close(this.#dialed);
     this.#dialed = undefined;
   }
 
@@ -96,7 +125,8 @@ export class ManagerSelector implements AsyncDisposable {
     this.#isClosed = true;
     this.#changed.notify();
     this.reset();
-    await this.#closing;
+    this.#dials.dropAll();
+    await this.#dials.closed;
   }
 
   /** Returns the local manager, unless it lags and a remote one is ready. */
@@ -105,14 +135,18 @@ export class ManagerSelector implements AsyncDisposable {
     addresses: readonly string[],
     signal: AbortSignal,
   ): Promise<RpcChannel> {
-    if (addresses.length === 0 || (await hasCaughtUp(own, signal)) || this.#isClosed) return own;
-    signal.throwIfAborted();
-    try {
-      await this.#probeAll(addresses, signal);
-    } catch (error) {
-      if (!isShoalError(error)) throw error;
+    if (addresses.length > 0 && !(await hasCaughtUp(own, signal)) && !this.#isClosed) {
+      signal.throwIfAborted();
+      this.#take(await this.#probeUnlessRefused(addresses, signal));
     }
+    this.#dials.dropAll();
     return this.#dialed ?? own;
+  }
+
+  #take(address: string | undefined): void {
+    if (address === undefined) return;
+    this.#dialed = this.#dials.take(address);
+    this.#last = address;
   }
 
   /** Probe order: random to spread load, then the manager of the last session, then former addresses. */
@@ -130,8 +164,25 @@ export class ManagerSelector implements AsyncDisposable {
     return this.#known;
   }
 
-  /** Resolves when a manager is found or the round is cancelled. @throws the first refusal if all refuse */
-  async #probeAll(addresses: readonly string[], signal: AbortSignal): Promise<void> {
+  async #probeUnlessRefused(
+    addresses: readonly string[],
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    try {
+      return await this.#probeAll(addresses, signal);
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+      return undefined;
+    }
+  }
+
+  /**
+   * Returns the address of the first manager that is ready; undefined if the round is cancelled.
+   * @throws the first refusal if all refuse
+   */
+  async #probeAll(addresses: readonly string[], signal: AbortSignal): Promise<string | undefined> {
+    const found = (): string | undefined => addresses.find((one) => this.#dials.isReady(one));
+    if (found() !== undefined) return found();
     const round = new AbortController();
     this.#round = round;
     const onAbort = (): void => {
@@ -142,11 +193,12 @@ export class ManagerSelector implements AsyncDisposable {
       // All probes start within one connect timeout, so a round takes at most two, whatever the number of managers.
       await this.#probeStaggered(addresses, limits.rpcConnectMs / addresses.length, round);
     } catch (error) {
-      if (!round.signal.aborted) throw error;
+      if (!round.signal.aborted && found() === undefined) throw error;
     } finally {
       signal.removeEventListener('abort', onAbort);
       round.abort(roundOver);
     }
+    return found();
   }
 
   /** Starts the next probe when the previous one fails or has been silent for `pauseMs`. */
@@ -164,35 +216,14 @@ export class ManagerSelector implements AsyncDisposable {
     await Promise.any([probing, next]).catch(() => probing);
   }
 
-  /** The first manager that is ready ends the round. */
+  /** The first manager that is ready ends the round. The next round waits on for one that is slow. */
   async #probe(address: string, round: AbortController): Promise<void> {
     const { signal } = round;
     signal.throwIfAborted();
-    // Accept any manager's node id: all managers may have been replaced while this node was down.
-    const { dialer, identity } = this.#parts;
-    const channel = dialer.dial({ nodeId: undefined, address });
-    try {
-      const options = { signal, deadlineMs: limits.rpcConnectMs };
-      const { clusterIncarnation } = await dispatcherClient(channel).ready(
-        newReadyRequest(),
-        options,
-      );
-      signal.throwIfAborted();
-      // Older managers send no incarnation.
-      if (clusterIncarnation !== 0 && clusterIncarnation < identity.current.incarnation)
-        throw new ShoalError('unavailable', 'the swarm was recovered without this manager');
-    } catch (error) {
-      this.#close(channel);
-      throw error;
-    }
-    this.#dialed = channel;
-    this.#last = address;
+    const limit = { clock: this.#parts.clock, durationMs: limits.rpcConnectMs, signal };
+    const error = (): Error => new ShoalError('unavailable', 'no connection in time');
+    await awaitWithin({ ...limit, error }, this.#dials.whenReady(address));
     round.abort(roundOver);
-  }
-
-  #close(channel: DialedChannel): void {
-    const closing = channel[Symbol.asyncDispose]();
-    this.#closing = Promise.all([this.#closing, closing]).then(() => undefined);
   }
 }
 

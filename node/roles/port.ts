@@ -38,6 +38,7 @@ export interface RoleNet extends AsyncDisposable {
 /** How the agent reaches a manager, and what it reports about its session. */
 export interface WorkerSession {
   readonly connect: (signal: AbortSignal) => Promise<RpcChannel>;
+  readonly replaceManager?: (signal: AbortSignal) => Promise<void>;
   readonly heard: (message: SessionMessage) => void;
   readonly sessionEnded: (error: unknown) => void;
 }

@@ -200,6 +200,7 @@ export class Roles implements AsyncDisposable {
   #session(): WorkerSession {
     return {
       connect: (signal) => this.#selector.connect(signal),
+      replaceManager: (signal) => this.#selector.replace(signal),
       heard: (message) => {
         this.#roleTracker.handleSession(message);
         this.#address.handleSession(message);

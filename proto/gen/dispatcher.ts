@@ -245,6 +245,8 @@ export interface SessionMessage {
    * heartbeat every second.
    */
   readonly suspected: boolean;
+  /** False for a manager that has only `Heartbeat`. */
+  readonly servesPulse: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -260,6 +262,7 @@ export function newSessionMessage(fields: Partial<SessionMessage> = {}): Session
     managers: fields.managers ?? noItems,
     certificatePolicy: fields.certificatePolicy,
     suspected: fields.suspected ?? false,
+    servesPulse: fields.servesPulse ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -297,10 +300,11 @@ export function writeSessionMessage(writer: Writer, value: SessionMessage): void
     writer.finish(mark);
   }
   if (value.suspected) writer.bool(64, value.suspected);
+  if (value.servesPulse) writer.bool(480, value.servesPulse);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const sessionMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const sessionMessageFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 60];
 
 export function readSessionMessage(reader: Reader): SessionMessage {
   const value: Draft<SessionMessage> = {
@@ -312,6 +316,7 @@ export function readSessionMessage(reader: Reader): SessionMessage {
     managers: noItems,
     certificatePolicy: undefined,
     suspected: false,
+    servesPulse: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -349,6 +354,9 @@ export function readSessionMessage(reader: Reader): SessionMessage {
       }
       case 64:
         value.suspected = reader.bool('suspected');
+        break;
+      case 480:
+        value.servesPulse = reader.bool('servesPulse');
         break;
       default:
         unknown = reader.skip(tag, sessionMessageFields, unknown);
@@ -501,6 +509,8 @@ export interface HeartbeatRequest {
   readonly probes: ProbeReport | undefined;
   /** The node is leaving the cluster, so the managers need not wait for it. */
   readonly leaving: boolean;
+  /** The node only checks that the manager answers. An older manager counts the request as a heartbeat. */
+  readonly ping: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -512,6 +522,7 @@ export function newHeartbeatRequest(fields: Partial<HeartbeatRequest> = {}): Hea
     returning: fields.returning ?? false,
     probes: fields.probes,
     leaving: fields.leaving ?? false,
+    ping: fields.ping ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -537,10 +548,11 @@ export function writeHeartbeatRequest(writer: Writer, value: HeartbeatRequest): 
     writer.finish(mark);
   }
   if (value.leaving) writer.bool(32, value.leaving);
+  if (value.ping) writer.bool(480, value.ping);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const heartbeatRequestFields: readonly number[] = [1, 2, 3, 4];
+const heartbeatRequestFields: readonly number[] = [1, 2, 3, 4, 60];
 
 export function readHeartbeatRequest(reader: Reader): HeartbeatRequest {
   const value: Draft<HeartbeatRequest> = {
@@ -548,6 +560,7 @@ export function readHeartbeatRequest(reader: Reader): HeartbeatRequest {
     returning: false,
     probes: undefined,
     leaving: false,
+    ping: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -567,6 +580,9 @@ export function readHeartbeatRequest(reader: Reader): HeartbeatRequest {
       }
       case 32:
         value.leaving = reader.bool('leaving');
+        break;
+      case 480:
+        value.ping = reader.bool('ping');
         break;
       default:
         unknown = reader.skip(tag, heartbeatRequestFields, unknown);

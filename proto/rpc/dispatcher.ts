@@ -62,6 +62,7 @@ export const dispatcherMethods: {
   readonly ready: RpcMethod<ReadyRequest, ReadyResponse>;
   readonly session: RpcMethod<SessionRequest, SessionMessage>;
   readonly heartbeat: RpcMethod<HeartbeatRequest, HeartbeatResponse>;
+  readonly pulse: RpcMethod<HeartbeatRequest, HeartbeatResponse>;
   readonly assignments: RpcMethod<AssignmentsRequest, AssignmentsMessage>;
   readonly endpoints: RpcMethod<EndpointsRequest, EndpointsMessage>;
   readonly reportStatus: RpcMethod<ReportStatusRequest, ReportStatusResponse>;
@@ -90,6 +91,16 @@ export const dispatcherMethods: {
     name: 'Dispatcher/heartbeat',
     kind: 'unary',
     roles: ['worker', 'manager'],
+    encodeRequest: encodeHeartbeatRequest,
+    decodeRequest: decodeHeartbeatRequest,
+    encodeResponse: encodeHeartbeatResponse,
+    decodeResponse: decodeHeartbeatResponse,
+  },
+  pulse: {
+    name: 'Dispatcher/pulse',
+    kind: 'unary',
+    roles: ['worker', 'manager'],
+    sharesStream: true,
     encodeRequest: encodeHeartbeatRequest,
     decodeRequest: decodeHeartbeatRequest,
     encodeResponse: encodeHeartbeatResponse,
@@ -155,6 +166,8 @@ export interface DispatcherServer {
    * then open a new one.
    */
   heartbeat(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse>;
+  /** `Heartbeat` on one shared stream, which costs less. See `SessionMessage.serves_pulse`. */
+  pulse(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse>;
   /** Streams the node's task assignments: a complete set first, then incremental changes. */
   assignments(request: AssignmentsRequest, call: ServerCall): AsyncIterable<AssignmentsMessage>;
   /** Streams the endpoint sets that the node serves: a complete set first, then incremental changes. */
@@ -186,6 +199,11 @@ export interface DispatcherClient {
    * then open a new one.
    */
   heartbeat(
+    request: HeartbeatRequest,
+    options: CallOptions,
+  ): Promise<HeartbeatResponse>;
+  /** `Heartbeat` on one shared stream, which costs less. See `SessionMessage.serves_pulse`. */
+  pulse(
     request: HeartbeatRequest,
     options: CallOptions,
   ): Promise<HeartbeatResponse>;
@@ -225,6 +243,8 @@ export function dispatcherClient(channel: RpcChannel): DispatcherClient {
       channel.serverStream(dispatcherMethods.session, request, options),
     heartbeat: (request, options) =>
       channel.unary(dispatcherMethods.heartbeat, request, options),
+    pulse: (request, options) =>
+      channel.unary(dispatcherMethods.pulse, request, options),
     assignments: (request, options) =>
       channel.serverStream(dispatcherMethods.assignments, request, options),
     endpoints: (request, options) =>
@@ -260,6 +280,12 @@ export function dispatcherHandlers(
       method: dispatcherMethods.heartbeat,
       handle: (request, call) =>
         server.heartbeat(request as HeartbeatRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: dispatcherMethods.pulse,
+      handle: (request, call) =>
+        server.pulse(request as HeartbeatRequest, call),
     },
     {
       kind: 'serverStream',

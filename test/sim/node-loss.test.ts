@@ -144,3 +144,19 @@ test.each(seeds)(
     });
   },
 );
+
+test.each(seeds)('managers that stall together keep their sessions (seed %i)', async (seed) => {
+  const seen = await simulate(seed, async (world, workers) => {
+    const managers = world.nodes.slice(0, shape.managers);
+    const before = containers(world.nodes);
+    for (let round = 0; round < 6; round += 1) {
+      for (const { daemon } of managers) daemon.pause();
+      await world.sleep(4000);
+      for (const { daemon } of managers) daemon.resume();
+      await world.sleep(2000);
+    }
+    expect(containers(world.nodes)).toEqual(before);
+  });
+  console.log([...seen].filter((s) => s.includes('sess')));
+  expect(seen).not.toContain('node marked down');
+});

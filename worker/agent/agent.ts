@@ -31,6 +31,7 @@ import type { DrainProbes } from './connection-drain.ts';
 import { EndpointApplier } from './endpoint-applier.ts';
 import type { MemberKey } from './endpoint-applier.ts';
 import type { IngressPorts } from './ingress-ports.ts';
+import { ManagerWatch, type ManagerWatchParts } from './manager-watch.ts';
 import type { EndpointServer } from './port-sink.ts';
 import { Reporter } from './reporter.ts';
 import { Session } from './session.ts';
@@ -61,7 +62,7 @@ const describeRetryMs = 1_000;
  */
 const describePollMs = 20_000;
 
-export interface AgentParts {
+export interface AgentParts extends ManagerWatchParts {
   readonly nodeId: string;
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
@@ -121,6 +122,7 @@ export class Agent implements AsyncDisposable {
   readonly #parts: AgentParts;
   readonly #group: TaskGroup;
   readonly #reporter = new Reporter();
+  readonly #watch: ManagerWatch;
   readonly #tasks: TaskSet;
   readonly #applier: EndpointApplier;
   readonly #incarnation: string;
@@ -137,6 +139,7 @@ export class Agent implements AsyncDisposable {
   constructor(parts: AgentParts, parent?: AbortSignal) {
     this.#parts = parts;
     this.#group = new TaskGroup(parent);
+    this.#watch = new ManagerWatch(parts);
     this.#incarnation = parts.random.fork('incarnation').u32().toString(36);
     this.#tasks = new TaskSet({
       executor: parts.executor,
@@ -408,6 +411,7 @@ export class Agent implements AsyncDisposable {
       clock: this.#parts.clock,
       log: this.#parts.log,
       reporter: this.#reporter,
+      watch: this.#watch,
       hello: {
         incarnation: this.#incarnation,
         description: this.#description,

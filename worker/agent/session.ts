@@ -18,6 +18,7 @@ import type {
   Assignment,
   AssignmentsMessage,
   EndpointsMessage,
+  HeartbeatRequest,
   NetworkUpdate,
   ProbeReport,
   SessionMessage,
@@ -28,14 +29,18 @@ import type { DispatcherClient } from '../../proto/rpc/dispatcher.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
 import { mergeEndpointsMessages } from './merge-endpoints.ts';
 import { LatestValueSender } from './latest-value-sender.ts';
+import type { ManagerWatch } from './manager-watch.ts';
 import type { Reporter } from './reporter.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 
 /** Version of the worker protocol that this build speaks. */
 const workerProtocol = 1;
 
-/** Deadline of a short RPC to the manager, in milliseconds. */
-const callDeadlineMs = 5_000;
+/**
+ * The longest time without a heartbeat or a ping, in milliseconds, if the node could move to another
+ * manager.
+ */
+const pingMs = 2_000;
 /** Deadline of the final heartbeat, which delays the daemon's shutdown, in milliseconds. */
 const farewellMs = 500;
 /**
@@ -89,6 +94,7 @@ export interface SessionParts {
   readonly clock: Clock;
   readonly log: Log;
   readonly reporter: Reporter;
+  readonly watch: ManagerWatch;
   readonly hello: Hello;
   readonly sink: SessionSink;
   /** The probe results that each heartbeat carries. */
@@ -109,7 +115,7 @@ export interface SessionParts {
  * use their own RPC.
  *
  * A failed data stream is reopened on its own. The session ends when the session stream ends or the
- * manager no longer knows the session.
+ * manager no longer knows the session, but not because an answer is late.
  */
 export class Session {
   readonly #parts: SessionParts;
@@ -121,6 +127,9 @@ export class Session {
   #intent: Intent | undefined;
   /** True while the manager asks for extra heartbeats. */
   #isSuspected = false;
+  #servesPulse = false;
+  /** False if the cluster has one manager. */
+  #hasChoice = true;
   readonly #beatDue = new Wakeup();
   readonly #endpointsVersion = new LatestValueSender<number>();
   readonly #description: LatestValueSender<NodeDescription>;
@@ -151,6 +160,7 @@ export class Session {
       for await (const message of messages) this.#handleMessage(message, group);
       group.abort();
     });
+    group.spawn('opening', (inner) => this.#pingUntilOpen(inner));
     await group.settle();
   }
 
@@ -170,7 +180,8 @@ export class Session {
    */
   async announce(intent: Intent): Promise<void> {
     this.#intent = intent;
-    await this.#sendHeartbeat(new AbortController().signal, farewellMs);
+    const options = { signal: new AbortController().signal, deadlineMs: farewellMs };
+    await this.#client.heartbeat(this.#heartbeat(), options);
   }
 
   /** Sends the manager an updated node description. */
@@ -182,6 +193,8 @@ export class Session {
     this.#heartbeatPeriodMs = message.heartbeatPeriodMs;
     this.#clusterIncarnation = message.clusterIncarnation;
     this.#incarnationHeard.notify();
+    this.#servesPulse = message.servesPulse;
+    this.#hasChoice = message.managers.length > 1;
     if (message.suspected && !this.#isSuspected) this.beatNow();
     this.#isSuspected = message.suspected;
     this.#parts.sink.heard(message);
@@ -214,34 +227,63 @@ export class Session {
     }
   }
 
-  async #beat(signal: AbortSignal): Promise<void> {
-    // The manager may still have a report from an earlier session.
-    if (this.#parts.probes() !== undefined) this.beatNow();
-    while (!signal.aborted) {
-      await this.#untilBeatIsDue(signal);
-      // The manager marks a node down after three heartbeat periods. Time out within one, so that
-      // the last period is left for switching to another manager.
-      await this.#sendHeartbeat(signal, Math.min(callDeadlineMs, this.#heartbeatPeriodMs));
+  /** Opening a session takes a commit, so pings tell a slow manager from a lost one meanwhile. */
+  async #pingUntilOpen(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#parts.clock.sleep(pingMs, signal);
+      if (this.#sessionId !== '') return;
+      await this.#send(newHeartbeatRequest({ ping: true }), signal).catch((error: unknown) => {
+        if (!isShoalError(error) || error.code !== 'notFound') throw error;
+      });
     }
   }
 
-  async #untilBeatIsDue(signal: AbortSignal): Promise<void> {
-    const limitMs = this.#isSuspected ? limits.suspectHeartbeatMs : Infinity;
-    const durationMs = Math.min(this.#heartbeatPeriodMs, limitMs);
-    const deadline = { clock: this.#parts.clock, durationMs, signal };
-    await withDeadline(deadline, (inner) => this.#beatDue.wait(inner));
-    signal.throwIfAborted();
+  async #beat(signal: AbortSignal): Promise<void> {
+    const { clock, probes } = this.#parts;
+    // The manager may still have a report from an earlier session.
+    if (probes() !== undefined) this.beatNow();
+    let beatAtMs = clock.nowMs();
+    while (!signal.aborted) {
+      const ping = await this.#untilDue(beatAtMs, signal);
+      await this.#send({ ...this.#heartbeat(), ping }, signal);
+      if (!ping) beatAtMs = clock.nowMs();
+    }
   }
 
-  async #sendHeartbeat(signal: AbortSignal, deadlineMs: number): Promise<void> {
-    const request = newHeartbeatRequest({
+  /** Waits until the heartbeat after that of `beatAtMs` is due. Returns true if a ping is due first. */
+  async #untilDue(beatAtMs: number, signal: AbortSignal): Promise<boolean> {
+    const { clock } = this.#parts;
+    const limitMs = this.#isSuspected ? limits.suspectHeartbeatMs : Infinity;
+    const leftMs = beatAtMs + Math.min(this.#heartbeatPeriodMs, limitMs) - clock.nowMs();
+    const isPingFirst = this.#hasChoice && leftMs > pingMs;
+    const deadline = { clock, durationMs: isPingFirst ? pingMs : Math.max(0, leftMs), signal };
+    const isAsked = await withDeadline(deadline, async (inner) => {
+      await this.#beatDue.wait(inner);
+      return !inner.aborted;
+    });
+    signal.throwIfAborted();
+    return isPingFirst && !isAsked;
+  }
+
+  #heartbeat(): HeartbeatRequest {
+    return newHeartbeatRequest({
       sessionId: this.#sessionId,
       returning: this.#intent === 'returning',
       leaving: this.#intent === 'leaving',
       probes: this.#parts.probes(),
     });
-    const { periodMs } = await this.#client.heartbeat(request, { signal, deadlineMs });
-    if (periodMs > 0) this.#heartbeatPeriodMs = periodMs;
+  }
+
+  async #send(request: HeartbeatRequest, signal: AbortSignal): Promise<void> {
+    const answer = this.#client[this.#servesPulse ? 'pulse' : 'heartbeat'](request, { signal });
+    const wait = { periodMs: this.#heartbeatPeriodMs, hasChoice: this.#hasChoice };
+    try {
+      const { periodMs } = await this.#parts.watch.wait(answer, wait);
+      if (periodMs > 0) this.#heartbeatPeriodMs = periodMs;
+    } catch (error) {
+      if (!isShoalError(error) || error.code !== 'timeout') throw error;
+      this.beatNow();
+    }
   }
 
   /**
@@ -301,7 +343,7 @@ export class Session {
     const { clock, log } = this.#parts;
     const send = async (version: number): Promise<void> => {
       const request = newAcknowledgeEndpointsRequest({ sessionId: this.#sessionId, version });
-      await this.#client.acknowledgeEndpoints(request, { signal, deadlineMs: callDeadlineMs });
+      await this.#client.acknowledgeEndpoints(request, { signal });
     };
     return this.#endpointsVersion.run({ clock, log, send }, signal);
   }

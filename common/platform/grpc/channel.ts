@@ -1,3 +1,4 @@
+import { awakeTimer } from './awake-timer.ts';
 import {
   connectivityState,
   Metadata,
@@ -10,7 +11,7 @@ import type { CallOptions, DialedChannel, RpcMethod } from '../../ports/rpc.ts';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { openClient } from './open-client.ts';
-import { bufferOf, callerOptions, pathOf } from './options.ts';
+import { bufferOf, callerOptions, pathOf, patientCallerOptions } from './options.ts';
 import { SharedStream } from './shared-stream.ts';
 import { fromStatus } from './wire-errors.ts';
 
@@ -24,14 +25,25 @@ export class GrpcChannel implements DialedChannel {
   readonly #shared = new Map<string, SharedStream>();
   /** A cancel function for each call in flight: grpc-js lets calls continue on a closed client. */
   readonly #calls = new Set<(reason: Error) => void>();
+  readonly #isPatient: boolean;
   #isClosed = false;
 
-  /** @param servername the TLS server name (SNI), by which the server selects the service */
-  constructor(address: string, credentials: ChannelCredentials, servername: string) {
-    this.#client = openClient(address, credentials, {
-      ...callerOptions,
+  /**
+   * @param servername the TLS server name (SNI), by which the server selects the service
+   * @param isPatient see `RpcDialer.dial`
+   */
+  constructor(
+    address: string,
+    credentials: ChannelCredentials,
+    servername: string,
+    isPatient = false,
+  ) {
+    this.#isPatient = isPatient;
+    const options = {
+      ...(isPatient ? patientCallerOptions : callerOptions),
       'grpc.ssl_target_name_override': servername,
-    });
+    };
+    this.#client = openClient(address, credentials, options, limits.rpcHandshakeMs);
   }
 
   async unary<Request, Response>(
@@ -142,7 +154,7 @@ export class GrpcChannel implements DialedChannel {
     if (this.#isClosed) throw new ShoalError('unavailable', 'connection is gone');
   }
 
-  /** Ends a call when `signal` aborts or the connect timeout passes. */
+  /** Ends a call when `signal` aborts or the connect timeout passes. The handshake goes on, for later calls. */
   #guard(signal: AbortSignal, end: (reason: Error) => void): Disposable {
     const onAbort = (): void => {
       const reason: unknown = signal.reason;
@@ -150,13 +162,15 @@ export class GrpcChannel implements DialedChannel {
     };
     signal.addEventListener('abort', onAbort, { once: true });
     this.#calls.add(end);
-    const timer = setTimeout(() => {
-      if (this.#isConnected) return;
-      end(new ShoalError('unavailable', 'no connection in time'));
-    }, limits.rpcConnectMs);
+    const stopTimer =
+      this.#isPatient || this.#isConnected
+        ? undefined
+        : awakeTimer(limits.rpcConnectMs, () => {
+            if (!this.#isConnected) end(new ShoalError('unavailable', 'no connection in time'));
+          });
     return {
       [Symbol.dispose]: () => {
-        clearTimeout(timer);
+        stopTimer?.();
         this.#calls.delete(end);
         signal.removeEventListener('abort', onAbort);
       },

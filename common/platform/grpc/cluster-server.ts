@@ -1,3 +1,5 @@
+import { awakeTimer } from './awake-timer.ts';
+import { HandshakeQueue } from './handshake-queue.ts';
 import { createServer, type Server as NetServer, type Socket } from 'node:net';
 import { once } from 'node:events';
 import { Server, ServerCredentials, type ConnectionInjector } from '@grpc/grpc-js';
@@ -73,6 +75,7 @@ export class ClusterServer implements AsyncDisposable {
   readonly #streams: StreamEndpoint | undefined;
   readonly #acceptor: NetServer;
   readonly #sockets = new Set<Socket>();
+  readonly #handshakes = new HandshakeQueue();
   /** Limits connections that have not sent their TLS ClientHello yet. */
   readonly #hello = new ConnectionQuota({
     total: limits.rpcGreetings,
@@ -90,7 +93,7 @@ export class ClusterServer implements AsyncDisposable {
     const { credentials, clusterId, handlers, streams, metrics = noMetrics } = parts;
     this.#refused = portMetrics(metrics);
     this.#trustRootPem = credentials.trustRootPem;
-    this.#knownCredentials = new ReloadableServerCredentials(credentials);
+    this.#knownCredentials = new ReloadableServerCredentials(credentials, limits.rpcHandshakeMs);
     this.#openCredentials = new OpenServerCredentials(credentials);
     this.#known = new Server(serverOptions);
     this.#open = new Server(joiningOptions);
@@ -173,7 +176,10 @@ export class ClusterServer implements AsyncDisposable {
         greeted();
         socket.off('readable', read);
         if (hello.kind === 'more') this.#refuse(socket, 'greeting');
-        else this.#handOver(socket, received, hello);
+        else
+          this.#handshakes.add(socket, () => {
+            this.#handOver(socket, received, hello);
+          });
         return;
       }
     };
@@ -203,11 +209,11 @@ export class ClusterServer implements AsyncDisposable {
       this.#refuse(socket, leave);
       return undefined;
     }
-    const timer = setTimeout(() => {
+    const stopTimer = awakeTimer(timeMs, () => {
       this.#refuse(socket, refusal);
-    }, timeMs);
+    });
     const end = (): void => {
-      clearTimeout(timer);
+      stopTimer();
       leave();
     };
     socket.once('close', end);

@@ -54,10 +54,10 @@ export class GrpcDialer implements RpcDialer {
     return channel;
   }
 
-  #open({ nodeId, address }: Parameters<RpcDialer['dial']>[0]): DialedChannel {
+  #open({ nodeId, address, isPatient }: Parameters<RpcDialer['dial']>[0]): DialedChannel {
     const { secureContext, ...verify } = this.#tlsFor(nodeId);
     const credentials = ChannelCredentials.createFromSecureContext(secureContext, verify);
-    return new GrpcChannel(address, credentials, nodeId ?? anyManagerServername);
+    return new GrpcChannel(address, credentials, nodeId ?? anyManagerServername, isPatient);
   }
 
   #tlsFor(nodeId: string | undefined): {

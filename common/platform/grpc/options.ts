@@ -16,15 +16,18 @@ const maxRpcJoiningSessionMegabytes = 8;
 /** Idle time before an RPC client sends a keepalive ping, and the ping's timeout. */
 export const rpcKeepAliveMs = 2000;
 export const rpcKeepAliveAnswerMs = 1500;
-/** Idle time before an RPC server sends a keepalive ping, and the ping's timeout. */
-const rpcServerKeepAliveMs = 10_000;
-const rpcServerKeepAliveAnswerMs = 5000;
+/**
+ * Both times for a server and for a patient client. Their pings only clear away dead connections,
+ * because heartbeats detect a lost node or manager.
+ */
+export const rpcPatientKeepAliveMs = 30_000;
 
 /** gRPC options for both clients and servers. */
 const commonOptions: ChannelOptions = {
   'grpc.max_receive_message_length': limits.rpcMessageBytes,
   'grpc.max_send_message_length': limits.rpcMessageBytes,
   'grpc.keepalive_permit_without_calls': 1,
+  'grpc.enable_channelz': 0,
 };
 
 /**
@@ -43,11 +46,17 @@ export const callerOptions: ChannelOptions = {
   'grpc.use_local_subchannel_pool': 1,
 };
 
+export const patientCallerOptions: ChannelOptions = {
+  ...callerOptions,
+  'grpc.keepalive_time_ms': rpcPatientKeepAliveMs,
+  'grpc.keepalive_timeout_ms': rpcPatientKeepAliveMs,
+};
+
 /** gRPC server options for the mutual TLS endpoint. */
 export const serverOptions: ChannelOptions = {
   ...commonOptions,
-  'grpc.keepalive_time_ms': rpcServerKeepAliveMs,
-  'grpc.keepalive_timeout_ms': rpcServerKeepAliveAnswerMs,
+  'grpc.keepalive_time_ms': rpcPatientKeepAliveMs,
+  'grpc.keepalive_timeout_ms': rpcPatientKeepAliveMs,
   'grpc.max_concurrent_streams': maxRpcCallsPerConnection,
   'grpc-node.max_session_memory': maxRpcSessionMegabytes,
 };

@@ -76,9 +76,9 @@ export function isManagerOf(
  * gRPC server credentials for mutual TLS that can be replaced at run time. Open connections stay.
  */
 export class ReloadableServerCredentials extends ServerCredentials {
-  constructor(credentials: NodeCredentials) {
+  constructor(credentials: NodeCredentials, handshakeMs: number = limits.tlsHandshakeMs) {
     super(
-      { requestCert: true, rejectUnauthorized: true, handshakeTimeout: limits.tlsHandshakeMs },
+      { requestCert: true, rejectUnauthorized: true, handshakeTimeout: handshakeMs },
       contextOptions(credentials),
     );
   }

@@ -480,6 +480,7 @@ export class Daemon {
       log: this.#log,
       hostNetworks: { read: () => [], lastRead: () => [], interfaceWithin: () => undefined },
       connect: async (signal) => this.#noted(await session.connect(signal), identity),
+      replaceManager: session.replaceManager,
       describe: (description) => ({
         ...description,
         dataPathAddress: node.address,

@@ -1,4 +1,4 @@
-import type { DialedChannel } from '../../../common/ports/rpc.ts';
+import type { DialedChannel, RpcDialer } from '../../../common/ports/rpc.ts';
 import type { NodeConnection } from '../../../common/ports/streams.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -12,7 +12,11 @@ import type { SimClock } from '../runner/sim-clock.ts';
 import type { SimNode } from '../machines/sim-node.ts';
 import { overLink } from './stream-link.ts';
 import type { Ways } from './ways.ts';
-import { rpcKeepAliveAnswerMs, rpcKeepAliveMs } from '../../../common/platform/grpc/options.ts';
+import {
+  rpcKeepAliveAnswerMs,
+  rpcKeepAliveMs,
+  rpcPatientKeepAliveMs,
+} from '../../../common/platform/grpc/options.ts';
 
 /** One end of a simulated connection: a daemon and the machine that it runs on. */
 export interface End {
@@ -41,10 +45,7 @@ export interface ConnectionsParts {
   readonly spawn: (name: string, job: () => Promise<void>) => void;
 }
 
-/**
- * How long an unresponsive connection lasts before the keepalive ping times out, in milliseconds.
- */
-const silentMsMax = rpcKeepAliveMs + rpcKeepAliveAnswerMs;
+type Target = Parameters<RpcDialer['dial']>[0];
 
 /** The connections between daemons and the cluster services of managers. */
 export class Connections {
@@ -59,10 +60,7 @@ export class Connections {
    * Returns an RPC channel to a manager that connects on first use, and reconnects after its
    * connection is lost.
    */
-  dial(
-    client: End,
-    target: { readonly nodeId: string | undefined; readonly address: string },
-  ): DialedChannel {
+  dial(client: End, target: Target): DialedChannel {
     let connecting: Promise<Connection> | undefined;
     let isClosed = false;
     const connect = async (): Promise<Connection> => {
@@ -131,10 +129,7 @@ export class Connections {
     });
   }
 
-  async #connect(
-    client: End,
-    { nodeId, address }: { readonly nodeId: string | undefined; readonly address: string },
-  ): Promise<Connection> {
+  async #connect(client: End, { nodeId, address, isPatient = false }: Target): Promise<Connection> {
     const { ways, nodes } = this.#parts;
     const node = nodes().find((one) => `${one.address}:2377` === address);
     if (node === undefined || !(await this.#reaches(client.node, node))) {
@@ -164,7 +159,7 @@ export class Connections {
     const lost = new AbortController();
     const connection: Connection = { channel, client, server, listener, link, lost };
     this.#open.add(connection);
-    this.#parts.spawn('pings', () => this.#watch(connection));
+    this.#parts.spawn('pings', () => this.#watch(connection, isPatient));
     return connection;
   }
 
@@ -184,11 +179,14 @@ export class Connections {
   }
 
   /** Simulates keepalive pings, and drops the connection once they go unanswered for too long. */
-  async #watch(connection: Connection): Promise<void> {
+  async #watch(connection: Connection, isPatient: boolean): Promise<void> {
     const { clock } = this.#parts;
+    const [idleMs, answerMs] = isPatient
+      ? [rpcPatientKeepAliveMs, rpcPatientKeepAliveMs]
+      : [rpcKeepAliveMs, rpcKeepAliveAnswerMs];
     let silentMs = 0;
-    while (!connection.lost.signal.aborted && silentMs < silentMsMax) {
-      const periodMs = silentMs === 0 ? rpcKeepAliveMs : rpcKeepAliveAnswerMs;
+    while (!connection.lost.signal.aborted && silentMs < idleMs + answerMs) {
+      const periodMs = silentMs === 0 ? idleMs : answerMs;
       await clock.sleep(periodMs, new AbortController().signal);
       silentMs = this.#answers(connection) ? 0 : silentMs + periodMs;
     }

@@ -25,7 +25,7 @@ let isServing: boolean;
 let dialed: string[];
 let closed: string[];
 /** The managers that refuse or stay silent. All other managers accept the node. */
-let answers: Map<string, 'refuses' | 'is silent'>;
+let answers: Map<string, 'refuses' | 'is silent' | 'is slow'>;
 /** The cluster incarnation that each manager serves; 2 for managers that are not listed. */
 let incarnations: Map<string, number>;
 
@@ -84,7 +84,8 @@ function channelTo(address: string): DialedChannel {
     unary: async (_method: unknown, _request: unknown, { signal }: { signal: AbortSignal }) => {
       const answer = answers.get(address);
       if (answer === 'is silent') await clock.sleep(limits.rpcConnectMs, signal);
-      if (answer !== undefined) throw new ShoalError('unavailable', `${address} ${answer}`);
+      if (answer === 'is slow') await clock.sleep(10_000, signal);
+      else if (answer !== undefined) throw new ShoalError('unavailable', `${address} ${answer}`);
       const clusterIncarnation = incarnations.get(address) ?? 2;
       return await awaitSignal(Promise.resolve(newReadyResponse({ clusterIncarnation })), signal);
     },
@@ -168,6 +169,53 @@ describe('a worker', () => {
     await to.connect(never);
     await to.connect(never);
     expect(dialed).toEqual(['m2:2377', 'm2:2377']);
+  });
+});
+
+describe('a slow manager', () => {
+  test('is dialed once, and taken when it answers some rounds later', async () => {
+    await using to = ways('m2');
+    answers.set('m2:2377', 'is slow');
+    const outcomes: string[] = [];
+    while (outcomes.length < 4) {
+      const connecting = codeOf(to.connect(never));
+      await clock.advance(limits.rpcConnectMs);
+      outcomes.push(await connecting);
+    }
+    expect(outcomes).toEqual(['unavailable', 'unavailable', 'unavailable', 'connected']);
+    expect([dialed, closed]).toEqual([['m2:2377'], []]);
+  });
+
+  test('is left only once another one is ready, whose channel the next session uses', async () => {
+    await using to = ways('m2', 'm3');
+    answers.set('m3:2377', 'refuses');
+    const first = await to.connect(never);
+    answers.set('m2:2377', 'is slow');
+    const replacing = to.replace(never);
+    await clock.advance(2500);
+    expect(closed).not.toContain('m2:2377');
+    answers.delete('m3:2377');
+    await clock.advance(5000);
+    await replacing;
+    dialed = [];
+    expect(await to.connect(never)).not.toBe(first);
+    expect(dialed).toEqual([]);
+    expect(closed.filter((address) => address === 'm2:2377')).toHaveLength(2);
+  });
+
+  test('is kept when it answers before another one does', async () => {
+    await using to = ways('m2', 'm3');
+    answers.set('m3:2377', 'is slow');
+    const connecting = to.connect(never);
+    await clock.advance(limits.rpcConnectMs);
+    await connecting;
+    closed = [];
+    const answered = new AbortController();
+    const replacing = to.replace(answered.signal);
+    await clock.advance(1000);
+    answered.abort(new Error('answered'));
+    await expect(replacing).rejects.toThrow('answered');
+    expect(closed).toEqual(['m3:2377']);
   });
 });
 

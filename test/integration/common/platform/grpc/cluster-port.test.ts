@@ -431,12 +431,20 @@ describe('what is no call', () => {
     await expectNobodyButGood();
   });
 
-  test.each([joinServername, serverId as string])(
-    'half of a handshake with %s is hung up on in time',
-    async (servername) => {
-      expect(await hungUp(await greetingFor(servername))).toBeLessThan(
-        2 * limits.tlsHandshakeMs + 1000,
-      );
+  test('half of a handshake with the join endpoint is hung up on in time', async () => {
+    expect(await hungUp(await greetingFor(joinServername))).toBeLessThan(
+      2 * limits.tlsHandshakeMs + 1000,
+    );
+    await expectNobodyButGood();
+  });
+
+  test(
+    'half of a handshake of a member gets longer, and is hung up on too',
+    { tags: ['long'] },
+    async () => {
+      const tookMs = await hungUp(await greetingFor(serverId));
+      expect(tookMs).toBeGreaterThan(limits.rpcHandshakeMs - 100);
+      expect(tookMs).toBeLessThan(limits.rpcHandshakeMs + 4000);
       await expectNobodyButGood();
     },
   );
@@ -516,7 +524,9 @@ test('a node without a certificate that says no more, or no end of things, is hu
   });
   for (const end of [idle, busy]) end.on('error', () => undefined);
   const begun = performance.now();
-  const pings = setInterval(() => busy.ping(() => undefined), 500);
+  const pings = setInterval(() => {
+    if (!busy.destroyed) busy.ping(() => undefined);
+  }, 500);
   await Promise.all([once(idle.resume(), 'close'), once(busy, 'close')]);
   clearInterval(pings);
   expect(performance.now() - begun).toBeGreaterThan(limits.rpcJoiningMs - 100);

@@ -1,4 +1,5 @@
 // Shows over real sockets that a connection attempt which gets no answer is closed and made again.
+import { limits } from '../../../../../common/pure/limits.ts';
 import { spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { createServer, type AddressInfo, type Socket } from 'node:net';
@@ -42,6 +43,25 @@ test('a stalled attempt is closed and repeated, also in TLS and on a closed clie
 
   expect(await ready).toBeUndefined();
   await expect.poll(() => plain.sockets[0].closed).toBe(true);
+});
+
+test('a handshake that the server starts late may finish', async () => {
+  const injector = new Server().createConnectionInjector(ServerCredentials.createInsecure());
+  let accepted = 0;
+  const acceptor = createServer((socket) => {
+    accepted += 1;
+    setTimeout(() => injector.injectConnection(socket), limits.rpcConnectMs + 1000);
+  });
+  await once(acceptor.listen(0, '127.0.0.1'), 'listening');
+  const place = `127.0.0.1:${String((acceptor.address() as AddressInfo).port)}`;
+  const client = openClient(place, credentials.createInsecure(), {}, limits.rpcHandshakeMs);
+  onTestFinished(() => {
+    client.close();
+    injector.destroy();
+    acceptor.close();
+  });
+  expect(await new Promise((resolve) => client.waitForReady(Infinity, resolve))).toBeUndefined();
+  expect(accepted).toBe(1);
 });
 
 test('a client opens while grpc-js traces', () => {

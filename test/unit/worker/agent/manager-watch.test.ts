@@ -1,0 +1,52 @@
+// Shows on virtual time when a late answer makes the agent look for another manager.
+import { expect, test } from 'vitest';
+import { leastPatienceMs, ManagerWatch } from '../../../../worker/agent/manager-watch.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+
+const never = new AbortController().signal;
+
+/** @param stallMs how late the first timer of the watch fires */
+function newRig(stallMs = 0) {
+  const clock = new VirtualClock();
+  const stalls = [stallMs];
+  let searches = 0;
+  const watch = new ManagerWatch({
+    clock: {
+      nowMs: () => clock.nowMs(),
+      wallMs: () => clock.wallMs(),
+      sleep: (durationMs, signal) => clock.sleep(durationMs + (stalls.pop() ?? 0), signal),
+    },
+    replaceManager: async (signal) => {
+      searches += 1;
+      await clock.sleep(60_000, signal);
+    },
+  });
+  /** Returns true if an answer that takes `tookMs` starts a search. */
+  const isOverdue = async (tookMs: number, hasChoice = true): Promise<boolean> => {
+    const before = searches;
+    const waiting = watch.wait(clock.sleep(tookMs, never), { periodMs: 5000, hasChoice });
+    await clock.advance(tookMs);
+    await waiting;
+    return searches > before;
+  };
+  return { clock, isOverdue };
+}
+
+test('the patience grows with slow answers, up to a heartbeat period, and shrinks again', async () => {
+  const { clock, isOverdue } = newRig();
+  expect(await isOverdue(leastPatienceMs + 100)).toBe(true);
+  expect(await isOverdue(3000)).toBe(false);
+  expect(await isOverdue(4900)).toBe(false);
+  expect(await isOverdue(5100)).toBe(true);
+  await clock.advance(180_000);
+  expect(await isOverdue(leastPatienceMs + 100)).toBe(true);
+});
+
+test('a sole manager gets a whole heartbeat period', async () => {
+  expect(await newRig().isOverdue(4900, false)).toBe(false);
+  expect(await newRig().isOverdue(5100, false)).toBe(true);
+});
+
+test('a stall of the node itself does not count against the manager', async () => {
+  expect(await newRig(10_000).isOverdue(10_600)).toBe(false);
+});

@@ -1,0 +1,73 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { sleepAwake } from '../../common/run/awake-sleep.ts';
+
+/** The least time that a manager gets to answer, in milliseconds. */
+export const leastPatienceMs = 1500;
+/** The time after which a slow answer counts half, in milliseconds. */
+const halfLifeMs = 60_000;
+
+export interface ManagerWatchParts {
+  readonly clock: Clock;
+  /**
+   * Looks for a manager that answers, until `signal` aborts. If it finds one, it closes the
+   * session's channel, and the next session opens there.
+   */
+  readonly replaceManager?: ((signal: AbortSignal) => Promise<void>) | undefined;
+}
+
+/**
+ * Times the manager's answers, and looks for another manager while one is overdue. The session goes
+ * on meanwhile, because a slow manager is better than none, and a reconnect would add to its load.
+ */
+export class ManagerWatch {
+  readonly #parts: ManagerWatchParts;
+  #slowest = { tookMs: 0, atMs: 0 };
+
+  constructor(parts: ManagerWatchParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Waits for `answer`. It is overdue after twice the time of the slowest recent one, and at the
+   * latest after one heartbeat period, which leaves one of the node's three for the move.
+   * @param hasChoice false if the cluster has one manager. Only a new connection can help then.
+   */
+  async wait<Answer>(
+    answer: Promise<Answer>,
+    { periodMs, hasChoice }: { readonly periodMs: number; readonly hasChoice: boolean },
+  ): Promise<Answer> {
+    const { clock } = this.#parts;
+    const askedAtMs = clock.nowMs();
+    const usualMs = hasChoice ? Math.max(leastPatienceMs, 2 * this.#slowestMs()) : Infinity;
+    const patienceMs = Math.min(usualMs, periodMs, limits.heartbeatPeriodMs);
+    const answered = new AbortController();
+    const replacing = this.#replaceAfter(patienceMs, answered.signal);
+    try {
+      const result = await Promise.race([answer, replacing.then(() => answer)]);
+      const atMs = clock.nowMs();
+      const tookMs = Math.min(atMs - askedAtMs, limits.heartbeatPeriodMs);
+      if (tookMs > this.#slowestMs()) this.#slowest = { tookMs, atMs };
+      return result;
+    } finally {
+      answered.abort(waitIsOver);
+      await replacing;
+    }
+  }
+
+  #slowestMs(): number {
+    const { tookMs, atMs } = this.#slowest;
+    return tookMs && tookMs / 2 ** ((this.#parts.clock.nowMs() - atMs) / halfLifeMs);
+  }
+
+  async #replaceAfter(patienceMs: number, signal: AbortSignal): Promise<void> {
+    try {
+      await sleepAwake(this.#parts.clock, patienceMs, signal);
+      await this.#parts.replaceManager?.(signal);
+    } catch (error) {
+      if (!signal.aborted) throw error;
+    }
+  }
+}
+
+const waitIsOver = new Error('the wait for the answer is over');
