@@ -145,18 +145,33 @@ test.each(seeds)(
   },
 );
 
-test.each(seeds)('managers that stall together keep their sessions (seed %i)', async (seed) => {
-  const seen = await simulate(seed, async (world, workers) => {
+test.each(seeds)('managers that stall together lose no session (seed %i)', async (seed) => {
+  const seen = await simulate(seed, async (world) => {
     const managers = world.nodes.slice(0, shape.managers);
-    const before = containers(world.nodes);
-    for (let round = 0; round < 6; round += 1) {
+    const sessions = () => world.nodes.flatMap(({ sessionIds }) => sessionIds);
+    const before = sessions();
+    for (const stallMs of [4000, 8000, 4000, 20_000, 8000]) {
       for (const { daemon } of managers) daemon.pause();
-      await world.sleep(4000);
+      await world.sleep(stallMs);
       for (const { daemon } of managers) daemon.resume();
       await world.sleep(2000);
     }
-    expect(containers(world.nodes)).toEqual(before);
+    expect(sessions()).toEqual(before);
   });
-  console.log([...seen].filter((s) => s.includes('sess')));
   expect(seen).not.toContain('node marked down');
 });
+
+test.each(seeds)(
+  'the nodes of a frozen manager move on, and it is down after 30 s (seed %i)',
+  async (seed) => {
+    await simulate(seed, async (world) => {
+      const { leader } = world;
+      leader.daemon.pause();
+      await world.sleep(24_000);
+      expect(world.nodes.filter((node) => isDown(world, node))).toEqual([]);
+      await world.sleep(12_000);
+      expect(world.nodes.filter((node) => isDown(world, node))).toEqual([leader]);
+      leader.daemon.resume();
+    });
+  },
+);
