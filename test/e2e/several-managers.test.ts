@@ -2,6 +2,7 @@
  * A swarm of three managers and a worker on four hosts, as people use it: through the stock command on any manager, while managers are
  * killed, frozen, cut off, fill their disks and restart. A client outside keeps its own record of what was acknowledged.
  */
+import { slowManagerSteps } from './lib/slow-manager-steps.ts';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 
@@ -106,6 +107,10 @@ describe('placement', { timeout: minuteMs }, () => {
     await swarm.join(bed.host(4), 'worker', bed.host(1));
     await swarm.settled();
   });
+});
+
+describe('short of CPU', () => {
+  slowManagerSteps(() => ({ bed, swarm }));
 });
 
 describe('every manager', () => {

@@ -1,3 +1,4 @@
+import { limitCpu } from './cpu-limit.ts';
 import { mkdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -55,6 +56,7 @@ export class Host {
   readonly node: ShoalNode;
   readonly #network: Network;
   readonly #client: DockerClient;
+  readonly #cgroup: string;
   #isPaused = false;
 
   private constructor(place: HostPlace, engine: Dockerd, node: ShoalNode) {
@@ -65,6 +67,7 @@ export class Host {
     this.node = node;
     this.#network = place.network;
     this.#client = place.client;
+    this.#cgroup = place.cgroup;
   }
 
   /** Starts the engine and waits until it answers; the Shoal daemon is not started. */
@@ -100,6 +103,12 @@ export class Host {
   /** Ends the Shoal daemon as an operator does. @returns its exit code, or the signal that ended it */
   async stop(): Promise<number | string> {
     return await this.node.end('SIGTERM');
+  }
+
+  /** Holds the Shoal daemon, and the commands that it starts, to `cores` until the result is disposed of. */
+  limitCpu(cores: number): Disposable {
+    if (this.node.pid === 0) throw new Error(`${this.name} has no daemon to limit`);
+    return limitCpu(this.node.pid, `${this.#cgroup}-daemon`, cores);
   }
 
   /** Freezes the Shoal daemon, as heavy swapping or a paused virtual machine would. */

@@ -1,0 +1,81 @@
+/** Steps on three managers and a worker in which a manager's daemon is short of CPU. They leave the swarm as they found it. */
+import { readFileSync } from 'node:fs';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+
+import type { Host } from '../../integration/testbed/host.ts';
+import type { Swarm } from '../../integration/testbed/swarm.ts';
+import type { Testbed } from '../../integration/testbed/testbed.ts';
+
+const heldMs = 120_000;
+const options = { timeout: 2 * heldMs };
+const patiently = { timeout: 60_000, interval: 250 };
+
+export function slowManagerSteps(cluster: () => { bed: Testbed; swarm: Swarm }): void {
+  const docker = async (line: string): Promise<string> =>
+    await cluster()
+      .bed.host(1)
+      .mustDocker(...line.split(' '));
+  const tasks = async () => {
+    const filters = encodeURIComponent('{"service":["steady"]}');
+    return JSON.parse((await cluster().bed.host(1).api('GET', `/tasks?filters=${filters}`)).text);
+  };
+  const running = async () => (await tasks()).filter(({ Status }) => Status.State === 'running');
+  const countInLogs = (message: string): number[] =>
+    cluster().bed.hosts.map(
+      ({ node }) => readFileSync(node.logPath, 'utf8').split(message).length - 1,
+    );
+
+  /** Holds the daemon of `host` to 5 % of a core. Returns how many sessions each host lost. */
+  async function expectNoAlarm(host: Host): Promise<number[]> {
+    const ids = async () => (await tasks()).map(({ ID }) => ID).toSorted();
+    const [before, downs] = [await ids(), countInLogs('node is down')];
+    const ended = countInLogs('session ended');
+    {
+      using _ = host.limitCpu(0.05);
+      await sleep(heldMs);
+    }
+    await sleep(5000);
+    expect(countInLogs('node is down')).toEqual(downs);
+    expect(await ids()).toEqual(before);
+    const lost = countInLogs('session ended').map((count, index) => count - ended[index]);
+    console.log(`${host.name} was short of CPU. Sessions that ended, by host: ${lost.join(' ')}.`);
+    return lost;
+  }
+
+  test('a leader with 5 % of a core gets no node marked down', options, async () => {
+    const { bed, swarm } = cluster();
+    await docker(
+      `service create -q --name steady --replicas 4 -p 8090:80 --stop-grace-period 1s ${bed.image}`,
+    );
+    await expectNoAlarm(await swarm.agreedLeader());
+  });
+
+  test('a sole manager with 5 % of a core keeps every session', options, async () => {
+    await docker('node demote n2 n3');
+    const managers = async () => (await docker('node ls --format {{.ManagerStatus}}')).trim();
+    await expect.poll(managers, patiently).toBe('Leader');
+    // The demoted nodes open new sessions.
+    await sleep(5000);
+    expect(await expectNoAlarm(cluster().bed.host(1))).toEqual([0, 0, 0, 0]);
+  });
+
+  test('the replica behind a pulled cable still runs elsewhere within 7 s', options, async () => {
+    const { bed, swarm } = cluster();
+    const old = new Set((await tasks()).map(({ ID }) => ID));
+    const replacement = async () => (await running()).find(({ ID }) => !old.has(ID));
+    await bed.host(4).cutOff();
+    const cutMs = Date.now();
+    try {
+      await expect.poll(replacement, patiently).toBeDefined();
+      const tookMs = Date.parse((await replacement()).Status.Timestamp) - cutMs;
+      console.log(`The replacement ran after ${tookMs} ms.`);
+      expect(tookMs).toBeLessThan(7000);
+    } finally {
+      await bed.host(4).heal();
+      await docker('service rm steady');
+      await docker('node promote n2 n3');
+      await swarm.settled();
+    }
+  });
+}

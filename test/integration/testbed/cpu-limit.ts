@@ -1,0 +1,16 @@
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** The kernel's default period of a CPU quota, in microseconds. */
+const periodUs = 100_000;
+
+/** Moves a process into the control group `name`, whose quota is `cores` until the result is disposed of. */
+export function limitCpu(pid: number, name: string, cores: number): Disposable {
+  const isV1 = existsSync('/sys/fs/cgroup/cpu/cpu.cfs_quota_us');
+  const folder = join(isV1 ? '/sys/fs/cgroup/cpu' : '/sys/fs/cgroup', name);
+  const quota = join(folder, isV1 ? 'cpu.cfs_quota_us' : 'cpu.max');
+  mkdirSync(folder, { recursive: true });
+  writeFileSync(quota, String(Math.round(cores * periodUs)));
+  writeFileSync(join(folder, 'cgroup.procs'), String(pid));
+  return { [Symbol.dispose]: () => writeFileSync(quota, isV1 ? '-1' : 'max') };
+}
