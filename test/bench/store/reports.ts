@@ -20,14 +20,13 @@ import { median } from '../cost.ts';
 import { apply } from './waiting.ts';
 import { entry } from './workload.ts';
 
-const [services = 1000, nodes = 500] = process.argv.slice(2).map(Number);
 const replicas = 10;
 const rounds = 5;
 const idOf = (kind: string, n: number) => `${kind}${String(n).padStart(24, '0')}`;
 const cpuMs = () => Object.values(process.threadCpuUsage()).reduce((a, b) => a + b) / 1000;
 
 /** A tenth of the nodes is empty, and a tenth of the services has tasks that no node takes. */
-function cluster(): Store {
+function cluster(services: number, nodes: number): Store {
   const store = new Store();
   const create = (kind, ...values) =>
     apply(store, entry({ ops: values.map((value) => createOp({ kind, value })) }));
@@ -85,45 +84,56 @@ async function measure(name: string, work: () => Promise<unknown>, textOf = JSON
     `${name}: ${median(totals)} ms, longest slice ${median(longests)} ms of ${longests.join(', ')}; ` +
       `${Math.round(text.length / 1000)} kB, digest ${digest}`,
   );
+  return text;
 }
 
-const clock = new NodeClock();
-const { view } = cluster();
-const proposer = {
-  view,
-  barrier: () => Promise.resolve(),
-  onLeadership: (notify) => {
-    notify({ term: 1, leader: 1, self: true });
-    return () => undefined;
-  },
-};
-const parts = {
-  proposer,
-  ca: { clock },
-  leaderNodeId: () => '',
-  isReachable: () => true,
-  wallMs: () => view.clusterMs + 3_600_000,
-};
-const problems = new ProblemControl(parts);
-const metrics = new PrometheusMetrics();
-using _manager = new ManagerMetrics({
-  metrics,
-  proposer,
-  problems: () => problems.ofLeader(),
-  voters: () => [],
-});
-await using listener = new MetricsListener(clock, [], metrics);
-const url = `http://127.0.0.1:${await listener.listen('127.0.0.1', 0)}/metrics`;
-const scrape = () => new Promise((resolve) => get(url, (response) => resolve(response.toArray())));
-const context = { signal: new AbortController().signal };
+export async function measureReports(services: number, nodes: number) {
+  const clock = new NodeClock();
+  const { view } = cluster(services, nodes);
+  const proposer = {
+    view,
+    barrier: () => Promise.resolve(),
+    onLeadership: (notify) => {
+      notify({ term: 1, leader: 1, self: true });
+      return () => undefined;
+    },
+  };
+  const parts = {
+    proposer,
+    ca: { clock },
+    leaderNodeId: () => '',
+    isReachable: () => true,
+    wallMs: () => view.clusterMs + 3_600_000,
+  };
+  const problems = new ProblemControl(parts);
+  const metrics = new PrometheusMetrics();
+  using _manager = new ManagerMetrics({
+    metrics,
+    proposer,
+    problems: () => problems.ofLeader(),
+    voters: () => [],
+  });
+  await using listener = new MetricsListener(clock, [], metrics);
+  const url = `http://127.0.0.1:${await listener.listen('127.0.0.1', 0)}/metrics`;
+  const scrape = () =>
+    new Promise((resolve) => get(url, (response) => resolve(response.toArray())));
+  const context = { signal: new AbortController().signal };
 
-await measure('scrape', scrape, (chunks) =>
-  Buffer.concat(chunks)
-    .toString()
-    .match(/^shoal_.*\n/gm)
-    .toSorted()
-    .join(''),
-);
-await measure('problems', () => problems.list(context));
-await measure('rebalance plan', () => new MoveControl(parts).planRebalance(context, []));
-console.log(`load average ${loadavg()[0]?.toFixed(1)}`);
+  return {
+    scrape: await measure('scrape', scrape, (chunks) =>
+      Buffer.concat(chunks)
+        .toString()
+        .match(/^shoal_.*\n/gm)
+        .toSorted()
+        .join(''),
+    ),
+    problems: await measure('problems', () => problems.list(context)),
+    plan: await measure('rebalance plan', () => new MoveControl(parts).planRebalance(context, [])),
+  };
+}
+
+if (import.meta.main) {
+  const [services = 1000, nodes = 500] = process.argv.slice(2).map(Number);
+  await measureReports(services, nodes);
+  console.log(`load average ${loadavg()[0]?.toFixed(1)}`);
+}
