@@ -2,7 +2,8 @@ import type { EngineClient } from '../../../common/platform/engine/client.ts';
 import type { ContainerCreateBody } from '../../../common/ports/engine-api.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { testImage } from '../../integration/lib/test-image.ts';
-import { inTurns, subnet, untilGone, updateParallelism, type Side } from './side.ts';
+import { inTurns } from '../../lib/in-turns.ts';
+import { subnet, untilGone, updateParallelism, type Side } from './side.ts';
 
 const network = 'straight';
 const label = 'bench.number';

@@ -1,13 +1,14 @@
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { EngineClient } from '../../../common/platform/engine/client.ts';
-import { callSocket, member } from '../../../deploy/quickstart/socket-http.ts';
+import { member } from '../../../deploy/quickstart/socket-http.ts';
 import { testImage } from '../../integration/lib/test-image.ts';
+import { callApi } from '../cluster-api.ts';
 import { targetPort, untilGone, updateParallelism, type Side } from './side.ts';
 
 const pollMs = 50;
 const limitMs = 600_000;
 const publishedPort = 8080;
-const path = '/v1.41/services';
+const path = '/services';
 
 /**
  * A benchmark contender that runs one service with a published port, through the API that swarm
@@ -78,14 +79,6 @@ export class Cluster implements Side {
   }
 
   async #call(method: 'GET' | 'POST' | 'DELETE', at: string, json?: unknown): Promise<unknown> {
-    const { status, text } = await callSocket({
-      socketPath: this.#socketPath,
-      method,
-      path: at,
-      limitMs: 120_000,
-      ...(json === undefined ? {} : { body: Buffer.from(JSON.stringify(json)) }),
-    });
-    if (status >= 300) throw new Error(`${this.name}: ${method} ${at}: ${text}`);
-    return text === '' ? undefined : (JSON.parse(text) as unknown);
+    return await callApi(this.#socketPath, method, at, json);
   }
 }

@@ -20,19 +20,6 @@ export const updateParallelism = 8;
 export const targetPort = 80;
 export const subnet = { base: '10.77.0', prefix: 24 };
 
-/** Runs `job` for each item, `width` at a time, in order. */
-export async function inTurns<T>(
-  items: readonly T[],
-  width: number,
-  job: (item: T) => Promise<void>,
-): Promise<void> {
-  const waiting = items.values();
-  const work = async (): Promise<void> => {
-    for (const item of waiting) await job(item);
-  };
-  await Promise.all(Array.from({ length: width }, work));
-}
-
 const lookMs = 50;
 
 /**

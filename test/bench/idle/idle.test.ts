@@ -7,10 +7,11 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { callSocket, member } from '../../../deploy/quickstart/socket-http.ts';
+import { member } from '../../../deploy/quickstart/socket-http.ts';
 import { ShoalNode } from '../../e2e/lib/shoal-node.ts';
 import { startDockerd, type Dockerd } from '../../integration/lib/dockerd.ts';
 import { loadTestImage, testImage } from '../../integration/lib/test-image.ts';
+import { callApi } from '../cluster-api.ts';
 import { cpuMicros, pssKb } from '../cost.ts';
 import { WaitingClients } from './waiting-clients.ts';
 
@@ -121,13 +122,5 @@ async function allRunning(count: number): Promise<void> {
 }
 
 async function call(method: string, path: string, json?: unknown): Promise<unknown> {
-  const { status, text } = await callSocket({
-    socketPath: node.socketPath,
-    method,
-    path: `/v1.41${path}`,
-    limitMs: 60_000,
-    ...(json === undefined ? {} : { body: Buffer.from(JSON.stringify(json)) }),
-  });
-  if (status >= 300) throw new Error(`${method} ${path}: ${text}`);
-  return text === '' ? undefined : (JSON.parse(text) as unknown);
+  return await callApi(node.socketPath, method, path, json);
 }

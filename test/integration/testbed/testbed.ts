@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { findDockerClients, outputOf, runCommand } from '../../e2e/lib/clients.ts';
+import { inTurns } from '../../lib/in-turns.ts';
 import { Registry } from '../lib/registry.ts';
 import { loadTestImage, testImage } from '../lib/test-image.ts';
 import { Host } from './host.ts';
@@ -9,6 +10,8 @@ import { cgroupOf, makeTestbedFolder, removeLeftovers, removeTestbed } from './l
 import { Network, outsideAddress, type Loss } from './network.ts';
 
 const registryAddress = `${outsideAddress}:5000`;
+/** How many engines start at a time. More would miss their deadline on a small machine. */
+const startTurns = 8;
 
 interface TestbedOptions {
   readonly hosts: number;
@@ -110,11 +113,11 @@ export class Testbed implements AsyncDisposable {
       directory: join(this.#directory, 'registry'),
     });
     const numbers = Array.from({ length: hosts }, (_, index) => index + 1);
-    const opened = await Promise.allSettled(
-      numbers.map(async (number) => {
+    try {
+      await inTurns(numbers, startTurns, async (number) => {
         const directory = join(this.#directory, `n${String(number)}`);
         await mkdir(directory);
-        return await Host.open({
+        const host = await Host.open({
           number,
           network: this.#network,
           directory,
@@ -125,11 +128,12 @@ export class Testbed implements AsyncDisposable {
           client,
           diskBytes,
         });
-      }),
-    );
-    this.hosts.push(...opened.flatMap((one) => (one.status === 'fulfilled' ? [one.value] : [])));
-    this.#registry = await registry;
-    for (const one of opened) if (one.status === 'rejected') throw one.reason;
+        this.hosts.push(host);
+      });
+    } finally {
+      this.hosts.sort((a, b) => a.number - b.number);
+      this.#registry = await registry;
+    }
     await this.#pushImage();
     if (withDaemons) await Promise.all(this.hosts.map(async (host) => await host.startDaemon()));
   }

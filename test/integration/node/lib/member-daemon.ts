@@ -106,12 +106,12 @@ export class MemberDaemon implements AsyncDisposable {
   async start(options: Readonly<Record<string, string>> = {}): Promise<void> {
     const flags = {
       '--metrics-addr': '127.0.0.1:0',
+      '--log-level': 'debug',
       ...options,
       '--data-root': this.dataRoot,
-      '--host': `unix://${this.#socketPath}`,
+      '--host': `unix://${this.socketPath}`,
       '--engine': `unix://${this.#dockerd.socketPath}`,
       '--hostname': this.name,
-      '--log-level': 'debug',
     };
     const log = openSync(join(this.directory, 'log'), 'a');
     const daemon = spawn(this.program, ['daemon', ...Object.entries(flags).flat()], {
@@ -157,7 +157,7 @@ export class MemberDaemon implements AsyncDisposable {
       const text = body === undefined ? '' : JSON.stringify(body);
       const headers = body === undefined ? {} : { 'content-type': 'application/json' };
       const asked = request(
-        { socketPath: this.#socketPath, method, path, headers, agent: false },
+        { socketPath: this.socketPath, method, path, headers, agent: false },
         (response) => {
           let answer = '';
           response.setEncoding('utf8').on('data', (piece: string) => (answer += piece));
@@ -181,7 +181,7 @@ export class MemberDaemon implements AsyncDisposable {
 
   /** Runs a `shoal` command against this daemon. */
   async shoal(...args: readonly string[]): Promise<CommandResult> {
-    return await runCommand([program, ...args], { SHOAL_HOST: `unix://${this.#socketPath}` });
+    return await runCommand([program, ...args], { SHOAL_HOST: `unix://${this.socketPath}` });
   }
 
   /** Initialises a swarm. */
@@ -253,7 +253,7 @@ export class MemberDaemon implements AsyncDisposable {
     await rm(this.directory, { recursive: true, force: true });
   }
 
-  get #socketPath(): string {
+  get socketPath(): string {
     return join(this.directory, 'api.sock');
   }
 }
