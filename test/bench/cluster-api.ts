@@ -58,8 +58,14 @@ export async function untilCount(
   }
 }
 
-/** Forms a cluster whose first `managers` nodes are managers, and waits until all nodes are ready. */
-export async function formCluster(nodes: readonly ApiNode[], managers: number): Promise<void> {
+/** The host names of nodes, by node id. */
+export type NodeNames = ReadonlyMap<unknown, unknown>;
+
+/**
+ * Forms a cluster whose first `managers` nodes are managers, and waits until all nodes are ready.
+ * @returns these nodes, without the entries that a failed join has left in the node list
+ */
+export async function formCluster(nodes: readonly ApiNode[], managers: number): Promise<NodeNames> {
   const [first] = nodes;
   if (first === undefined) throw new Error('a cluster needs a node');
   const addresses = (node: ApiNode): object => ({
@@ -79,7 +85,12 @@ export async function formCluster(nodes: readonly ApiNode[], managers: number): 
   };
   await inTurns(nodes.slice(1, managers), 1, joinAs('Manager'));
   await inTurns(nodes.slice(managers), joinTurns, joinAs('Worker'));
-  await untilCount('nodes ready', nodes.length, () => readyNodes(first.socketPath));
+  let names: NodeNames = new Map();
+  await untilCount('nodes ready', nodes.length, async () => {
+    names = await readyNodes(first.socketPath);
+    return names.size;
+  });
+  return names;
 }
 
 /** Joins are not measured, so one that misses its deadline on a busy machine is repeated. */
@@ -95,9 +106,12 @@ async function join(node: ApiNode, request: object): Promise<void> {
   }
 }
 
-export async function readyNodes(socketPath: string): Promise<number> {
+export async function readyNodes(socketPath: string): Promise<NodeNames> {
   const nodes = await listOf(socketPath, '/nodes');
-  return nodes.filter((node) => member(node, 'Status', 'State') === 'ready').length;
+  const ready = nodes.filter((node) => member(node, 'Status', 'State') === 'ready');
+  return new Map(
+    ready.map((node) => [member(node, 'ID'), member(node, 'Description', 'Hostname')]),
+  );
 }
 
 export async function runningTasks(socketPath: string): Promise<number> {

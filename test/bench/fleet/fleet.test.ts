@@ -37,7 +37,7 @@ test(`${String(count)} daemons with ${String(tasks)} tasks lose only their leade
   await using stack = new AsyncDisposableStack();
   const daemons = await startFleet(count, stack);
   const logs = daemons.map(({ directory }) => join(directory, 'log'));
-  await formCluster(daemons, managers);
+  const names = await formCluster(daemons, managers);
   const { socketPath } = daemons[0];
   for (let number = 0; number < services; number += 1) {
     await callApi(socketPath, 'POST', '/services/create', {
@@ -54,10 +54,6 @@ test(`${String(count)} daemons with ${String(tasks)} tasks lose only their leade
     `sessions lost before the kill: ${String((await logEntries(logs, logged.sessionLost)).length)}`,
   );
 
-  const nodes = await listOf(socketPath, '/nodes');
-  const names = new Map(
-    nodes.map((node) => [member(node, 'ID'), member(node, 'Description', 'Hostname')]),
-  );
   const name = await leaderName(socketPath);
   const leader = daemons.find((daemon) => daemon.name === name);
   if (leader === undefined) throw new Error('the cluster has no leader');
@@ -76,7 +72,7 @@ test(`${String(count)} daemons with ${String(tasks)} tasks lose only their leade
 
   await sleep(Math.max(0, killedMs + watchMs - Date.now()));
   const lost = await logEntries(logs, logged.sessionLost, killedMs);
-  const down = await logEntries(logs, logged.nodeDown);
+  const down = (await logEntries(logs, logged.nodeDown)).filter(({ nodeId }) => names.has(nodeId));
   const tasksAfter = await taskStates(socketPath);
   progress(
     `sessions lost since the kill: ${String(lost.length)}, nodes marked down: ${String(down.length)}, ` +
@@ -86,7 +82,7 @@ test(`${String(count)} daemons with ${String(tasks)} tasks lose only their leade
   expect.soft(recoveredMs).toBeLessThanOrEqual(sessionLimitMs);
   expect.soft((await history()).connected).toBe(count);
   expect.soft(down).toEqual([]);
-  expect.soft(await readyNodes(socketPath)).toBe(count);
+  expect.soft(await readyNodes(socketPath)).toEqual(names);
   expect.soft(tasksAfter.length).toBe(tasks);
   expect.soft(tasksAfter.filter((task) => !tasksBefore.includes(task))).toEqual([]);
   expect.soft(containerChanges.length).toBe(0);

@@ -1,4 +1,5 @@
-import { logEntries, logged } from '../daemon-log.ts';
+import type { NodeNames } from '../cluster-api.ts';
+import { logEntries, logged, type LogEntry } from '../daemon-log.ts';
 
 export interface Recovery {
   /** The nodes whose session the kill ended. */
@@ -12,11 +13,10 @@ export interface Recovery {
 /**
  * Replays the sessions in the logs of all daemons. A node may have its session with any manager, so
  * a kill ends only some.
- * @param names the host name of each node id
  */
 export async function recoveryOf(
   logs: readonly string[],
-  names: ReadonlyMap<unknown, unknown>,
+  names: NodeNames,
   killed: string,
   killedMs: number,
 ): Promise<Recovery> {
@@ -25,7 +25,7 @@ export async function recoveryOf(
   const entries = [...lost, ...opened].toSorted((a, b) => a.wallMs - b.wallMs);
   const openings = new Set(opened);
   const managerOf = new Map<unknown, string>();
-  const apply = (entry: (typeof entries)[number]): void => {
+  const apply = (entry: LogEntry): void => {
     if (openings.has(entry)) managerOf.set(names.get(entry.nodeId), entry.node);
     else managerOf.delete(entry.node);
   };

@@ -3,7 +3,8 @@ import { readFile } from 'node:fs/promises';
 import { callSocket, member } from '../../../deploy/quickstart/socket-http.ts';
 import type { Host } from '../../integration/testbed/host.ts';
 import { shoalSwarm, swarmMode, type SwarmKind } from '../../integration/testbed/swarm.ts';
-import { logEntries, logged } from '../daemon-log.ts';
+import type { NodeNames } from '../cluster-api.ts';
+import { logEntries, logged, type LogEntry } from '../daemon-log.ts';
 import type { Part } from './host-cost.ts';
 
 /** An orchestrator, and where it records its false alarms. */
@@ -11,22 +12,23 @@ export interface Contender {
   readonly kind: SwarmKind;
   /** The process that does the orchestrator's work. */
   readonly part: Part;
-  nodesMarkedDown(hosts: readonly Host[]): Promise<number>;
+  nodesMarkedDown(hosts: readonly Host[], names: NodeNames): Promise<number>;
   sessionsLost(hosts: readonly Host[]): Promise<number>;
 }
 
 export const shoal: Contender = {
   kind: shoalSwarm,
   part: 'daemon',
-  nodesMarkedDown: (hosts) => countLogged(hosts, logged.nodeDown),
-  sessionsLost: (hosts) => countLogged(hosts, logged.sessionLost),
+  nodesMarkedDown: async (hosts, names) =>
+    (await entriesOf(hosts, logged.nodeDown)).filter(({ nodeId }) => names.has(nodeId)).length,
+  sessionsLost: async (hosts) => (await entriesOf(hosts, logged.sessionLost)).length,
 };
 
 export const dockerSwarm: Contender = {
   kind: swarmMode,
   part: 'dockerd',
   // The engine logs this only at debug level, but keeps its last 256 events.
-  async nodesMarkedDown([manager]) {
+  async nodesMarkedDown([manager], names) {
     const { status, text } = await callSocket({
       socketPath: manager.engine.socketPath,
       method: 'GET',
@@ -38,8 +40,11 @@ export const dockerSwarm: Contender = {
       .split('\n')
       .filter(Boolean)
       .map((line): unknown => JSON.parse(line));
-    return events.filter((event) => member(event, 'Actor', 'Attributes', 'state.new') === 'down')
-      .length;
+    return events.filter(
+      (event) =>
+        names.has(member(event, 'Actor', 'ID')) &&
+        member(event, 'Actor', 'Attributes', 'state.new') === 'down',
+    ).length;
   },
   async sessionsLost(hosts) {
     const logs = await Promise.all(hosts.map(({ engine }) => readFile(engine.logPath, 'utf8')));
@@ -47,11 +52,7 @@ export const dockerSwarm: Contender = {
   },
 };
 
-async function countLogged(hosts: readonly Host[], message: string): Promise<number> {
-  return (
-    await logEntries(
-      hosts.map(({ node }) => node.logPath),
-      message,
-    )
-  ).length;
+async function entriesOf(hosts: readonly Host[], message: string): Promise<readonly LogEntry[]> {
+  const paths = hosts.map(({ node }) => node.logPath);
+  return await logEntries(paths, message);
 }

@@ -77,7 +77,7 @@ async function measure(contender: Contender, bed: Testbed): Promise<Column> {
   const { hosts } = bed;
   progress(`${kind.name}: forming the cluster`);
   const nodes = hosts.map((host) => ({ socketPath: kind.socketPath(host), address: host.address }));
-  await formCluster(nodes, managers);
+  const names = await formCluster(nodes, managers);
   const [{ socketPath }] = nodes;
   const lostInJoins = await contender.sessionsLost(hosts);
   await callApi(socketPath, 'POST', '/networks/create', { Name: 'back', Driver: 'overlay' });
@@ -96,7 +96,7 @@ async function measure(contender: Contender, bed: Testbed): Promise<Column> {
   const costs = await costsOf(hosts, watchMs);
   const column = {
     'the service runs everywhere after': `${seconds} s`,
-    'healthy nodes marked down': await contender.nodesMarkedDown(hosts),
+    'healthy nodes marked down': await contender.nodesMarkedDown(hosts, names),
     'lost sessions': (await contender.sessionsLost(hosts)) - lostInJoins,
     'tasks replaced': (await listOf(socketPath, '/tasks')).length - hosts.length,
     ...costRows(contender, costs, await leaderName(socketPath)),
