@@ -9,6 +9,7 @@ import { nodeCallsHandlers } from '../proto/rpc/calls.ts';
 import { dispatcherHandlers } from '../proto/rpc/dispatcher.ts';
 import { imageDirectoryHandlers } from '../proto/rpc/images.ts';
 import { logBrokerHandlers } from '../proto/rpc/logs.ts';
+import { trafficHandlers } from '../proto/rpc/traffic.ts';
 import { takeBackup } from './backup/take.ts';
 import { JoinService } from './ca/join-service.ts';
 import { UnlockKeySync } from './ca/unlock-key.ts';
@@ -20,6 +21,7 @@ import { imageUsers } from './controlapi/services/image.ts';
 import { ReleaseDecider } from './controlapi/stacks/release-decider.ts';
 import { standardDeciders } from './deciders.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
+import { TrafficExchange } from './dispatcher/traffic-exchange.ts';
 import { RouteCertificates } from './https/route-certificates.ts';
 import { LogBroker } from './logbroker/log-broker.ts';
 import { ControlLoop } from './loop/control-loop.ts';
@@ -65,6 +67,7 @@ export class Components {
   readonly store: Store = new Store();
   readonly proposer: Proposer;
   readonly dispatcher: Dispatcher;
+  readonly #traffic: TrafficExchange;
   readonly logs: LogBroker;
   readonly #ids: Random;
   readonly others: PeerManagers;
@@ -94,6 +97,7 @@ export class Components {
       },
     });
     this.dispatcher = this.#newDispatcher();
+    this.#traffic = this.#newTrafficExchange();
     this.logs = this.#newLogBroker();
     this.membership = this.#newMembership();
     const calls = this.#newCallBroker();
@@ -108,17 +112,10 @@ export class Components {
       ...nodeCallsHandlers(calls),
       ...this.#fileHandlers(),
       ...dispatcherHandlers(this.dispatcher),
+      ...trafficHandlers(this.#traffic),
       ...logBrokerHandlers(this.logs),
       ...this.#attachmentHandlers(),
-      ...clusterHandlers({
-        proposer: this.proposer,
-        appliedIndex: () => this.store.applied.index,
-        joining: this.#newJoining(),
-        observe: (call) => this.dispatcher.observe(call),
-        compare: (call) => this.#consistencyCheck.tell(call.signal),
-        logs: this.logs,
-        isManager: (nodeId) => this.view.node(nodeId)?.lifecycle.role === NodeRole.manager,
-      }),
+      ...this.#clusterHandlers(),
     ];
     this.unlockKey = this.#newUnlockKeySync();
     this.api = new ControlApi({
@@ -126,6 +123,7 @@ export class Components {
       unlockKey: this.unlockKey,
       certificates: this.certificates,
       treeKeeper: this.trees,
+      failingRoutes: () => this.#traffic.failingRoutes(),
       proposer: this.proposer,
       logs: this.logs,
       calls,
@@ -182,6 +180,18 @@ export class Components {
     ];
   }
 
+  #clusterHandlers(): readonly RpcHandler[] {
+    return clusterHandlers({
+      proposer: this.proposer,
+      appliedIndex: () => this.store.applied.index,
+      joining: this.#newJoining(),
+      observe: (call) => this.dispatcher.observe(call),
+      compare: (call) => this.#consistencyCheck.tell(call.signal),
+      logs: this.logs,
+      isManager: (nodeId) => this.view.node(nodeId)?.lifecycle.role === NodeRole.manager,
+    });
+  }
+
   #attachmentHandlers(): readonly RpcHandler[] {
     return attachmentHandlers({
       proposer: this.proposer,
@@ -228,6 +238,14 @@ export class Components {
       log,
       newSessionId,
       newSetId: this.newSetId,
+    });
+  }
+
+  #newTrafficExchange(): TrafficExchange {
+    return new TrafficExchange({
+      view: () => this.view,
+      clock: this.#parts.clock,
+      sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
     });
   }
 
@@ -299,6 +317,7 @@ export class Components {
       },
       follow: (managerId, observations) => this.dispatcher.follow(managerId, observations),
       compare: (managerId, checks) => this.#consistencyCheck.follow(managerId, checks),
+      followTraffic: (channel, signal) => this.#traffic.follow(channel, signal),
       spawn: this.#lifecycle.spawn,
     });
   }
@@ -368,6 +387,7 @@ export class Components {
       proposer: this.proposer,
       pendingView: () => new PendingView(this.store),
       watch: (wake) => this.store.watch(undefined, wake),
+      watchTraffic: (handler) => this.#traffic.watch(handler),
       turn,
       clock,
       random: random.fork('loop'),

@@ -26,6 +26,7 @@ import { CertificateFollower } from './agent/certificate-follower.ts';
 import { IngressPorts } from './agent/ingress-ports.ts';
 import { StreamServer } from './agent/stream-server.ts';
 import { TaskSecrets } from './agent/task-secrets.ts';
+import { trafficReporter } from './agent/traffic-reporter.ts';
 import { NodeAttachments } from './attachments/node-attachments.ts';
 import { StoppedAttachments } from './attachments/stopped-attachments.ts';
 import { DockerExecutor, type DockerExecutorParts } from './executor/docker/docker-executor.ts';
@@ -65,6 +66,7 @@ const capabilities = [
   Capability.images,
   Capability.imageStores,
   Capability.compose,
+  Capability.traffic,
 ];
 
 export interface WorkerParts extends VolumePorts {
@@ -228,9 +230,10 @@ function newSessionServers(
   parts: WorkerParts,
   ports: IngressPorts,
   { streams, pushed, volumes }: Servers,
-): Pick<AgentParts, 'calls' | 'certificates' | 'heldImages'> {
+): Pick<AgentParts, 'calls' | 'certificates' | 'heldImages' | 'traffic'> {
   const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
-  if (callHandlers === undefined) return {};
+  const traffic = trafficReporter(publishedPorts, clock);
+  if (callHandlers === undefined) return { traffic };
   const servesHost = (host: string): boolean => ports.servesHost(host);
   const certificates = proxy && new CertificateFollower({ proxy, servesHost, clock, log });
   const handlers = [
@@ -242,7 +245,8 @@ function newSessionServers(
     ...(certificates === undefined ? [] : challengeChecksHandlers(certificates)),
   ];
   const heldImages = parts.engineImages && new HeldImages(parts.engineImages);
-  return { calls: new CallServer({ streams, handlers, clock, log }), certificates, heldImages };
+  const calls = new CallServer({ streams, handlers, clock, log });
+  return { calls, certificates, heldImages, traffic };
 }
 
 async function newImageCare(

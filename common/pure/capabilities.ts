@@ -45,6 +45,8 @@ export const Capability = {
   compose: 'compose',
   /** The node mounts file trees and seeds volumes (`proto/trees.proto`). */
   fileTrees: 'file-trees',
+  /** The node reports the traffic of its HTTP routes (`proto/traffic.proto`). */
+  traffic: 'traffic',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

@@ -264,6 +264,10 @@ export const limits = {
   clientAnswerBytes: 268_435_456,
   /** How long the CLI waits for an unresponsive daemon. */
   clientAnswerMs: 60_000,
+  /** Pause between a node's traffic reports while its routes are busy. */
+  trafficReportMs: 500,
+  /** Spec versions of all services in one traffic report. */
+  trafficReportVersions: 2_048,
 } as const;
 
 invariant(limits.setBytes < limits.entryBytes, 'an entry must hold the largest ordinary set');

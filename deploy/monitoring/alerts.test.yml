@@ -365,6 +365,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="release-failed", stack="shop"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="route-failing", service="web"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-held", service="web"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-rolled-back", service="web"}
@@ -402,6 +404,12 @@ tests:
           - exp_labels: { severity: warning, kind: release-failed, stack: shop }
             exp_annotations:
               summary: The latest release of stack shop has failed or is stuck. Run shoal status.
+      - alertname: ShoalRouteFailing
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: route-failing, service: web }
+            exp_annotations:
+              summary: The route of web fails many requests. Run shoal status.
       - alertname: ShoalRolloutHeld
         eval_time: 5m
         exp_alerts:

@@ -196,6 +196,13 @@ groups:
         annotations:
           summary: The latest release of stack {{ $labels.stack }} has failed or is stuck. Run shoal status.
 
+      - alert: ShoalRouteFailing
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="route-failing"}[45s]))
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: The route of {{ $labels.service }} fails many requests. Run shoal status.
+
       - alert: ShoalRolloutHeld
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-held"}[45s]))
         for: 5m

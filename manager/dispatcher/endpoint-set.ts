@@ -61,7 +61,9 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
     if (endpoints.length === maxEndpointSetTasks) break;
     if (address === undefined) continue;
     const routePort = route === undefined ? 0 : (task.revision.spec.route ?? route).port;
-    endpoints.push(newEndpoint({ taskId: task.id, nodeId: task.nodeId, address, routePort }));
+    const specVersion = route === undefined ? 0 : task.revision.version;
+    const { id: taskId, nodeId } = task;
+    endpoints.push(newEndpoint({ taskId, nodeId, address, routePort, specVersion }));
   }
   return endpoints;
 }

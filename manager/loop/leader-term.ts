@@ -15,6 +15,7 @@ import { minLevelOf } from '../store/min-level.ts';
 import type { PendingView } from '../store/pending-view.ts';
 import type { Watcher } from '../store/watch.ts';
 import type { AnyRow } from '../store/tables.ts';
+import type { TrafficChange } from '../traffic/traffic-table.ts';
 import {
   eventsSince,
   holderEvents,
@@ -101,6 +102,9 @@ export class LeaderTerm {
     const watcher = this.#ports.watch(() => {
       this.#wakeup.notify();
     });
+    const unwatchTraffic = this.#ports.watchTraffic?.((change) => {
+      this.#noteTraffic(change);
+    });
     try {
       this.#startOver();
       while (!signal.aborted) {
@@ -110,6 +114,7 @@ export class LeaderTerm {
       }
     } finally {
       watcher.close();
+      unwatchTraffic?.();
     }
   }
 
@@ -192,6 +197,20 @@ export class LeaderTerm {
         for (const key of decider.keysOf(event, this.#view)) {
           this.#queue.add({ decider: index, key });
         }
+      }
+    }
+  }
+
+  #noteTraffic(change: TrafficChange): void {
+    for (const [index, { decider }] of this.#seats.entries()) {
+      if (decider.keysOfTraffic === undefined) continue;
+      const services =
+        change === 'all'
+          ? this.#view.servicesWithRoutes()
+          : change.flatMap((id) => this.#view.service(id) ?? []);
+      for (const key of services.flatMap((service) => decider.keysOfTraffic?.(service) ?? [])) {
+        this.#queue.add({ decider: index, key });
+        this.#wakeup.notify();
       }
     }
   }

@@ -5,6 +5,7 @@ import type { ProposerPort } from '../proposer/port.ts';
 import type { Decider } from '../store/decider.ts';
 import type { PendingView } from '../store/pending-view.ts';
 import type { Watcher } from '../store/watch.ts';
+import type { TrafficChange } from '../traffic/traffic-table.ts';
 import type { LoopMetrics } from './metrics.ts';
 
 export interface LoopOptions {
@@ -26,6 +27,8 @@ export interface LoopPorts {
   readonly pendingView: () => PendingView;
   /** Starts watching the store. `wake` is called when events are available. */
   readonly watch: (wake: () => void) => Watcher;
+  /** Starts watching the traffic figures. Returns an unsubscribe function. */
+  readonly watchTraffic?: (handler: (change: TrafficChange) => void) => () => void;
   /** Yields to the event loop, and resolves when the control loop may continue. */
   readonly turn: (signal: AbortSignal) => Promise<void>;
   readonly clock: Clock;

@@ -3,6 +3,7 @@ import type { RouteCertificate } from '../../proto/http/routes.ts';
 import { nodeName } from '../homes/copies.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import type { FailingRoute } from '../traffic/failing-routes.ts';
 
 /** Everything that problems are computed from: the store, and what only the manager knows. */
 export interface ProblemSources {
@@ -17,6 +18,7 @@ export interface ProblemSources {
   readonly warnings: readonly string[];
   readonly rootExpiresMs: number | undefined;
   readonly certificates: readonly RouteCertificate[];
+  readonly failingRoutes?: readonly FailingRoute[] | undefined;
 }
 
 /** A problem as a check reports it. Findings with the same kind and subject become one problem. */

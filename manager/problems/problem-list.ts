@@ -9,6 +9,7 @@ import type { Finding, ProblemSources } from './finding.ts';
 import { networkFindings } from './networks.ts';
 import { nodeFindings, quorumFindings } from './nodes.ts';
 import { releaseFindings } from './releases.ts';
+import { routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
 import { volumeFindings } from './volumes.ts';
 
@@ -16,6 +17,7 @@ import { volumeFindings } from './volumes.ts';
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   quorumFindings,
   nodeFindings,
+  routeFindings,
   releaseFindings,
   treeFindings,
   networkFindings,

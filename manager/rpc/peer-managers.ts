@@ -36,6 +36,8 @@ export interface PeerManagersParts {
   readonly follow: (managerId: string, observations: AsyncIterable<Observation>) => Promise<void>;
   /** Consumes a peer manager's state checksums, until the stream ends. */
   readonly compare: (managerId: string, checks: AsyncIterable<StateCheck>) => Promise<void>;
+  /** Follows a peer manager's traffic reports, until `signal` aborts. */
+  readonly followTraffic?: (channel: RpcChannel, signal: AbortSignal) => Promise<void>;
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
 }
 
@@ -68,6 +70,9 @@ export class PeerManagers implements AsyncDisposable {
       opened: (link) => {
         this.#observe(link);
         this.#compare(link);
+        parts.spawn('traffic reports', async (signal) => {
+          await parts.followTraffic?.(link.channel, AbortSignal.any([signal, link.signal]));
+        });
       },
     });
     this.leader = leaderLink(this.#links);

@@ -1,5 +1,6 @@
 import type { Claim, Op, Read } from '../../proto/gen/changeset.ts';
 import type { StoreEvent } from './events.ts';
+import type { ServiceRow } from './rows.ts';
 import type { StoreView } from './view.ts';
 
 /** The clock readings passed to a decider. */
@@ -77,6 +78,8 @@ export interface Decider {
    * service), `node/<id>`, `network/<id>` or `cluster`.
    */
   keysOf(event: StoreEvent, view: StoreView): readonly string[];
+  /** Returns the keys to decide again when a routed service's figures in the `TrafficView` have changed. */
+  keysOfTraffic?(service: ServiceRow): readonly string[];
   /**
    * Yields every key that may need work, for a new leader and for the periodic resync. The view may
    * change between pages. Each page scans a bounded number of rows and may be empty.

@@ -2314,6 +2314,8 @@ export interface Endpoint {
    * changes it.
    */
   readonly routePort: number;
+  /** The task's spec version; 0 without a route. */
+  readonly specVersion: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2325,6 +2327,7 @@ export function newEndpoint(fields: Partial<Endpoint> = {}): Endpoint {
     nodeId: fields.nodeId ?? '',
     address: fields.address ?? '',
     routePort: fields.routePort ?? 0,
+    specVersion: fields.specVersion ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2346,10 +2349,11 @@ export function writeEndpoint(writer: Writer, value: Endpoint): void {
   if (value.nodeId !== '') writer.string(18, value.nodeId);
   if (value.address !== '') writer.string(26, value.address);
   if (value.routePort !== 0) writer.uint32(32, value.routePort, 'Endpoint.routePort');
+  if (value.specVersion !== 0) writer.uint64(640, value.specVersion, 'Endpoint.specVersion');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointFields: readonly number[] = [1, 2, 3, 4];
+const endpointFields: readonly number[] = [1, 2, 3, 4, 80];
 
 export function readEndpoint(reader: Reader): Endpoint {
   const value: Draft<Endpoint> = {
@@ -2357,6 +2361,7 @@ export function readEndpoint(reader: Reader): Endpoint {
     nodeId: '',
     address: '',
     routePort: 0,
+    specVersion: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2373,6 +2378,9 @@ export function readEndpoint(reader: Reader): Endpoint {
         break;
       case 32:
         value.routePort = reader.uint32('routePort');
+        break;
+      case 640:
+        value.specVersion = reader.uint64('specVersion');
         break;
       default:
         unknown = reader.skip(tag, endpointFields, unknown);

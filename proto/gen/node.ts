@@ -19,6 +19,11 @@ import {
   writeTaskReport,
   writeTopology,
 } from './dispatcher.ts';
+import {
+  readTrafficReport,
+  type TrafficReport,
+  writeTrafficReport,
+} from './traffic.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
 export type JournalRecordRecord =
@@ -437,7 +442,8 @@ export type ToProxyMessage =
   | { readonly kind: 'drain'; readonly value: ProxyDrain }
   | { readonly kind: 'names'; readonly value: ProxyNames }
   | { readonly kind: 'certificates'; readonly value: ProxyCertificates }
-  | { readonly kind: 'ping'; readonly value: ProxyPing };
+  | { readonly kind: 'ping'; readonly value: ProxyPing }
+  | { readonly kind: 'traffic'; readonly value: ProxyTrafficRequest };
 
 /** Frames from the daemon to the proxy process. */
 export interface ToProxy {
@@ -516,13 +522,19 @@ export function writeToProxy(writer: Writer, value: ToProxy): void {
       writer.finish(mark);
       break;
     }
+    case 'traffic': {
+      const mark = writer.begin(642);
+      writeProxyTrafficRequest(writer, value.message.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const toProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const toProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 80];
 
 export function readToProxy(reader: Reader): ToProxy {
   const value: Draft<ToProxy> = {
@@ -580,6 +592,12 @@ export function readToProxy(reader: Reader): ToProxy {
         reader.leave(outerEnd);
         break;
       }
+      case 642: {
+        const outerEnd = reader.enter('traffic');
+        value.message = { kind: 'traffic', value: readProxyTrafficRequest(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, toProxyFields, unknown);
     }
@@ -595,7 +613,8 @@ export type FromProxyMessage =
   | { readonly kind: 'drained'; readonly value: ProxyDrain }
   | { readonly kind: 'namesApplied'; readonly value: ProxyNamesApplied }
   | { readonly kind: 'certificatesApplied'; readonly value: ProxyCertificatesApplied }
-  | { readonly kind: 'pong'; readonly value: ProxyPing };
+  | { readonly kind: 'pong'; readonly value: ProxyPing }
+  | { readonly kind: 'traffic'; readonly value: TrafficReport };
 
 /** Frames from the proxy process to the daemon. */
 export interface FromProxy {
@@ -668,13 +687,19 @@ export function writeFromProxy(writer: Writer, value: FromProxy): void {
       writer.finish(mark);
       break;
     }
+    case 'traffic': {
+      const mark = writer.begin(642);
+      writeTrafficReport(writer, value.message.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fromProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const fromProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 80];
 
 export function readFromProxy(reader: Reader): FromProxy {
   const value: Draft<FromProxy> = {
@@ -723,6 +748,12 @@ export function readFromProxy(reader: Reader): FromProxy {
       case 58: {
         const outerEnd = reader.enter('pong');
         value.message = { kind: 'pong', value: readProxyPing(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 642: {
+        const outerEnd = reader.enter('traffic');
+        value.message = { kind: 'traffic', value: readTrafficReport(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -1169,6 +1200,7 @@ export interface ProxyBackend {
   /** The task's ingress address, without prefix length. */
   readonly address: string;
   readonly port: number;
+  readonly specVersion: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1179,6 +1211,7 @@ export function newProxyBackend(fields: Partial<ProxyBackend> = {}): ProxyBacken
     taskId: fields.taskId ?? '',
     address: fields.address ?? '',
     port: fields.port ?? 0,
+    specVersion: fields.specVersion ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1199,16 +1232,18 @@ export function writeProxyBackend(writer: Writer, value: ProxyBackend): void {
   if (value.taskId !== '') writer.string(10, value.taskId);
   if (value.address !== '') writer.string(18, value.address);
   if (value.port !== 0) writer.uint32(24, value.port, 'ProxyBackend.port');
+  if (value.specVersion !== 0) writer.uint64(640, value.specVersion, 'ProxyBackend.specVersion');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyBackendFields: readonly number[] = [1, 2, 3];
+const proxyBackendFields: readonly number[] = [1, 2, 3, 80];
 
 export function readProxyBackend(reader: Reader): ProxyBackend {
   const value: Draft<ProxyBackend> = {
     taskId: '',
     address: '',
     port: 0,
+    specVersion: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1222,6 +1257,9 @@ export function readProxyBackend(reader: Reader): ProxyBackend {
         break;
       case 24:
         value.port = reader.uint32('port');
+        break;
+      case 640:
+        value.specVersion = reader.uint64('specVersion');
         break;
       default:
         unknown = reader.skip(tag, proxyBackendFields, unknown);
@@ -1882,6 +1920,60 @@ export function readProxyDrain(reader: Reader): ProxyDrain {
         break;
       default:
         unknown = reader.skip(tag, proxyDrainFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Requests one `traffic` frame as soon as there is something to report. It replaces an unanswered request. */
+export interface ProxyTrafficRequest {
+  /** See `TrafficReport.first`. */
+  readonly first: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyTrafficRequest of `fields`, with defaults for the rest. */
+export function newProxyTrafficRequest(fields: Partial<ProxyTrafficRequest> = {}): ProxyTrafficRequest {
+  const value: ProxyTrafficRequest = {
+    first: fields.first ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyTrafficRequest(value: ProxyTrafficRequest): Uint8Array {
+  const writer = new Writer();
+  writeProxyTrafficRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyTrafficRequest(bytes: Uint8Array): ProxyTrafficRequest {
+  return readProxyTrafficRequest(new Reader(bytes, 'ProxyTrafficRequest'));
+}
+
+export function writeProxyTrafficRequest(writer: Writer, value: ProxyTrafficRequest): void {
+  if (value.first) writer.bool(8, value.first);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyTrafficRequestFields: readonly number[] = [1];
+
+export function readProxyTrafficRequest(reader: Reader): ProxyTrafficRequest {
+  const value: Draft<ProxyTrafficRequest> = {
+    first: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.first = reader.bool('first');
+        break;
+      default:
+        unknown = reader.skip(tag, proxyTrafficRequestFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -9,6 +9,7 @@ export const problemKinds = {
   'volume-needs-adoption': 'critical',
   'volume-waiting': 'critical',
   'service-down': 'critical',
+  'route-failing': 'critical',
   'quorum-at-risk': 'warning',
   'node-down': 'warning',
   'node-warning': 'warning',

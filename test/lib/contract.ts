@@ -16,6 +16,7 @@ import * as node from '../../proto/gen/node.ts';
 import * as objects from '../../proto/gen/objects.ts';
 import * as raft from '../../proto/gen/raft.ts';
 import * as routes from '../../proto/gen/routes.ts';
+import * as traffic from '../../proto/gen/traffic.ts';
 import * as usage from '../../proto/gen/usage.ts';
 import * as volumes from '../../proto/gen/volumes.ts';
 import * as specs from '../../proto/gen/specs.ts';
@@ -68,6 +69,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...node,
   ...objects,
   ...routes,
+  ...traffic,
   ...usage,
   ...volumes,
   ...specs,

@@ -42,7 +42,7 @@ function row(paths: readonly string[], mayImport: readonly string[]): Folder[] {
 const shapes = ['common/pure', 'proto/gen', 'proto/http'];
 const shared = [...shapes, 'common/ports', 'proto/rpc', 'common/run'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
-const model = ['manager/store', 'manager/specs', 'manager/homes'];
+const model = ['manager/store', 'manager/specs', 'manager/homes', 'manager/traffic'];
 const reports = ['manager/explain', 'manager/timeline', 'manager/releases'];
 const aboveReports = ['manager/relocation', 'manager/problems'];
 const managerPure = [...model, 'manager/liveness', ...deciders, ...reports, ...aboveReports];
@@ -139,6 +139,7 @@ function manager(): Folder[] {
     folder('pure', 'manager/liveness', shapes),
     folder('pure', 'manager/specs', [...shapes, 'manager/store']),
     folder('pure', 'manager/homes', [...shapes, 'manager/store', 'manager/specs']),
+    folder('pure', 'manager/traffic', [...shapes, 'manager/store']),
     folder('pure', 'manager/scheduler', [...shapes, ...model]),
     folder('pure', 'manager/allocator', [...shapes, ...model]),
     folder('pure', 'manager/orchestrator', [...shapes, ...model, 'manager/allocator']),

@@ -92,6 +92,7 @@ export interface AgentParts extends ManagerWatchParts {
   readonly calls?: SessionServer | undefined;
   /** Receives the certificates of HTTP routes. */
   readonly certificates?: SessionServer | undefined;
+  readonly traffic?: SessionServer | undefined;
   readonly imageCollector?: Pick<ImageCollector, 'warnings' | 'run'> | undefined;
   readonly heldImages?: HeldImages | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
@@ -424,6 +425,7 @@ export class Agent implements AsyncDisposable {
       ...(this.#parts.logs === undefined ? {} : { logs: this.#parts.logs }),
       calls: this.#parts.calls,
       certificates: this.#parts.certificates,
+      traffic: this.#parts.traffic,
       heldImages: this.#parts.heldImages,
       opened: (open) => {
         this.#session = session;

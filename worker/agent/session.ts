@@ -105,6 +105,8 @@ export interface SessionParts {
   readonly calls?: SessionServer | undefined;
   /** Receives the certificates of HTTP routes. */
   readonly certificates?: SessionServer | undefined;
+  /** Reports the traffic of HTTP routes. */
+  readonly traffic?: SessionServer | undefined;
   readonly heldImages?: Pick<HeldImages, 'report'> | undefined;
   /** Called when the manager has accepted the session. `signal` aborts when that session closes. */
   readonly opened: (signal: AbortSignal) => void;
@@ -211,7 +213,7 @@ export class Session {
     group.spawn('acknowledgements', (signal) => this.#sendAcknowledgements(signal));
     group.spawn('descriptions', (signal) => this.#sendDescriptions(signal));
     group.spawn('reports', (signal) => this.#sendReports(signal));
-    const { logs, calls, certificates, heldImages, channel } = this.#parts;
+    const { logs, calls, certificates, traffic, heldImages, channel } = this.#parts;
     if (heldImages !== undefined) {
       const report = async (signal: AbortSignal): Promise<void> => {
         await heldImages.report(channel, this.#clusterIncarnation, signal);
@@ -219,7 +221,7 @@ export class Session {
       };
       group.spawn('held images', (signal) => this.#keepStream(signal, () => report(signal)));
     }
-    for (const [name, server] of Object.entries({ logs, calls, certificates })) {
+    for (const [name, server] of Object.entries({ logs, calls, certificates, traffic })) {
       if (server === undefined) continue;
       group.spawn(name, (signal) =>
         this.#keepStream(signal, () => server.serve(channel, this.#sessionId, signal)),

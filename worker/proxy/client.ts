@@ -22,6 +22,7 @@ import {
   type ProxyHttp,
   type ProxyStats,
 } from '../../proto/gen/node.ts';
+import type { TrafficReport } from '../../proto/gen/traffic.ts';
 import { httpListenPorts } from '../dataplane/http/listen-ports.ts';
 import { planProxyPorts } from '../dataplane/port-plan.ts';
 import { proxyProtocol } from './channel.ts';
@@ -206,6 +207,11 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       await this.#changed.next(signal);
     if (this.#session === undefined) return newProxyStats();
     return await awaitSignal(this.#session.stats(), signal);
+  }
+
+  async nextTraffic(isFirst: boolean, signal: AbortSignal): Promise<TrafficReport> {
+    while (this.#session === undefined) await this.#changed.next(signal);
+    return await awaitSignal(this.#session.nextTraffic(isFirst), signal);
   }
 
   async drained(taskId: string, signal: AbortSignal): Promise<void> {

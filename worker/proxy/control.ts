@@ -53,6 +53,8 @@ export class ProxyControl implements AsyncDisposable {
   #wanted: ProxyEndpoints | undefined;
   /** Tasks for which the daemon is still waiting for a drain notification. */
   readonly #draining = new Set<string>();
+  /** Cancels the wait for the traffic report that the daemon has asked for. */
+  #trafficWait: AbortController | undefined;
   #isFollowing = false;
   #isStopping = false;
 
@@ -106,6 +108,7 @@ export class ProxyControl implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#unsubscribe();
+    this.#trafficWait?.abort();
     this.#silent?.close();
     this.#channel?.close();
     await this.#group[Symbol.asyncDispose]();
@@ -153,6 +156,9 @@ export class ProxyControl implements AsyncDisposable {
           this.#send({ kind: 'stats', value });
         });
         return;
+      case 'traffic':
+        this.#reportTraffic(message.value.first);
+        return;
       case 'ping':
         this.#send({ kind: 'pong', value: message.value });
         return;
@@ -162,6 +168,20 @@ export class ProxyControl implements AsyncDisposable {
       case 'stop':
         this.#stop(session, message.value.graceMs);
     }
+  }
+
+  #reportTraffic(isFirst: boolean): void {
+    this.#trafficWait?.abort();
+    const wait = new AbortController();
+    this.#trafficWait = wait;
+    this.#group.spawn('traffic', async () => {
+      try {
+        const value = await this.#dependencies.proxy.nextTraffic(isFirst, wait.signal);
+        this.#send({ kind: 'traffic', value });
+      } catch (error) {
+        if (!wait.signal.aborted) throw error;
+      }
+    });
   }
 
   #receiveNames(session: Session, part: ProxyNames): void {

@@ -7,6 +7,7 @@ import type {
   ProxyHttp,
   ProxyStats,
 } from '../../proto/gen/node.ts';
+import type { TrafficReport } from '../../proto/gen/traffic.ts';
 
 /** The status of this node's proxy and its published ports. */
 export interface ProxyStatus {
@@ -48,6 +49,12 @@ export interface PublishedPorts {
    *   calls are pending.
    */
   stats(signal: AbortSignal): Promise<ProxyStats>;
+  /**
+   * Waits until the routes have traffic to report, and returns what was counted since the previous call. Only one call may be pending.
+   * @param isFirst asks for a `first` report, which only waits for a route to exist
+   * @throws ShoalError `unavailable` when the proxy exits; the signal's reason when it aborts first.
+   */
+  nextTraffic(isFirst: boolean, signal: AbortSignal): Promise<TrafficReport>;
   /**
    * Resolves when the task has no HTTP request in flight and no TCP connection that is open or being dialled. UDP flows do not
    * count. To rule out new connections, first wait for the `apply` that removes the task.

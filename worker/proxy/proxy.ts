@@ -17,6 +17,7 @@ import {
   type ProxyStats,
   type TaskConnections,
 } from '../../proto/gen/node.ts';
+import type { TrafficReport } from '../../proto/gen/traffic.ts';
 import type { BalancedEndpoint } from '../dataplane/balancer.ts';
 import type { CertificateTable } from '../dataplane/http/certificate-table.ts';
 import { planProxyPorts } from '../dataplane/port-plan.ts';
@@ -177,6 +178,10 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
         http: this.#http.context.router.table.stats(),
       }),
     );
+  }
+
+  nextTraffic(isFirst: boolean, signal: AbortSignal): Promise<TrafficReport> {
+    return this.#http.nextTraffic(isFirst, signal);
   }
 
   async drained(taskId: string, signal: AbortSignal): Promise<void> {

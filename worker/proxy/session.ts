@@ -8,6 +8,7 @@ import {
   newProxyPing,
   newProxyStatsRequest,
   newProxyStop,
+  newProxyTrafficRequest,
   newToProxy,
   type FromProxyMessage,
   type ProxyAcknowledge,
@@ -18,6 +19,7 @@ import {
   type ProxyStats,
   type ToProxyMessage,
 } from '../../proto/gen/node.ts';
+import type { TrafficReport } from '../../proto/gen/traffic.ts';
 import { Channel, proxyProtocol } from './channel.ts';
 import { checkFrameLength } from './frames.ts';
 import { maxProxyDrains, maxProxyRequests } from './limits.ts';
@@ -41,6 +43,8 @@ export class ProxySession {
   readonly #closed = Promise.withResolvers<void>();
   readonly #stats: Waiter<ProxyStats>[] = [];
   readonly #drains = new Map<string, PromiseWithResolvers<boolean>>();
+  /** The newest request for a traffic report. */
+  #traffic: Waiter<TrafficReport> | undefined;
   #isClosed = false;
   #receivedMessages = 0;
 
@@ -110,6 +114,21 @@ export class ProxySession {
     return promise;
   }
 
+  /** The first report of a connection is always a `first` one. @throws ShoalError `unavailable` when the connection closes first. */
+  nextTraffic(isFirst: boolean): Promise<TrafficReport> {
+    if (this.#isClosed) return Promise.reject(unavailable(undefined));
+    const first = isFirst || this.#traffic === undefined;
+    const { promise, resolve, reject } = Promise.withResolvers<TrafficReport>();
+    // The answer to an abandoned request may still be on its way.
+    const answer = (report: TrafficReport): void => {
+      if (report.first || !first) resolve(report);
+    };
+    promise.catch(() => undefined);
+    this.#traffic = { resolve: answer, reject };
+    this.#send({ kind: 'traffic', value: newProxyTrafficRequest({ first }) });
+    return promise;
+  }
+
   /**
    * Resolves with true once the task has no open connections, or with false if the control
    * connection closes first.
@@ -153,6 +172,9 @@ export class ProxySession {
       case 'stats':
         this.#stats.shift()?.resolve(message.value);
         return;
+      case 'traffic':
+        this.#traffic?.resolve(message.value);
+        return;
       case 'pong':
         return;
       case 'drained':
@@ -168,6 +190,7 @@ export class ProxySession {
   #end(error: Error | undefined): void {
     this.#isClosed = true;
     this.#hello.reject(unavailable(error));
+    this.#traffic?.reject(unavailable(error));
     for (const waiter of this.#stats.splice(0)) waiter.reject(unavailable(error));
     for (const drain of this.#drains.values()) drain.resolve(false);
     this.#drains.clear();

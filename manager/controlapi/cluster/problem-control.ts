@@ -16,6 +16,7 @@ export interface DaemonFacts {
   readonly warnings?: () => readonly string[];
   /** Returns when the issuing root of a bundle expires. */
   readonly rootExpiresMs?: (trustRootPem: string) => number;
+  readonly failingRoutes?: () => ProblemSources['failingRoutes'];
 }
 
 interface ProblemParts extends DaemonFacts, Pick<ProblemSources, 'isReachable'> {
@@ -73,6 +74,7 @@ export class ProblemControl implements ProblemApi {
       warnings: warnings?.() ?? [],
       rootExpiresMs: rootPem ? rootExpiresMs?.(rootPem) : undefined,
       certificates: [...(certificates?.statuses().values() ?? [])],
+      failingRoutes: this.#parts.failingRoutes?.(),
     };
   }
 }

@@ -29,6 +29,7 @@ const features: Readonly<Record<Capability, string>> = {
   volumes: 'volume moves',
   compose: 'port addresses and other Compose behaviours',
   'file-trees': 'file trees',
+  traffic: 'traffic reports',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */

@@ -16,6 +16,7 @@ import { Scheduler } from '../../../manager/scheduler/scheduler.ts';
 import type { Decider } from '../../../manager/store/decider.ts';
 import { PendingView } from '../../../manager/store/pending-view.ts';
 import { taskState } from '../../../manager/store/task-state.ts';
+import type { TrafficChange } from '../../../manager/traffic/traffic-table.ts';
 import { DeciderRig } from '../deciders/decider-rig.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 import { MoveDecider } from '../../../manager/orchestrator/move/move.ts';
@@ -73,6 +74,8 @@ export class LoopBench {
   readonly outcomes: string[] = [];
   /** The number of proposed sets at each point where the loop yielded. */
   readonly turns: number[] = [];
+  /** Tells the loop that traffic figures have changed. */
+  trafficChanged: (change: TrafficChange) => void = () => undefined;
   controller = new AbortController();
   /**
    * The control loop's random seed. It changes with each leadership, so that no id is generated
@@ -95,6 +98,10 @@ export class LoopBench {
       proposer: this.proposer,
       pendingView: () => new PendingView(this.rig.fixture.store),
       watch: (wake) => this.rig.fixture.store.watch(undefined, wake),
+      watchTraffic: (handler) => {
+        this.trafficChanged = handler;
+        return () => undefined;
+      },
       turn: () => {
         this.turns.push(this.proposer.sets.length);
         return Promise.resolve();

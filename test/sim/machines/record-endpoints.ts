@@ -20,6 +20,7 @@ export function recordEndpoints(
       return answer;
     },
     stats: (signal) => ports.stats(signal),
+    nextTraffic: (isFirst, signal) => ports.nextTraffic(isFirst, signal),
     drained: (taskId, signal) => ports.drained(taskId, signal),
     stop: (graceMs, signal) => ports.stop(graceMs, signal),
     status: () => ports.status(),

@@ -36,8 +36,8 @@ function routeOf({
     h2c,
     sticky,
     tls: route.tls !== RouteTls.off,
-    backends: endpoints.map(({ taskId, address, routePort }) =>
-      newProxyBackend({ taskId, address, port: routePort }),
+    backends: endpoints.map(({ taskId, address, routePort, specVersion }) =>
+      newProxyBackend({ taskId, address, port: routePort, specVersion }),
     ),
   });
 }

@@ -91,7 +91,7 @@ export class RouteTable {
   }
 
   #backendOf(target: ProxyBackend, previous: RouteTable | undefined): Backend {
-    const key = `${target.taskId} ${target.address} ${target.port}`;
+    const key = `${target.taskId} ${target.address} ${target.port} ${target.specVersion}`;
     const inherited = previous === undefined ? undefined : previous.#backends.get(key);
     const backend = this.#backends.get(key) ?? inherited ?? new Backend(target);
     this.#backends.set(key, backend);

@@ -1,6 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import type { Router } from '../../dataplane/http/router.ts';
+import type { TrafficMeter } from '../../dataplane/http/traffic-meter.ts';
 import type { DialDeadlines } from '../dial-deadlines.ts';
 import type { AccessLog } from './access-log.ts';
 import type { Backends } from './backends.ts';
@@ -22,4 +23,5 @@ export interface ExchangeContext {
   readonly deadlines: DialDeadlines;
   readonly accessLog: AccessLog;
   readonly traffic: Traffic;
+  readonly meter: TrafficMeter;
 }

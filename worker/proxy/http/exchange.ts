@@ -5,6 +5,7 @@ import { refusal, type LocalResponse } from '../../dataplane/http/local-response
 import type { RequestHead } from '../../dataplane/http/request-head.ts';
 import type { ResponseHead } from '../../dataplane/http/response-head.ts';
 import type { Forward } from '../../dataplane/http/router.ts';
+import type { VersionCounter } from '../../dataplane/http/traffic-meter.ts';
 import type { TimedDial } from '../dial-deadlines.ts';
 import type { ExchangeContext } from './exchange-context.ts';
 import { answerLocally, queueLocalResponse } from './local-answer.ts';
@@ -72,6 +73,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
   /** Undefined for a request without a body. */
   #body: RequestBody | undefined;
   #backend: Backend | undefined;
+  /** Counts the request for the spec version of the last task that was tried. */
+  #counter: VersionCounter | undefined;
   #connecting: Connecting | undefined;
   #attempt: Attempt | undefined;
   #tried = noBackends;
@@ -140,6 +143,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
   fail(response: LocalResponse): void {
     if (this.#isOver) return;
     if (this.#status !== 0) {
+      const wasGood = this.#status >= 200 && this.#status < 500;
+      if (wasGood && response.status === 502) this.#counter?.brokeOff();
       this.#end();
       this.#client.abort();
       return;
@@ -270,6 +275,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     const backend = pickBackend(backends, { tried, cookie: this.#cookie, nowMs, random });
     if (backend === undefined) return false;
     this.#backend = backend;
+    this.#counter?.ended(nowMs);
+    this.#counter = this.#context.meter.counter(route.config.serviceId, backend.target.specVersion);
+    this.#counter.began(nowMs);
     const protocol =
       route.config.h2c && request.upgrade.toLowerCase() !== 'websocket' ? 'h2c' : 'http1';
     const pool = this.#context.backends.acquire(backend, protocol);
@@ -299,7 +307,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     }
     const isSpent = this.#tried.length >= maxProxyDialAttempts;
     const left = isSpent ? noBackends : router.currentBackends(this.#forward);
+    const failed = this.#counter;
     if (this.#tryOneOf(left, clock.nowMs(), false)) {
+      if (avoidsBackend) failed?.retried();
       this.#forward.route.counts.retries += 1;
       this.flushRequest();
     } else this.fail(refusal(502, 'no task of the service answered'));
@@ -329,6 +339,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     const nowMs = this.#context.clock.nowMs();
     this.#status = status;
     this.#forward.route.counts.add(status, nowMs - this.#startMs);
+    this.#counter?.answered(status, nowMs - this.#startMs);
+    if (status === 101) this.#counter?.upgraded(nowMs);
     return nowMs;
   }
 
@@ -348,6 +360,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     this.#attempt?.abort();
     this.#attempt = undefined;
     if (this.#backend !== undefined) backends.release(this.#backend);
+    if (this.#status === 101) this.#counter?.webSocketClosed();
+    else this.#counter?.ended(clock.nowMs());
+    this.#counter = undefined;
     if (!accessLog.isEnabled) return;
     const { route, request, origin } = this.#forward;
     accessLog.add({

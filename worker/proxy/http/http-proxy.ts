@@ -1,13 +1,16 @@
 import type { ByteStream, Net } from '../../../common/ports/net.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
 import {
   newProxyHttp,
   type PortFailure,
   type ProxyCertificate,
   type ProxyHttp,
 } from '../../../proto/gen/node.ts';
+import type { TrafficReport } from '../../../proto/gen/traffic.ts';
 import type { Peer } from '../../dataplane/http/forwarded.ts';
 import { httpListenPorts, type HttpListenPort } from '../../dataplane/http/listen-ports.ts';
 import { Router } from '../../dataplane/http/router.ts';
+import { TrafficMeter } from '../../dataplane/http/traffic-meter.ts';
 import type { DialDeadlines } from '../dial-deadlines.ts';
 import type { BoundSocket } from '../port-listener.ts';
 import { AccessLog } from './access-log.ts';
@@ -39,6 +42,7 @@ export class HttpProxy implements ConnectionHost {
   readonly #listeners: HttpListeners;
   readonly #sweeper: Sweeper;
   readonly #connections = new Set<ClientConnection>();
+  readonly #trafficChanged = new Wakeup();
   #ports: readonly HttpListenPort[] = [];
 
   constructor(parts: HttpProxyParts) {
@@ -57,6 +61,9 @@ export class HttpProxy implements ConnectionHost {
       latin1,
       deadlines,
       traffic,
+      meter: new TrafficMeter(() => {
+        this.#trafficChanged.notify();
+      }),
       router: new Router(),
       backends: new Backends({
         newPool: (target, protocol) =>
@@ -95,10 +102,18 @@ export class HttpProxy implements ConnectionHost {
   async listenFor(http: ProxyHttp | undefined): Promise<void> {
     const before = this.#ports;
     this.#ports = httpListenPorts(http);
+    this.#trafficChanged.notify();
     await this.#listeners.replace(this.#ports);
     if (before.every(({ port }) => this.#isServed(port))) return;
     for (const connection of this.#connections)
       if (!this.#isServed(connection.peer.port)) connection.drain();
+  }
+
+  /** See `PublishedPorts.nextTraffic`. */
+  async nextTraffic(isFirst: boolean, signal: AbortSignal): Promise<TrafficReport> {
+    const { meter, clock } = this.context;
+    while (!(isFirst ? this.isListening : meter.hasReport)) await this.#trafficChanged.next(signal);
+    return meter.take(clock.nowMs(), isFirst);
   }
 
   /** Closes all connections to clients and tasks at once. */

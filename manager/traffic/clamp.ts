@@ -1,0 +1,59 @@
+import { asId } from '../../common/pure/ids.ts';
+import { limits } from '../../common/pure/limits.ts';
+import {
+  newTrafficReport,
+  newVersionTraffic,
+  type TrafficReport,
+  type VersionTraffic,
+} from '../../proto/gen/traffic.ts';
+import type { StoreView } from '../store/view.ts';
+
+/** More requests in flight, or WebSockets, than one proxy can have. */
+export const openMax = 50_000;
+/** More requests than one proxy can serve between two reports. */
+const requestsMax = 500_000;
+/** More than the average latency of a report, and than the time between two reports. */
+const durationMsMax = 600_000;
+
+/** Returns a node's report without what cannot be true: unknown services and versions, repeated entries and impossible numbers. */
+export function clampReport(view: StoreView, report: TrafficReport): TrafficReport {
+  const versions = new Map<string, VersionTraffic>();
+  for (const one of report.versions.slice(0, limits.trafficReportVersions)) {
+    const current = view.service(asId<'service'>(one.serviceId))?.current;
+    if (current?.spec.route !== undefined && one.specVersion <= current.version)
+      versions.set(`${one.serviceId} ${one.specVersion}`, clampVersion(one));
+  }
+  const { first, more } = report;
+  const clamped = newTrafficReport({ first, more, versions: [...versions.values()] });
+  return first ? asFirst(clamped) : clamped;
+}
+
+/** Returns the report as a `first` one, with only what is open. */
+export function asFirst({ more, versions }: TrafficReport): TrafficReport {
+  const open = versions
+    .filter(({ inFlight, webSockets }) => inFlight + webSockets > 0)
+    .map(({ serviceId, specVersion, inFlight, webSockets }) =>
+      newVersionTraffic({ serviceId, specVersion, inFlight, webSockets }),
+    );
+  return newTrafficReport({ first: true, more, versions: open });
+}
+
+function clampVersion(one: VersionTraffic): VersionTraffic {
+  const requests = clamp(one.requests, requestsMax);
+  return newVersionTraffic({
+    serviceId: one.serviceId,
+    specVersion: one.specVersion,
+    requests,
+    errors: clamp(one.errors, Math.min(requestsMax, requests + openMax)),
+    retried: clamp(one.retried, requestsMax),
+    latencySumMs: clamp(one.latencySumMs, requests * durationMsMax),
+    busyMs: clamp(one.busyMs, openMax * durationMsMax),
+    inFlight: clamp(one.inFlight, openMax),
+    webSockets: clamp(one.webSockets, openMax),
+  });
+}
+
+/** NaN becomes 0. */
+function clamp(value: number, max: number): number {
+  return value > 0 ? Math.min(value, max) : 0;
+}

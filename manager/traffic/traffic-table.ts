@@ -1,0 +1,95 @@
+import { Capability } from '../../common/pure/capabilities.ts';
+import type { NodeId, ServiceId } from '../../common/pure/ids.ts';
+import { invariant } from '../../common/pure/invariant.ts';
+import { NodeState } from '../../proto/gen/objects.ts';
+import type { TrafficReport } from '../../proto/gen/traffic.ts';
+import type { StoreView } from '../store/view.ts';
+import { NodeFigures } from './node-figures.ts';
+import {
+  addFigures,
+  noTraffic,
+  trafficWindowMsMax,
+  type TrafficFigures,
+  type TrafficGap,
+  type TrafficQuery,
+  type TrafficReading,
+  type TrafficView,
+} from './traffic-view.ts';
+
+/** The services whose figures have changed. It is `all` when a node has begun or ceased to report. */
+export type TrafficChange = readonly ServiceId[] | 'all';
+
+/** Where a report comes from. */
+export interface TrafficOrigin {
+  readonly nodeId: NodeId;
+  /** Stands for the session, or the stream from a peer manager, that carried the report. */
+  readonly source: object;
+}
+
+/** The traffic that the nodes have reported. Every manager keeps one, so a new leader starts with recent figures. */
+export class TrafficTable implements TrafficView {
+  readonly #nodes = new Map<NodeId, NodeFigures>();
+
+  /** @param report has passed `clampReport` */
+  record({ nodeId, source }: TrafficOrigin, report: TrafficReport, nowMs: number): TrafficChange {
+    const node = this.#nodes.get(nodeId) ?? new NodeFigures();
+    this.#nodes.set(nodeId, node);
+    return node.record(source, report, nowMs);
+  }
+
+  /** Notes that no more reports come from there. */
+  lose({ nodeId, source }: TrafficOrigin, nowMs: number): TrafficChange {
+    return this.#nodes.get(nodeId)?.lose(source, nowMs) === true ? 'all' : [];
+  }
+
+  /** Drops the figures of removed nodes and routes. */
+  prune(view: StoreView): void {
+    for (const [nodeId, { services }] of this.#nodes) {
+      if (view.node(nodeId) === undefined) this.#nodes.delete(nodeId);
+      for (const id of services.keys())
+        if (view.service(id)?.current.spec.route === undefined) services.delete(id);
+    }
+  }
+
+  read(view: StoreView, query: TrafficQuery): TrafficReading {
+    const { serviceId, nowMs, windowMs, versions } = query;
+    const isWindow = windowMs > 0 && windowMs <= trafficWindowMsMax;
+    invariant(isWindow || windowMs === Infinity, 'a traffic window must be one that is kept');
+    const byVersion = new Map<number, TrafficFigures>();
+    const byNode = new Map<NodeId, TrafficFigures>();
+    let lastActiveMs: number | undefined;
+    for (const [nodeId, node] of this.#nodes) {
+      for (const [version, series] of node.services.get(serviceId) ?? []) {
+        if (versions?.(version) === false) continue;
+        const figures = series.figures(node.endMs(nowMs), windowMs);
+        byVersion.set(version, addFigures(byVersion.get(version) ?? noTraffic, figures));
+        byNode.set(nodeId, addFigures(byNode.get(nodeId) ?? noTraffic, figures));
+        lastActiveMs = Math.max(lastActiveMs ?? -Infinity, series.isOpen ? nowMs : series.lastMs);
+      }
+    }
+    const sum = [...byVersion.values()].reduce(addFigures, noTraffic);
+    return { sum, byVersion, byNode, lastActiveMs, ...this.#coverage(view, query) };
+  }
+
+  #coverage(
+    view: StoreView,
+    { nowMs, windowMs }: TrafficQuery,
+  ): Pick<TrafficReading, 'isComplete' | 'gaps' | 'completeSinceMs'> {
+    const gaps = new Map<NodeId, TrafficGap>();
+    const starts: number[] = [];
+    for (const { id, status } of view.nodes()) {
+      const lacks = (one: Capability): boolean =>
+        status.description?.capabilities.includes(one) === false;
+      // A node without `labels` serves no routes.
+      if (status.state === NodeState.nodeDown || lacks(Capability.labels)) continue;
+      const node = this.#nodes.get(id);
+      const coverage = lacks(Capability.traffic) ? 'old' : (node?.coverage(nowMs) ?? 'silent');
+      starts.push(typeof coverage === 'number' ? coverage : Infinity);
+      if (typeof coverage !== 'number') gaps.set(id, coverage);
+      else if (windowMs !== Infinity && coverage > nowMs - windowMs) gaps.set(id, 'recent');
+    }
+    const sinceMs = Math.max(...starts);
+    const completeSinceMs = Number.isFinite(sinceMs) ? sinceMs : undefined;
+    return { isComplete: completeSinceMs !== undefined && gaps.size === 0, gaps, completeSinceMs };
+  }
+}

@@ -1,0 +1,164 @@
+import { limits } from '../../../common/pure/limits.ts';
+import {
+  newTrafficReport,
+  newVersionTraffic,
+  type TrafficReport,
+  type VersionTraffic,
+} from '../../../proto/gen/traffic.ts';
+
+/** Counts the traffic of one spec version of a service between two reports. `VersionTraffic` explains the figures. */
+export class VersionCounter {
+  readonly #changed: () => void;
+  #requests = 0;
+  #errors = 0;
+  #retried = 0;
+  #latencySumMs = 0;
+  /** The end times of requests minus their start times. Adding the time for each open one gives the integral. */
+  #busyMs = 0;
+  #inFlight = 0;
+  #webSockets = 0;
+
+  constructor(changed: () => void) {
+    this.#changed = changed;
+  }
+
+  get isOpen(): boolean {
+    return this.#inFlight + this.#webSockets > 0;
+  }
+
+  began(nowMs: number): void {
+    this.#inFlight += 1;
+    this.#busyMs -= nowMs;
+    this.#changed();
+  }
+
+  ended(nowMs: number): void {
+    this.#inFlight -= 1;
+    this.#busyMs += nowMs;
+    this.#changed();
+  }
+
+  answered(status: number, latencyMs: number): void {
+    this.#requests += 1;
+    if (status >= 500) this.#errors += 1;
+    this.#latencySumMs += latencyMs;
+    this.#changed();
+  }
+
+  /** Counts an error for a request that was answered with a good status. */
+  brokeOff(): void {
+    this.#errors += 1;
+    this.#changed();
+  }
+
+  retried(): void {
+    this.#retried += 1;
+    this.#changed();
+  }
+
+  /** Turns a request in flight into an open WebSocket. */
+  upgraded(nowMs: number): void {
+    this.#webSockets += 1;
+    this.ended(nowMs);
+  }
+
+  webSocketClosed(): void {
+    this.#webSockets -= 1;
+    this.#changed();
+  }
+
+  /** Returns the figures and restarts the counts. */
+  take(nowMs: number): Partial<VersionTraffic> {
+    const figures = {
+      requests: this.#requests,
+      errors: this.#errors,
+      retried: this.#retried,
+      latencySumMs: this.#latencySumMs,
+      busyMs: Math.max(0, this.#busyMs + this.#inFlight * nowMs),
+      inFlight: this.#inFlight,
+      webSockets: this.#webSockets,
+    };
+    [this.#requests, this.#errors, this.#retried, this.#latencySumMs] = [0, 0, 0, 0];
+    this.#busyMs = -this.#inFlight * nowMs;
+    return figures;
+  }
+}
+
+/** Counts the traffic of all routes for the managers. It has no timer: the daemon takes each report. */
+export class TrafficMeter {
+  readonly #counters = new Map<string, Map<number, VersionCounter>>();
+  readonly #wake: () => void;
+  #size = 0;
+  #hasChanged = false;
+  #owesReport = false;
+  #hasGap = false;
+
+  /** @param wake is called at the first change after a report */
+  constructor(wake: () => void) {
+    this.#wake = wake;
+  }
+
+  /** True when something has changed, or the last report has announced another. */
+  get hasReport(): boolean {
+    return this.#hasChanged || this.#owesReport;
+  }
+
+  /** The caller may keep the counter only while it has something open on it. */
+  counter(serviceId: string, specVersion: number): VersionCounter {
+    return this.#counters.get(serviceId)?.get(specVersion) ?? this.#add(serviceId, specVersion);
+  }
+
+  /** @param isFirst drops the counts, which have piled up for an unknown time */
+  take(nowMs: number, isFirst: boolean): TrafficReport {
+    const all = this.#takeAll(nowMs);
+    const first = isFirst || this.#hasGap || all.length > limits.trafficReportVersions;
+    const more = this.#hasChanged;
+    [this.#owesReport, this.#hasChanged, this.#hasGap] = [more, false, false];
+    const versions = first ? onlyOpen(all).slice(0, limits.trafficReportVersions) : all;
+    return newTrafficReport({ first, more, versions });
+  }
+
+  readonly #changed = (): void => {
+    if (this.#hasChanged) return;
+    this.#hasChanged = true;
+    this.#wake();
+  };
+
+  #add(serviceId: string, specVersion: number): VersionCounter {
+    const counter = new VersionCounter(this.#changed);
+    if (this.#size >= limits.trafficReportVersions) {
+      this.#dropClosed();
+      this.#hasGap = true;
+    }
+    const versions = this.#counters.get(serviceId) ?? new Map<number, VersionCounter>();
+    this.#counters.set(serviceId, versions.set(specVersion, counter));
+    this.#size += 1;
+    return counter;
+  }
+
+  #takeAll(nowMs: number): VersionTraffic[] {
+    const all = [...this.#counters].flatMap(([serviceId, versions]) =>
+      [...versions].map(([specVersion, counter]) =>
+        newVersionTraffic({ serviceId, specVersion, ...counter.take(nowMs) }),
+      ),
+    );
+    this.#dropClosed();
+    return all;
+  }
+
+  #dropClosed(): void {
+    for (const [serviceId, versions] of this.#counters) {
+      for (const [specVersion, { isOpen }] of versions)
+        if (!isOpen && versions.delete(specVersion)) this.#size -= 1;
+      if (versions.size === 0) this.#counters.delete(serviceId);
+    }
+  }
+}
+
+function onlyOpen(versions: readonly VersionTraffic[]): VersionTraffic[] {
+  return versions
+    .filter(({ inFlight, webSockets }) => inFlight + webSockets > 0)
+    .map(({ serviceId, specVersion, inFlight, webSockets }) =>
+      newVersionTraffic({ serviceId, specVersion, inFlight, webSockets }),
+    );
+}
