@@ -146,7 +146,7 @@ export const limits = {
 
   // ---- Joining and node addresses ----
 
-  /** Timeout of a join request to one manager, after which the node tries the next address. */
+  /** Timeout of one request of a join. */
   joinAttemptMs: 5000,
   /** How long a manager waits for a leader before it rejects a join request. */
   joinLeaderMs: 3000,

@@ -38,6 +38,8 @@ import { clockFault, clockFaultOfTls, isClockFault } from './certificates/clock-
 import type { ClusterNets } from './cluster-net.ts';
 import { maxJoinRemotes } from './config.ts';
 
+/** Join requests to one manager that is alive but slow. */
+const maxJoinRequests = 6;
 const tokenNeeded = 'A valid join token is necessary to join this cluster';
 
 /** The validated parameters of `swarm join`. */
@@ -142,26 +144,42 @@ interface Attempt {
   readonly address: string;
 }
 
+/**
+ * A manager that has sent its root CA is alive, so a request that times out is repeated. The manager may have admitted the node
+ * already, and giving up would leave that entry behind.
+ */
 async function enrolAt(parts: JoinParts, attempt: Attempt, signal: AbortSignal): Promise<Identity> {
-  const { clock } = parts;
-  const deadline = { clock, durationMs: limits.joinAttemptMs, signal };
-  return await withDeadline(deadline, async (inner) => {
-    const trustRootPem = await fetchRoot(parts, attempt, inner);
-    const { plan, key, address } = attempt;
-    await using channel = parts.nets.dialJoin(address, trustRootPem);
-    const request = newJoinRequest({
-      levelMax: newestLevel,
-      token: plan.token,
-      publicKey: key.publicKey,
-      availability: plan.availability,
-      address: plan.advertise?.host ?? '',
-      port: (plan.advertise ?? plan.listen).port,
-    });
-    const options = { signal: inner, deadlineMs: limits.joinAttemptMs };
-    const response = await translated(joiningClient(channel).join(request, options));
-    const dataKey = parts.entropy.bytes(dataKeyBytes);
-    return identityOf(response, { plan, key, dataKey, trustRootPem });
+  const deadline = { clock: parts.clock, durationMs: limits.joinAttemptMs, signal };
+  const rootPem = await withDeadline(deadline, (inner) => fetchRoot(parts, attempt, inner));
+  for (let count = 1; ; count += 1) {
+    try {
+      return await withDeadline(deadline, (inner) => askToJoin(parts, attempt, rootPem, inner));
+    } catch (error) {
+      const isLate = isShoalError(error, 'timeout') || isShoalError(error, 'unknownOutcome');
+      if (!isLate || count === maxJoinRequests) throw error;
+    }
+  }
+}
+
+async function askToJoin(
+  parts: JoinParts,
+  { plan, key, address }: Attempt,
+  trustRootPem: string,
+  signal: AbortSignal,
+): Promise<Identity> {
+  await using channel = parts.nets.dialJoin(address, trustRootPem);
+  const request = newJoinRequest({
+    levelMax: newestLevel,
+    token: plan.token,
+    publicKey: key.publicKey,
+    availability: plan.availability,
+    address: plan.advertise?.host ?? '',
+    port: (plan.advertise ?? plan.listen).port,
   });
+  const options = { signal, deadlineMs: limits.joinAttemptMs };
+  const response = await translated(joiningClient(channel).join(request, options));
+  const dataKey = parts.entropy.bytes(dataKeyBytes);
+  return identityOf(response, { plan, key, dataKey, trustRootPem });
 }
 
 /**

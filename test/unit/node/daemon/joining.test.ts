@@ -53,7 +53,30 @@ async function refusal(joining: Promise<unknown>): Promise<ShoalError> {
   return error;
 }
 
+/** Lets the next `count` join requests time out. */
+async function ignoreRequests(count: number): Promise<void> {
+  for (let ignored = 0; ignored < count; ignored += 1) {
+    const asked = Promise.withResolvers<void>();
+    managers.spoil = () => {
+      managers.spoil = (response) => response;
+      asked.resolve();
+      return new Promise(() => undefined);
+    };
+    if (ignored > 0) await clock.advance(limits.joinAttemptMs);
+    await asked.promise;
+  }
+  await clock.advance(limits.joinAttemptMs);
+}
+
 describe('a node is taken in', () => {
+  test('by a slow manager, with one key for all requests', async () => {
+    const joining = join();
+    await ignoreRequests(2);
+    await joining;
+    expect(managers.joined).toHaveLength(3);
+    expect(new Set(managers.joined.map(({ publicKey }) => String(publicKey))).size).toBe(1);
+  });
+
   test('with a token that was pasted with spaces, a line break and a carriage return', async () => {
     const { workerJoinToken: token } = managers.foundation.keys;
     await join({ token: `\uFEFF ${token.slice(0, 40)}\n  ${token.slice(40)} \r\n` });
@@ -185,15 +208,9 @@ describe('a node does not join', () => {
     );
   });
 
-  test('where a manager says nothing: it has five seconds', async () => {
-    const asked = Promise.withResolvers<void>();
-    managers.spoil = () => {
-      asked.resolve();
-      return new Promise(() => undefined);
-    };
+  test('where a manager says nothing: it has six times five seconds', async () => {
     const joining = refusal(join());
-    await asked.promise;
-    await clock.advance(limits.joinAttemptMs);
+    await ignoreRequests(6);
     expect((await joining).message).toContain('m1:2377 (');
   });
 
