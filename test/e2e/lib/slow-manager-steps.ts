@@ -26,14 +26,20 @@ export function slowManagerSteps(cluster: () => { bed: Testbed; swarm: Swarm }):
       ({ node }) => readFileSync(node.logPath, 'utf8').split(message).length - 1,
     );
 
-  /** Holds the daemon of `host` to 5 % of a core. Returns how many sessions each host lost. */
+  /** Holds the daemon of `host` to 5 % of a core while clients keep it busy. Returns how many sessions each host lost. */
   async function expectNoAlarm(host: Host): Promise<number[]> {
     const ids = async () => (await tasks()).map(({ ID }) => ID).toSorted();
     const [before, downs] = [await ids(), countInLogs('node is down')];
     const ended = countInLogs('session ended');
     {
-      using _ = host.limitCpu(0.05);
-      await sleep(heldMs);
+      using limit = host.limitCpu(0.05);
+      const [endMs, throttled] = [performance.now() + heldMs, limit.throttledPeriods()];
+      const client = async (): Promise<void> => {
+        while (performance.now() < endMs) await host.api('GET', '/tasks').catch(() => sleep(100));
+      };
+      await Promise.all(Array.from({ length: 8 }, client));
+      // A period lasts 100 ms, so the daemon was held back for over a quarter of the time.
+      expect(limit.throttledPeriods() - throttled).toBeGreaterThan(heldMs / 400);
     }
     await sleep(5000);
     expect(countInLogs('node is down')).toEqual(downs);

@@ -1,4 +1,4 @@
-import { limitCpu } from './cpu-limit.ts';
+import { limitCpu, type CpuLimit } from './cpu-limit.ts';
 import { mkdir, rm, truncate, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
@@ -106,7 +106,7 @@ export class Host {
   }
 
   /** Holds the Shoal daemon, and the commands that it starts, to `cores` until the result is disposed of. */
-  limitCpu(cores: number): Disposable {
+  limitCpu(cores: number): CpuLimit {
     if (this.node.pid === 0) throw new Error(`${this.name} has no daemon to limit`);
     return limitCpu(this.node.pid, `${this.#cgroup}-daemon`, cores);
   }
