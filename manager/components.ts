@@ -19,6 +19,7 @@ import type { Leadership } from './consensus/port.ts';
 import { ControlApi } from './controlapi/control-api.ts';
 import { imageUsers } from './controlapi/services/image.ts';
 import { ReleaseDecider } from './controlapi/stacks/release-decider.ts';
+import { CpuWatch } from './controlapi/usage/cpu-watch.ts';
 import { standardDeciders } from './deciders.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
 import { TrafficExchange } from './dispatcher/traffic-exchange.ts';
@@ -33,6 +34,7 @@ import { renumber } from './membership/roles.ts';
 import { EndpointAcks } from './observed/endpoint-acks.ts';
 import { LivenessTable } from './observed/liveness.ts';
 import { CronDecider } from './orchestrator/job/cron.ts';
+import { ScaleDecider } from './orchestrator/scale/scale.ts';
 import type { ManagerParts } from './parts.ts';
 import { Proposer } from './proposer/proposer.ts';
 import { attachmentHandlers } from './rpc/attachment-handlers.ts';
@@ -68,6 +70,7 @@ export class Components {
   readonly proposer: Proposer;
   readonly dispatcher: Dispatcher;
   readonly #traffic: TrafficExchange;
+  readonly cpu: CpuWatch;
   readonly logs: LogBroker;
   readonly #ids: Random;
   readonly others: PeerManagers;
@@ -101,6 +104,7 @@ export class Components {
     this.logs = this.#newLogBroker();
     this.membership = this.#newMembership();
     const calls = this.#newCallBroker();
+    this.cpu = this.#newCpuWatch(calls);
     this.trees = this.#newTreeKeeper();
     const handlers = new Map(this.trees && [[treeStream, this.trees]]);
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls, handlers });
@@ -258,6 +262,15 @@ export class Components {
     });
   }
 
+  #newCpuWatch(calls: CallBroker): CpuWatch {
+    return new CpuWatch({
+      view: () => this.view,
+      subscribe: (handler) => this.subscribe(handler),
+      channelTo: (nodeId) => calls.channelTo(nodeId),
+      clock: this.#parts.clock,
+    });
+  }
+
   #newRouteCertificates(calls: CallBroker): RouteCertificates | undefined {
     const { https: platform } = this.#parts;
     if (platform === undefined) return undefined;
@@ -380,7 +393,8 @@ export class Components {
     const { clock, random, log, turn, loopOptions, metrics = noMetrics } = this.#parts;
     const { calendar, deciders: standard = standardDeciders } = this.#parts;
     const releases = new ReleaseDecider({ calendar, secrets: this.certificates?.secrets });
-    const deciders = [...standard(), new CronDecider(calendar), releases];
+    const scale = new ScaleDecider({ traffic: this.#traffic.figures, cpu: this.cpu });
+    const deciders = [...standard(), new CronDecider(calendar), releases, scale];
     const names = deciders.map(({ name }) => name);
     return new ControlLoop({
       deciders,

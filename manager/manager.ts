@@ -244,6 +244,7 @@ export class Manager implements AsyncDisposable {
     await using leading = new TaskGroup(signal);
     this.#leading = leading;
     leading.spawn('controllers', (inner) => this.#components.controlLoop().lead(term, inner));
+    leading.spawn('cpu use', (inner) => this.#components.cpu.run(inner));
     leading.spawn('nodes', (inner) => this.#leadNodes(term, inner));
     try {
       await leading.settle();

@@ -1,3 +1,4 @@
+import { ScaleLabel } from '../../common/pure/labels.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { at, type Json, numberAt } from '../render/json-fields.ts';
 import { readService } from '../render/views.ts';
@@ -88,6 +89,11 @@ async function scaleService(
   if (mode !== 'replicated' && mode !== 'replicated job') {
     throw new ScaleError(
       `scale can only be used with replicated services and jobs, and this one is ${mode}`,
+    );
+  }
+  if (at(current, 'Autoscaling') !== undefined) {
+    throw new ScaleError(
+      `the service is autoscaled: change its labels ${ScaleLabel.min} and ${ScaleLabel.max}, or remove all shoal.scale.* labels`,
     );
   }
   const path = `${apiPath('services', id)}/update`;

@@ -7,6 +7,7 @@ import type {
   ServiceEndpoint,
   ServiceJob,
   ServiceLifecycle,
+  ServiceScale,
   TaskAddress,
   TaskStatus,
 } from '../../proto/gen/objects.ts';
@@ -93,6 +94,8 @@ export interface ServiceView {
   readonly previousSpec: ServiceSpec | undefined;
   readonly endpoint: ServiceEndpoint | undefined;
   readonly lifecycle: ServiceLifecycle | undefined;
+  /** The autoscaler's last decision. `spec` shows its count. */
+  readonly scale?: ServiceScale | undefined;
   /** The runs of a job. Other services have none. */
   readonly job?: ServiceJob | undefined;
   /** The `shoal.cron.*` labels of a cron job, with defaults. */

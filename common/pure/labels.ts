@@ -87,6 +87,23 @@ const groups = {
       tls: { name: 'shoal.http.tls', values: 'off, auto, internal or secret:NAME', default: 'off' },
     },
   },
+  scale: {
+    page: 'autoscaling.md',
+    feature: 'autoscaling',
+    hasParser: true,
+    labels: {
+      min: { name: 'shoal.scale.min', values: 'a number of replicas, at least 1', default: '1' },
+      max: { name: 'shoal.scale.max', values: 'a number of replicas, at least 1' },
+      requests: { name: 'shoal.scale.requests', values: 'a number of requests in flight, above 0' },
+      rate: { name: 'shoal.scale.rate', values: 'a number of requests per second, above 0' },
+      cpu: { name: 'shoal.scale.cpu', values: 'a percentage of one core, such as 70%' },
+      downAfter: {
+        name: 'shoal.scale.down-after',
+        values: 'a duration from 1s to 24h',
+        default: '60s',
+      },
+    },
+  },
   moves: {
     page: 'nodes.md#draining-a-node',
     feature: 'moves',
@@ -250,6 +267,7 @@ export const dependsOnLabel: string = groups.startOrder.labels.dependsOn.name;
 export const BalancingLabel: Names<'balancing'> = namesOf('balancing');
 export const CronLabel: Names<'cron'> = namesOf('cron');
 export const RouteLabel: Names<'routes'> = namesOf('routes');
+export const ScaleLabel: Names<'scale'> = namesOf('scale');
 export const MoveLabel: Names<'moves'> = namesOf('moves');
 export const VolumeLabel: Names<'volumes'> = namesOf('volumes');
 export const BackupLabel: Names<'backups'> = namesOf('backups');

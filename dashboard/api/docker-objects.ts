@@ -33,6 +33,17 @@ interface Versioned {
 export interface Service extends Versioned {
   readonly Spec: ServiceSpec;
   readonly PreviousSpec?: ServiceSpec;
+  readonly Autoscaling?: Autoscaling;
+}
+
+export interface Autoscaling {
+  readonly Min: number;
+  readonly Max: number;
+  readonly Requests?: number;
+  readonly Rate?: number;
+  readonly CPUPercent?: number;
+  readonly DownAfterSeconds: number;
+  readonly Reason?: string;
 }
 
 export interface Task extends Versioned {

@@ -367,6 +367,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="route-failing", service="web"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="scale-at-maximum", service="web"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-held", service="web"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-rolled-back", service="web"}
@@ -410,6 +412,12 @@ tests:
           - exp_labels: { severity: critical, kind: route-failing, service: web }
             exp_annotations:
               summary: The route of web fails many requests. Run shoal status.
+      - alertname: ShoalScaleAtMaximum
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: scale-at-maximum, service: web }
+            exp_annotations:
+              summary: The load of web needs more than its maximum of replicas. Run shoal status.
       - alertname: ShoalRolloutHeld
         eval_time: 5m
         exp_alerts:

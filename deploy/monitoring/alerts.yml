@@ -203,6 +203,13 @@ groups:
         annotations:
           summary: The route of {{ $labels.service }} fails many requests. Run shoal status.
 
+      - alert: ShoalScaleAtMaximum
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="scale-at-maximum"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: The load of {{ $labels.service }} needs more than its maximum of replicas. Run shoal status.
+
       - alert: ShoalRolloutHeld
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="update-held"}[45s]))
         for: 5m

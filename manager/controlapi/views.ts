@@ -7,6 +7,7 @@ import type {
 } from '../../common/ports/cluster-api.ts';
 import { NodeState, TaskState } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
+import { replicasOf, withReplicas } from '../store/replicas.ts';
 import type { ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { shownStatus } from '../store/node-status.ts';
 import { previousRevision } from './services/update.ts';
@@ -59,9 +60,12 @@ export function liveNodeIds(nodes: readonly NodeRow[]): ReadonlySet<string> {
 
 /** Converts a service row to its API view. Task counts are omitted if `tasks` is undefined. */
 export function serviceView(row: ServiceRow, tasks: ServiceTasks | undefined): ServiceView {
+  const { spec } = row.current;
   return {
     meta: meta(row, row.current.version),
-    spec: row.current.spec,
+    // Docker's client waits until as many tasks run as the spec says.
+    spec: spec.scaling === undefined ? spec : withReplicas(spec, replicasOf(row)),
+    scale: row.scale,
     previousSpec: previousRevision(row)?.spec,
     endpoint: row.endpoint,
     lifecycle: row.lifecycle,
@@ -83,14 +87,13 @@ export function serviceStatus(
   row: ServiceRow,
   { all, liveNodes }: ServiceTasks,
 ): ServiceStatusView {
-  const mode = row.current.spec.mode?.mode;
   const running = all.filter(
     (task) => task.reportedState === TaskState.running && liveNodes.has(task.nodeId),
   );
   const wanted = all.filter((task) => task.desiredState === TaskState.running);
   return {
     runningTasks: running.length,
-    desiredTasks: mode?.kind === 'replicated' ? mode.value.replicas : wanted.length,
+    desiredTasks: replicasOf(row) ?? wanted.length,
     completedTasks: 0,
   };
 }

@@ -8,6 +8,7 @@ import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { isNearlyFull } from '../scheduler/node-score.ts';
 import { latestRun } from '../specs/job.ts';
 import { isJobSpec } from '../store/job.ts';
+import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -165,7 +166,7 @@ function progressOf(
   const count = (test: (task: TaskRow) => boolean): number =>
     slots.filter(({ tasks }) => tasks.some(test)).length;
   if (!isJobSpec(spec)) {
-    const wanted = mode?.kind === 'replicated' ? mode.value.replicas : slots.length;
+    const wanted = replicasOf(service) ?? slots.length;
     const running = count((task) => isRunning(task) && volumeWait(view, task) === undefined);
     return { isDone: running === wanted, text: `${running} of ${counted(wanted, 'task')} running` };
   }

@@ -22,6 +22,16 @@ const running: CollectedSpec = {
   name: 'shoal_service_replicas_running',
   help: 'Tasks of the service that run on nodes that are not down.',
 };
+const scaleMin: CollectedSpec = {
+  ...byService,
+  name: 'shoal_service_replicas_min',
+  help: 'The fewest replicas of an autoscaled service.',
+};
+const scaleMax: CollectedSpec = {
+  ...byService,
+  name: 'shoal_service_replicas_max',
+  help: 'The most replicas of an autoscaled service.',
+};
 const updateState: CollectedSpec = {
   name: 'shoal_service_update_state',
   help: '1 for the state of the latest update or rollback of the service.',
@@ -100,6 +110,10 @@ export function* clusterSamples(view: StoreView): Generator<Sample> {
     const mode = spec.mode?.mode?.kind === 'global' ? 'global' : 'replicated';
     yield { spec: desired, labels: { ...labels, mode }, value: status.desiredTasks };
     yield { spec: running, labels: { ...labels, mode }, value: status.runningTasks };
+    if (spec.scaling !== undefined) {
+      yield { spec: scaleMin, labels, value: spec.scaling.min };
+      yield { spec: scaleMax, labels, value: spec.scaling.max };
+    }
     const state = updateStates[row.lifecycle?.updateState ?? UpdateState.updateNone];
     if (state !== undefined) yield { spec: updateState, labels: { ...labels, state }, value: 1 };
   }

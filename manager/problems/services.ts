@@ -1,3 +1,4 @@
+import { ScaleLabel } from '../../common/pure/labels.ts';
 import { mapInSteps, type Steps } from '../../common/pure/steps.ts';
 import { JobRunState, Table, TaskState, UpdateState } from '../../proto/gen/objects.ts';
 import { allocationHold } from '../allocator/allocation-hold.ts';
@@ -10,6 +11,7 @@ import { updateHold } from '../specs/dependencies.ts';
 import { latestRun } from '../specs/job.ts';
 import { dependenciesOf } from '../store/dependency-label.ts';
 import { isActiveRun, isJobSpec } from '../store/job.ts';
+import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { counted, taskName } from '../timeline/names.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
@@ -62,7 +64,7 @@ class ServiceChecker {
     const scope = { ...waitScope(view, service, clusterMs), blocker: this.#blockerOf(service) };
     const found = isJobSpec(service.current.spec)
       ? [failedJob(scope), stuckJob(scope)]
-      : [missingReplicas(scope), troubledUpdate(scope), missingEndpoint(scope)];
+      : [missingReplicas(scope), troubledUpdate(scope), missingEndpoint(scope), atMaximum(scope)];
     const findings = found.flatMap((one) =>
       one === undefined || isFinishedOneShot(view, service, clusterMs)
         ? []
@@ -96,10 +98,10 @@ class ServiceChecker {
 
 function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
   const { view, service, clusterMs } = scope;
-  const { name, mode } = service.current.spec;
+  const { name } = service.current.spec;
   const tasks = view.tasksOfService(service.id);
   const served = new Set(tasks.filter((task) => isServing(view, task, clusterMs)).map(slotOf));
-  const replicas = mode?.mode?.kind === 'replicated' ? mode.mode.value.replicas : undefined;
+  const replicas = replicasOf(service);
   if (replicas !== undefined && served.size >= replicas) return undefined;
   const stuck = stuckTasks({ ...scope, isOut: served.size === 0 }).filter(
     ({ task }) => !served.has(slotOf(task)),
@@ -131,6 +133,17 @@ function emptyGlobal(scope: StuckScope): ServiceFinding | undefined {
     cause: `global service ${spec.name} has no task, because no node is eligible`,
     remedy: seeExplain(scope),
     suggest: () => suggestedChange(scope),
+  };
+}
+
+function atMaximum({ service: { current, scale } }: StuckScope): ServiceFinding | undefined {
+  const { name, scaling } = current.spec;
+  if (scaling === undefined || scale === undefined || scale.limitedSinceMs === 0) return undefined;
+  return {
+    kind: 'scale-at-maximum',
+    cause: `service ${name} needs more than its maximum of ${counted(scaling.max, 'replica')}: it reached ${scale.limitedBy}`,
+    remedy: `raise the label ${ScaleLabel.max}, or the target if a replica can take more`,
+    sinceMs: scale.limitedSinceMs,
   };
 }
 

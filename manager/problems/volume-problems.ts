@@ -22,6 +22,7 @@ import {
   tasksMounting,
   volumeRow,
 } from '../homes/users.ts';
+import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isLive, isPlaced, isUnplaced, taskError } from '../store/task-state.ts';
@@ -73,10 +74,9 @@ function findingsOfService(view: StoreView, service: ServiceRow): readonly Findi
  * A replica that is `per-node` only by default, and writes to a volume that has a home. Of a service
  * that was scaled up from one replica, only a second writer at the home counts.
  */
-function besideHome(view: StoreView, { current }: ServiceRow, task: TaskRow): readonly Finding[] {
-  const { spec } = current;
-  if (labelledPolicy(spec) !== undefined || spec.mode?.mode?.kind !== 'replicated') return [];
-  if (spec.mode.mode.value.replicas < 2) return [];
+function besideHome(view: StoreView, service: ServiceRow, task: TaskRow): readonly Finding[] {
+  const { spec } = service.current;
+  if (labelledPolicy(spec) !== undefined || (replicasOf(service) ?? 0) < 2) return [];
   const isScaledUp = firstSlotOf(spec) !== undefined;
   return usesOfTask(view, task).flatMap((use) => {
     const row = isBound(use) || use.isReadOnly ? undefined : volumeRow(view, use.name);
@@ -138,8 +138,7 @@ function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
 /** A single replica that fails over onto another copy, although no label asked for that. */
 function unprotected(view: StoreView, service: ServiceRow): readonly VolumeProblem[] {
   const { spec } = service.current;
-  const mode = spec.mode?.mode;
-  if (mode?.kind !== 'replicated' || mode.value.replicas !== 1) return [];
+  if (replicasOf(service) !== 1) return [];
   if (labelledPolicy(spec) !== undefined || policyOf(spec) !== VolumePolicy.volumesPerNode)
     return [];
   const use = slotUsesOf(view, service)[0]?.uses.find(({ isReadOnly }) => !isReadOnly);

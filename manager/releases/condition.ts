@@ -6,6 +6,7 @@ import { isOccupied, isWanted, slotsOf, type Slot } from '../orchestrator/slot/s
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { isPaused } from '../orchestrator/update/update-status.ts';
 import { volumeHoldOf } from '../homes/gate.ts';
+import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal, taskError } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -67,8 +68,7 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   );
   const ended = heads.filter((task) => isFresh(task) && !isWanted(task));
   const stale = tasks.filter((task) => isWanted(task) && !isFresh(task));
-  const mode = service.current.spec.mode?.mode;
-  const wanted = mode?.kind === 'replicated' ? mode.value.replicas : Math.max(1, slots.length);
+  const wanted = replicasOf(service) ?? Math.max(1, slots.length);
   const completed = ended.filter(({ reportedState }) => reportedState === TaskState.complete);
   if (wanted > 0 && completed.length >= wanted && stale.length === 0) return done;
   const crashes = tasks.filter(

@@ -13,6 +13,7 @@ import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
 import { demandOf } from '../scheduler/place-group.ts';
 import { nodeMatcher } from '../specs/constraint.ts';
 import { isJobSpec } from '../store/job.ts';
+import { replicasUnder } from '../store/replicas.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -239,7 +240,7 @@ function place(
   const score = { occupants: 0, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
   const all = [...loads].map(([row, load]) => new Candidate({ ...score, row }, load, demand));
   const mode = spec.mode?.mode;
-  const replicas = mode?.kind === 'replicated' ? Math.min(mode.value.replicas, replicasMax) : 1;
+  const replicas = Math.min(replicasUnder(spec, view.service(asId(id))) ?? 1, replicasMax);
   const first = boundVolumes(view, service, spec.volumes?.firstSlot ?? 1);
   const isAllTied = boundVolumes(view, service, Number.MAX_SAFE_INTEGER - 1).some((name) =>
     first.includes(name),

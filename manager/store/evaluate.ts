@@ -66,7 +66,7 @@ function findTooNewOp({ op, unknown }: Op): string | undefined {
 
 function isKnown(table: number, facet: number): boolean {
   const isTable = table <= Table.tableUnspecified || describeTable(table) !== undefined;
-  return isTable && facet <= Facet.row;
+  return isTable && facet <= Facet.scale;
 }
 
 /** Reports a write that raises the cluster level beyond what this version can apply. */

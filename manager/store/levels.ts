@@ -41,6 +41,7 @@ export const featureLevel = {
   apiTokens: 2,
   attachments: 2,
   autolock: 2,
+  autoscaling: 3,
   balancing: 2,
   /** Nodes renew their certificates and follow a rotation of the root CA. */
   certificateRotation: 2,

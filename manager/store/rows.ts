@@ -10,6 +10,7 @@ import type {
   ServiceLifecycle,
   ServicePlacement,
   ServiceRebalance,
+  ServiceScale,
   TaskAddress,
   TaskMove,
   TaskState,
@@ -94,6 +95,9 @@ export interface ServiceRow {
   readonly job: ServiceJob | undefined;
   /** The status facet. */
   readonly rebalance: ServiceRebalance | undefined;
+  /** Only autoscaled services have it. Read the count with `replicasOf`. */
+  readonly scale: ServiceScale | undefined;
+  readonly scaleVersion: number;
   readonly statusVersion: number;
   readonly desiredVersion: number;
   readonly networkVersion: number;

@@ -54,6 +54,7 @@ import {
   readServiceLifecycle,
   readServicePlacement,
   readServiceRebalance,
+  readServiceScale,
   readStack,
   readStackMemory,
   readStackReleases,
@@ -77,6 +78,7 @@ import {
   type ServiceLifecycle,
   type ServicePlacement,
   type ServiceRebalance,
+  type ServiceScale,
   type Stack,
   type StackMemory,
   type StackReleases,
@@ -122,6 +124,7 @@ import {
   writeServiceLifecycle,
   writeServicePlacement,
   writeServiceRebalance,
+  writeServiceScale,
   writeStack,
   writeStackMemory,
   writeStackReleases,
@@ -932,7 +935,8 @@ export type PutValue =
   | { readonly kind: 'stackReleases'; readonly value: StackReleases }
   | { readonly kind: 'releaseBefore'; readonly value: ServiceSpec }
   | { readonly kind: 'releaseStep'; readonly value: ReleaseStep }
-  | { readonly kind: 'fileTreeSpec'; readonly value: FileTreeSpec };
+  | { readonly kind: 'fileTreeSpec'; readonly value: FileTreeSpec }
+  | { readonly kind: 'serviceScale'; readonly value: ServiceScale };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1188,13 +1192,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'serviceScale': {
+      const mark = writer.begin(762);
+      writeServiceScale(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1429,6 +1439,12 @@ export function readPut(reader: Reader): Put {
       case 642: {
         const outerEnd = reader.enter('fileTreeSpec');
         value.value = { kind: 'fileTreeSpec', value: readFileTreeSpec(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 762: {
+        const outerEnd = reader.enter('serviceScale');
+        value.value = { kind: 'serviceScale', value: readServiceScale(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -121,6 +121,8 @@ export const Facet = {
   lifecycle: 6,
   /** The row itself: its creation and deletion. */
   row: 7,
+  /** Written by the autoscaler. */
+  scale: 8,
 } as const;
 export type Facet = (typeof Facet)[keyof typeof Facet];
 
@@ -143,6 +145,8 @@ export function facetName(facet: number): string {
       return 'lifecycle';
     case 7:
       return 'row';
+    case 8:
+      return 'scale';
     default:
       return String(facet);
   }
@@ -4826,6 +4830,7 @@ export interface Service {
   readonly placement: ServicePlacement | undefined;
   readonly job: ServiceJob | undefined;
   readonly rebalance: ServiceRebalance | undefined;
+  readonly scale: ServiceScale | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4841,6 +4846,7 @@ export function newService(fields: Partial<Service> = {}): Service {
     placement: fields.placement,
     job: fields.job,
     rebalance: fields.rebalance,
+    scale: fields.scale,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4890,10 +4896,15 @@ export function writeService(writer: Writer, value: Service): void {
     writeServiceRebalance(writer, value.rebalance);
     writer.finish(mark);
   }
+  if (value.scale !== undefined) {
+    const mark = writer.begin(762);
+    writeServiceScale(writer, value.scale);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 9];
+const serviceFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 9, 95];
 
 export function readService(reader: Reader): Service {
   const value: Draft<Service> = {
@@ -4905,6 +4916,7 @@ export function readService(reader: Reader): Service {
     placement: undefined,
     job: undefined,
     rebalance: undefined,
+    scale: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -4952,8 +4964,97 @@ export function readService(reader: Reader): Service {
         reader.leave(outerEnd);
         break;
       }
+      case 762: {
+        const outerEnd = reader.enter('scale');
+        value.scale = readServiceScale(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The replica count of an autoscaled service: its scale facet. It takes the place of the count in the spec. */
+export interface ServiceScale {
+  readonly replicas: number;
+  /** Cluster time at which the count was set, and why. */
+  readonly changedAtMs: number;
+  readonly reason: string;
+  /** Cluster time since which the load asks for more than the maximum, and the figure that did; otherwise 0 and empty. */
+  readonly limitedSinceMs: number;
+  readonly limitedBy: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ServiceScale of `fields`, with defaults for the rest. */
+export function newServiceScale(fields: Partial<ServiceScale> = {}): ServiceScale {
+  const value: ServiceScale = {
+    replicas: fields.replicas ?? 0,
+    changedAtMs: fields.changedAtMs ?? 0,
+    reason: fields.reason ?? '',
+    limitedSinceMs: fields.limitedSinceMs ?? 0,
+    limitedBy: fields.limitedBy ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeServiceScale(value: ServiceScale): Uint8Array {
+  const writer = new Writer();
+  writeServiceScale(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeServiceScale(bytes: Uint8Array): ServiceScale {
+  return readServiceScale(new Reader(bytes, 'ServiceScale'));
+}
+
+export function writeServiceScale(writer: Writer, value: ServiceScale): void {
+  if (value.replicas !== 0) writer.uint64(8, value.replicas, 'ServiceScale.replicas');
+  if (value.changedAtMs !== 0) writer.uint64(16, value.changedAtMs, 'ServiceScale.changedAtMs');
+  if (value.reason !== '') writer.string(26, value.reason);
+  if (value.limitedSinceMs !== 0) writer.uint64(32, value.limitedSinceMs, 'ServiceScale.limitedSinceMs');
+  if (value.limitedBy !== '') writer.string(42, value.limitedBy);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const serviceScaleFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readServiceScale(reader: Reader): ServiceScale {
+  const value: Draft<ServiceScale> = {
+    replicas: 0,
+    changedAtMs: 0,
+    reason: '',
+    limitedSinceMs: 0,
+    limitedBy: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.replicas = reader.uint64('replicas');
+        break;
+      case 16:
+        value.changedAtMs = reader.uint64('changedAtMs');
+        break;
+      case 26:
+        value.reason = reader.string('reason');
+        break;
+      case 32:
+        value.limitedSinceMs = reader.uint64('limitedSinceMs');
+        break;
+      case 42:
+        value.limitedBy = reader.string('limitedBy');
+        break;
+      default:
+        unknown = reader.skip(tag, serviceScaleFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

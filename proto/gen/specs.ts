@@ -1133,6 +1133,8 @@ export interface ServiceSpec {
   readonly behaviours: ReadonlyMap<string, string>;
   /** The addresses of `shoal.vip`, by network id. Only the control API sets it. */
   readonly fixedVips: ReadonlyMap<string, string>;
+  /** What the `shoal.scale.*` labels ask for. Only the control API sets it, so labels that an older release stored have no effect. */
+  readonly scaling: ScaleSettings | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1153,6 +1155,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     hasLegacyNetworks: fields.hasLegacyNetworks ?? false,
     behaviours: fields.behaviours ?? noEntries,
     fixedVips: fields.fixedVips ?? noEntries,
+    scaling: fields.scaling,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1211,10 +1214,15 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
   if (value.hasLegacyNetworks) writer.bool(88, value.hasLegacyNetworks);
   writer.stringMap(98, value.behaviours);
   writer.stringMap(106, value.fixedVips);
+  if (value.scaling !== undefined) {
+    const mark = writer.begin(762);
+    writeScaleSettings(writer, value.scaling);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 95];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1231,6 +1239,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     hasLegacyNetworks: false,
     behaviours: noEntries,
     fixedVips: noEntries,
+    scaling: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1296,8 +1305,102 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
       case 106:
         value.fixedVips = reader.stringEntry('fixedVips', value.fixedVips);
         break;
+      case 762: {
+        const outerEnd = reader.enter('scaling');
+        value.scaling = readScaleSettings(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ScaleSettings {
+  readonly min: number;
+  readonly max: number;
+  /** The targets per replica, 0 if unset: requests in flight, requests per second, and percent of one core. */
+  readonly requests: number;
+  readonly rate: number;
+  readonly cpu: number;
+  readonly downAfterMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ScaleSettings of `fields`, with defaults for the rest. */
+export function newScaleSettings(fields: Partial<ScaleSettings> = {}): ScaleSettings {
+  const value: ScaleSettings = {
+    min: fields.min ?? 0,
+    max: fields.max ?? 0,
+    requests: fields.requests ?? 0,
+    rate: fields.rate ?? 0,
+    cpu: fields.cpu ?? 0,
+    downAfterMs: fields.downAfterMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeScaleSettings(value: ScaleSettings): Uint8Array {
+  const writer = new Writer();
+  writeScaleSettings(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeScaleSettings(bytes: Uint8Array): ScaleSettings {
+  return readScaleSettings(new Reader(bytes, 'ScaleSettings'));
+}
+
+export function writeScaleSettings(writer: Writer, value: ScaleSettings): void {
+  if (value.min !== 0) writer.uint64(8, value.min, 'ScaleSettings.min');
+  if (value.max !== 0) writer.uint64(16, value.max, 'ScaleSettings.max');
+  if (!Object.is(value.requests, 0)) writer.double(25, value.requests);
+  if (!Object.is(value.rate, 0)) writer.double(33, value.rate);
+  if (!Object.is(value.cpu, 0)) writer.double(41, value.cpu);
+  if (value.downAfterMs !== 0) writer.uint64(48, value.downAfterMs, 'ScaleSettings.downAfterMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const scaleSettingsFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readScaleSettings(reader: Reader): ScaleSettings {
+  const value: Draft<ScaleSettings> = {
+    min: 0,
+    max: 0,
+    requests: 0,
+    rate: 0,
+    cpu: 0,
+    downAfterMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.min = reader.uint64('min');
+        break;
+      case 16:
+        value.max = reader.uint64('max');
+        break;
+      case 25:
+        value.requests = reader.double('requests');
+        break;
+      case 33:
+        value.rate = reader.double('rate');
+        break;
+      case 41:
+        value.cpu = reader.double('cpu');
+        break;
+      case 48:
+        value.downAfterMs = reader.uint64('downAfterMs');
+        break;
+      default:
+        unknown = reader.skip(tag, scaleSettingsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

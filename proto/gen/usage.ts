@@ -2,13 +2,17 @@
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
 export interface ReportUsageRequest {
+  /** Measures only these services; all if empty. An older node measures all. */
+  readonly serviceIds: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
 
 /** A ReportUsageRequest of `fields`, with defaults for the rest. */
 export function newReportUsageRequest(fields: Partial<ReportUsageRequest> = {}): ReportUsageRequest {
-  const value: ReportUsageRequest = {};
+  const value: ReportUsageRequest = {
+    serviceIds: fields.serviceIds ?? noItems,
+  };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
 
@@ -25,17 +29,26 @@ export function decodeReportUsageRequest(bytes: Uint8Array): ReportUsageRequest 
 }
 
 export function writeReportUsageRequest(writer: Writer, value: ReportUsageRequest): void {
+  for (const item of value.serviceIds) writer.string(762, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const reportUsageRequestFields: readonly number[] = [];
+const reportUsageRequestFields: readonly number[] = [95];
 
 export function readReportUsageRequest(reader: Reader): ReportUsageRequest {
-  const value: Draft<ReportUsageRequest> = {};
+  const value: Draft<ReportUsageRequest> = {
+    serviceIds: noItems,
+  };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
     const tag = reader.tag();
-    unknown = reader.skip(tag, reportUsageRequestFields, unknown);
+    switch (tag) {
+      case 762:
+        value.serviceIds = reader.added('serviceIds', value.serviceIds, reader.string('serviceIds'));
+        break;
+      default:
+        unknown = reader.skip(tag, reportUsageRequestFields, unknown);
+    }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;

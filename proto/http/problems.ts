@@ -16,6 +16,7 @@ export const problemKinds = {
   'reboot-unfinished': 'warning',
   'allocation-failed': 'warning',
   'service-degraded': 'warning',
+  'scale-at-maximum': 'warning',
   'global-service-empty': 'warning',
   'release-failed': 'warning',
   'release-stuck': 'warning',

@@ -21,6 +21,9 @@ interface WrkOptions {
   readonly connections: number;
   /** Whether each request sends `Connection: close`. */
   readonly closes: boolean;
+  /** The host name of a route. */
+  readonly host?: string;
+  readonly path?: string;
 }
 
 /** wrk's run time, longer than any test, because the test stops it. */
@@ -33,12 +36,15 @@ export class Wrk implements AsyncDisposable {
   readonly #child: ChildProcess;
   #output = '';
 
-  constructor(engine: Dockerd, { port, connections, closes }: WrkOptions) {
+  constructor(engine: Dockerd, { port, connections, closes, host, path = '/' }: WrkOptions) {
     const [program = '', ...prefix] = engine.inside;
     const how = ['-t1', `-c${String(connections)}`, `-d${duration}`, '--timeout', timeout];
     const pause = ['-s', join(import.meta.dirname, 'wrk', 'pause.lua')];
-    const header = closes ? ['-H', 'Connection: close'] : [];
-    const url = `http://127.0.0.1:${String(port)}/`;
+    const header = [
+      ...(closes ? ['-H', 'Connection: close'] : []),
+      ...(host === undefined ? [] : ['-H', `Host: ${host}`]),
+    ];
+    const url = `http://127.0.0.1:${String(port)}${path}`;
     this.#child = spawn(
       program,
       [...prefix, 'wrk', ...how, ...pause, '--latency', ...header, url],

@@ -52,18 +52,26 @@ export class UsageSampler implements UsageReportsServer {
     this.#reports = new RecentResults(() => parts.clock.nowMs(), limits.usageReuseMs);
   }
 
-  reportUsage(_request: ReportUsageRequest, { signal }: ServerCall): Promise<NodeUsageReport> {
-    return this.#reports.run('', (inner) => this.#round(inner), signal);
+  reportUsage(
+    { serviceIds }: ReportUsageRequest,
+    { signal }: ServerCall,
+  ): Promise<NodeUsageReport> {
+    return this.#reports.run(serviceIds.join(), (inner) => this.#round(serviceIds, inner), signal);
   }
 
-  async #round(signal: AbortSignal): Promise<NodeUsageReport> {
+  async #round(serviceIds: readonly string[], signal: AbortSignal): Promise<NodeUsageReport> {
     const { clock } = this.#parts;
-    const containers = await this.#runningContainers(signal);
-    const ids = new Set(containers.map(({ Id }) => Id));
+    const running = await this.#runningContainers(signal);
+    const containers = running.filter(
+      ({ Labels }) =>
+        serviceIds.length === 0 || serviceIds.includes(Labels[taskLabels.serviceId] ?? ''),
+    );
+    const ids = new Set(running.map(({ Id }) => Id));
     for (const id of this.#samples.keys()) if (!ids.has(id)) this.#samples.delete(id);
     const sampledAtMs = (id: string): number =>
       this.#samples.get(id)?.atMs ?? Number.MIN_SAFE_INTEGER;
-    const batch = [...ids]
+    const batch = containers
+      .map(({ Id }) => Id)
       .toSorted((left, right) => sampledAtMs(left) - sampledAtMs(right))
       .slice(0, limits.usageBatch);
     await Promise.all(

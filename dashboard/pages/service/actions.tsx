@@ -29,7 +29,7 @@ export function ServiceActions({
           />
         </Action>
       )}
-      {Spec.Mode.Replicated && (
+      {Spec.Mode.Replicated && !service.Autoscaling && (
         <Action
           verb="Scale"
           subject={name}

@@ -12,6 +12,7 @@ import { UsageCard } from '../../components/usage-card.tsx';
 import { type Cluster, imageOf, type ShownService } from '../../model/cluster.ts';
 import { isJob, rolloutHealth, serviceHealth } from '../../model/health.ts';
 import { ServiceActions } from './actions.tsx';
+import { AutoscalingCard } from './autoscaling.tsx';
 import { DetailsCard } from './details.tsx';
 import { ExplanationCard } from './explanation.tsx';
 import { LogsCard } from './logs.tsx';
@@ -58,6 +59,7 @@ export function ServicePage({
         </div>
         <div>
           {service.HasRoute && <RouteCard serviceId={ID} />}
+          {details?.Autoscaling && <AutoscalingCard scaling={details.Autoscaling} />}
           {details?.Spec.TaskTemplate.ContainerSpec?.Mounts && <VolumesCard serviceId={ID} />}
           {details && <DetailsCard service={service} details={details} />}
           <TimelineCard title="Timeline" limit={10} serviceId={ID} />

@@ -21,6 +21,7 @@ import { withOperatorVolumes } from './operator-volumes.ts';
 import { portAddressWarnings } from './port-addresses.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
 import { guardRoute, withRoute } from './route.ts';
+import { scalingWarnings, withScaling } from './scaling.ts';
 import { withTrees, type TreeAdmission } from './trees.ts';
 import { previousSpec, updateWrite } from './update.ts';
 import { checkRunsAtHome, withVolumeSettings } from './volumes.ts';
@@ -83,6 +84,7 @@ export function admitService(
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
       ...portAddressWarnings(view, spec),
       ...volumeWarnings(spec),
+      ...(request.kind === 'update' ? scalingWarnings(request.spec, spec, row) : []),
       ...cronWarnings(spec, parts.calendar),
     ],
     needsFreshView:
@@ -141,5 +143,6 @@ function completeSpec(
   const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks }, role, current);
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
   const pinned = withPushedImage(view, withBehaviours(view, shipping, current));
-  return withVolumeSettings(view, withRoute(view, withHostOptions(pinned, current), current), row);
+  const routed = withRoute(view, withHostOptions(pinned, current), current);
+  return withScaling(view, withVolumeSettings(view, routed, row), current);
 }

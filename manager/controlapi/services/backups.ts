@@ -71,7 +71,8 @@ function volumesOf(
   { serviceId, spec, before }: BackupAdmission,
 ): readonly string[] {
   const mode = spec.mode?.mode;
-  const replicas = mode?.kind === 'replicated' ? Math.min(mode.value.replicas, slotsMax) : 0;
+  const stated = mode?.kind === 'replicated' ? mode.value.replicas : 0;
+  const replicas = Math.min(spec.scaling?.max ?? stated, slotsMax);
   const slots = new Set([
     mode?.kind === 'replicatedJob' ? 0 : (spec.volumes?.firstSlot ?? 1),
     ...Array.from({ length: replicas }, (_, index) => index + 1),

@@ -4,7 +4,7 @@ import {
   parseHostOptions,
 } from '../../../common/pure/host-options.ts';
 import { labelWarnings } from '../../../common/pure/label-warnings.ts';
-import { RouteLabel } from '../../../common/pure/labels.ts';
+import { RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dormantBehaviours } from './behaviours.ts';
 
@@ -33,10 +33,11 @@ export function serviceLabelWarnings(spec: ServiceSpec): string[] {
   return [...labelWarnings(spec.labels.keys(), containerLabels), ...hostlessRouteWarnings(spec)];
 }
 
-/** Warnings about the labels that `withHostOptions`, `withBehaviours` or `withRoute` left without effect. */
+/** Warnings about the labels that `withHostOptions`, `withBehaviours`, `withRoute` or `withScaling` left without effect. */
 export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   const isRouteDormant = spec.route === undefined && spec.labels.has(RouteLabel.host);
-  const names = [...dormantOptions(spec).keys(), ...dormantBehaviours(spec).keys()];
+  const scale = spec.scaling ? [] : Object.values(ScaleLabel).filter((one) => spec.labels.has(one));
+  const names = [...dormantOptions(spec).keys(), ...dormantBehaviours(spec).keys(), ...scale];
   return [...names, ...(isRouteDormant ? [RouteLabel.host] : [])].map(
     (name) =>
       `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`,

@@ -13,6 +13,7 @@ import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { asksToStopFirst } from '../../specs/move-labels.ts';
+import { replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeLoss } from '../restart/node-health.ts';
@@ -28,8 +29,8 @@ const drainMs = 60_000;
  * Returns why the service must not run one more task than it has replicas, or undefined if that is
  * safe: it updates start-first, or has several replicas and no volume or bind mount.
  */
-export function whyNoExtraTask(view: StoreView, { current }: ServiceRow): string | undefined {
-  const { spec } = current;
+export function whyNoExtraTask(view: StoreView, service: ServiceRow): string | undefined {
+  const { spec } = service.current;
   const mode = spec.mode?.mode;
   if (mode?.kind !== 'replicated') return mode?.kind === 'global' ? 'global service' : 'job';
   if (!hasFeature(view, 'moves')) return 'a manager runs an older version of Shoal';
@@ -38,7 +39,7 @@ export function whyNoExtraTask(view: StoreView, { current }: ServiceRow): string
   if (spec.task?.restart?.condition === RestartCondition.restartNone)
     return 'restart condition is none';
   if (spec.update?.order === UpdateOrder.startFirst && !isExclusive(spec)) return undefined;
-  return storageOf(spec) ?? (mode.value.replicas > 1 ? undefined : 'single replica');
+  return storageOf(spec) ?? ((replicasOf(service) ?? 0) > 1 ? undefined : 'single replica');
 }
 
 /** Names the spec's first volume or bind mount, such as `volume pgdata`. */

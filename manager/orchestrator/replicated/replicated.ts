@@ -10,6 +10,7 @@ import {
 } from '../../store/decider.ts';
 import type { ServiceEvent, StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
+import { replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, spendUpTo, type Step } from '../slot/chunks.ts';
@@ -17,6 +18,7 @@ import {
   createTask,
   putDesired,
   readDesired,
+  readScale,
   readServiceSpec,
   type NewTask,
 } from '../slot/drafts.ts';
@@ -60,11 +62,11 @@ export class ReplicatedDecider implements Decider {
     const { serviceId } = scope;
     const service = view.service(serviceId);
     if (service === undefined) return removeAll(view.tasksOfService(serviceId), budget);
-    const mode = service.current.spec.mode?.mode;
-    if (mode?.kind !== 'replicated') return noDecision;
+    const replicas = replicasOf(service);
+    if (replicas === undefined) return noDecision;
     budget.spend(1);
     const occupied = this.derivedIndex.of(view, serviceId);
-    const missing = mode.value.replicas - occupied.size;
+    const missing = replicas - occupied.size;
     if (missing === 0) return noDecision;
     const count = spendUpTo(budget, Math.abs(missing));
     const first = firstSlotOf(service.current.spec);
@@ -77,8 +79,9 @@ export class ReplicatedDecider implements Decider {
         ? slots.map((slot, index) => createIn({ service, revision, slot }, index, now))
         : slots.flatMap((slot) => slot.tasks.filter(isKept).map(remove));
     const reason = missing > 0 ? 'scale up' : 'scale down';
+    const scale = service.current.spec.scaling === undefined ? [] : [readScale(service)];
     return {
-      sets: inChunks(steps, { reason, reads: [readServiceSpec(serviceId, service)] }),
+      sets: inChunks(steps, { reason, reads: [readServiceSpec(serviceId, service), ...scale] }),
       wakeAtMs: undefined,
       more: count < Math.abs(missing),
     };
@@ -90,14 +93,13 @@ export class ReplicatedDecider implements Decider {
  * another mode does not.
  */
 function isSpecChange({ kind, facets, after }: ServiceEvent): boolean {
-  if (kind === 'update') return facets.includes(Facet.spec);
+  if (kind === 'update') return facets.includes(Facet.spec) || facets.includes(Facet.scale);
   return after === undefined || wantedReplicas(after) > 0;
 }
 
 /** Returns the service's replica count, or 0 if it is not a replicated service. */
 function wantedReplicas(service: ServiceRow): number {
-  const mode = service.current.spec.mode?.mode;
-  return mode?.kind === 'replicated' ? mode.value.replicas : 0;
+  return replicasOf(service) ?? 0;
 }
 
 function concernsSlots(event: StoreEvent): boolean {

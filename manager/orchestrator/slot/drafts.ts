@@ -80,6 +80,11 @@ export function readServiceSpec(serviceId: string, service: ServiceRow | undefin
   );
 }
 
+/** Precondition: the autoscaler has not changed the service's count. It needs the level of autoscaling. */
+export function readScale({ id, scaleVersion }: ServiceRow): Read {
+  return readOf({ table: Table.services, key: id, facet: Facet.scale }, scaleVersion);
+}
+
 /** Precondition: the node's role is unchanged. */
 export function readNodeRole(nodeId: string, node: NodeRow | undefined): Read {
   return readOf(

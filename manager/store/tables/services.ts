@@ -75,6 +75,14 @@ export const services: TableDescription<ServiceRow, Service> = {
       versionProperty: 'lifecycleVersion',
       isDeletable: true,
     }),
+    plainFacet({
+      facet: Facet.scale,
+      kind: 'serviceScale',
+      level: featureLevel.autoscaling,
+      property: 'scale',
+      versionProperty: 'scaleVersion',
+      isDeletable: true,
+    }),
   ],
   levelOf: ({ spec }) => (spec === undefined ? featureLevel.base : specLevel(spec)),
   references: (row) => referencesOf(row.current.spec),
@@ -109,6 +117,7 @@ export const services: TableDescription<ServiceRow, Service> = {
     placement,
     job,
     rebalance,
+    scale,
     unknown,
   }) =>
     newService({
@@ -119,6 +128,7 @@ export const services: TableDescription<ServiceRow, Service> = {
       placement,
       job,
       rebalance,
+      scale,
       ...(unknown && { unknown }),
     }),
 };
@@ -139,6 +149,8 @@ function serviceRow(
     placement: message.placement,
     job: message.job,
     rebalance: message.rebalance,
+    scale: message.scale,
+    scaleVersion: stamps.version(Facet.scale, message.scale),
     statusVersion: stamps.version(Facet.status, message.rebalance),
     desiredVersion: stamps.version(Facet.desired, message.job),
     networkVersion: stamps.version(Facet.network, message.network),
@@ -184,6 +196,7 @@ function specLevel(spec: ServiceSpec): number {
       publishMode === PublishMode.ingress && protocol !== PortProtocol.tcp,
   );
   return levelNeeded({
+    autoscaling: spec.scaling !== undefined,
     composeBehaviours:
       spec.behaviours.size > 0 ||
       spec.fixedVips.size > 0 ||

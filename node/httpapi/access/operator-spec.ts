@@ -153,6 +153,7 @@ const serviceRules: Rules<ServiceSpec> = {
   hasLegacyNetworks: true,
   behaviours: true,
   fixedVips: true,
+  scaling: true,
 };
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */

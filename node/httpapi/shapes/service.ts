@@ -3,6 +3,7 @@ import {
   type ServiceEndpoint,
   type ServiceJob,
   type ServiceLifecycle,
+  type ServiceScale,
   UpdateState,
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -22,6 +23,7 @@ export interface ShownService {
   readonly endpoint: ServiceEndpoint | undefined;
   readonly lifecycle: ServiceLifecycle | undefined;
   readonly job?: ServiceJob | undefined;
+  readonly scale?: ServiceScale | undefined;
   readonly status:
     | {
         readonly runningTasks: number;
@@ -61,6 +63,22 @@ export function writeService(
             CompletedTasks: service.status.completedTasks,
           },
     JobStatus: service.job && writeJobStatus(service.job),
+    Autoscaling: writeAutoscaling(service),
+  };
+}
+
+/** `Autoscaling` is not in Docker's API. It appears only with the `shoal.scale.*` labels. */
+function writeAutoscaling({ spec: { scaling }, scale }: ShownService): JsonRecord | undefined {
+  if (scaling === undefined) return undefined;
+  return {
+    Min: scaling.min,
+    Max: scaling.max,
+    Requests: omit.zero(scaling.requests),
+    Rate: omit.zero(scaling.rate),
+    CPUPercent: omit.zero(scaling.cpu),
+    DownAfterSeconds: scaling.downAfterMs / 1000,
+    ChangedAt: scale && formatRfc3339(scale.changedAtMs),
+    Reason: scale?.reason,
   };
 }
 

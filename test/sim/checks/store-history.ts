@@ -21,6 +21,7 @@ import { TaskRules, type Complain } from './task-rules.ts';
  */
 const versionField: Partial<Record<Facet, string>> = {
   [Facet.desired]: 'desiredVersion',
+  [Facet.scale]: 'scaleVersion',
   [Facet.placement]: 'placementVersion',
   [Facet.network]: 'networkVersion',
   [Facet.status]: 'statusVersion',

@@ -29,7 +29,7 @@ function start(ids, odd = {}) {
   const sampler = new UsageSampler({ nodeId: 'n', engine, clock });
   const report = async () => {
     let result;
-    void sampler.reportUsage({}, { signal: new AbortController().signal }).then(
+    void sampler.reportUsage({ serviceIds: [] }, { signal: new AbortController().signal }).then(
       ({ services }) => (result = services),
       (error: unknown) => (result = error),
     );
@@ -48,7 +48,7 @@ test('sums the running containers by service', async () => {
 
 test('callers share readings, and nothing is read while nobody asks', async () => {
   const { clock, reads, sampler, report } = start(['web.1']);
-  const other = sampler.reportUsage({}, { signal: new AbortController().signal });
+  const other = sampler.reportUsage({ serviceIds: [] }, { signal: new AbortController().signal });
   expect(await report()).toBe((await other).services);
   await report();
   expect(reads).toHaveLength(2);
@@ -102,4 +102,12 @@ test('the cores are the online ones, or else those with a counter', () => {
     readContainerStats({ cpu_stats: { cpu_usage, system_cpu_usage: 9, ...more } });
   expect(read({ online_cpus: 2 })).toMatchObject({ cpuNs: 5, systemCpuNs: 9, cpus: 2 });
   expect(read({}).cpus).toBe(3);
+});
+
+test('only the services that a request names are measured', async () => {
+  const { clock, reads, sampler } = start(['web.1', 'db.1']);
+  const report = sampler.reportUsage({ serviceIds: ['db'] }, new AbortController());
+  await clock.advance(1000);
+  expect((await report).services).toMatchObject([{ serviceId: 'db', cpuPercent: 50 }]);
+  expect(reads).toHaveLength(2);
 });

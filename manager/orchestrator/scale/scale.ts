@@ -1,0 +1,144 @@
+import { Facet, newServiceScale, Table, type ServiceScale } from '../../../proto/gen/objects.ts';
+import type { ScaleSettings } from '../../../proto/gen/specs.ts';
+import {
+  noDecision,
+  type Budget,
+  type DecideTime,
+  type Decider,
+  type Decision,
+  type Draft,
+} from '../../store/decider.ts';
+import type { StoreEvent } from '../../store/events.ts';
+import { keyPages } from '../../store/key-pages.ts';
+import { deleteFacetOp, homeOf, putOp } from '../../store/ops.ts';
+import { replicasOf } from '../../store/replicas.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { readScale, readServiceSpec } from '../slot/drafts.ts';
+import { parseKey, serviceKey } from '../slot/keys.ts';
+import { isInProgress } from '../slot/update-state.ts';
+import { describeNeed, loadsOf, type LoadSources } from './loads.ts';
+import { judge, type Memory, type Verdict } from './policy.ts';
+
+/** How often a service is judged while its windows move on without a report. */
+const judgeEveryMs = 1_000;
+
+/** A new value of the scale facet; undefined deletes it. */
+interface ScaleWrite {
+  readonly reason: string;
+  readonly scale: ServiceScale | undefined;
+}
+
+/**
+ * Decider that sets the replica count of autoscaled services. It writes only their scale facet, and
+ * the replicated decider creates and removes the tasks.
+ */
+export class ScaleDecider implements Decider {
+  readonly name = 'autoscale';
+  readonly derivedIndex = undefined;
+  readonly #sources: LoadSources;
+  /** Observed state, like the figures that it summarizes. By work-queue key. */
+  readonly #memories = new Map<string, Memory>();
+
+  constructor(sources: LoadSources) {
+    this.#sources = sources;
+  }
+
+  keysOf(event: StoreEvent): readonly string[] {
+    if (event.table !== Table.services) return [];
+    const isChange =
+      event.kind !== 'update' ||
+      [Facet.spec, Facet.scale].some((one) => event.facets.includes(one));
+    const isOurs = [event.before, event.after].some((row) => row !== undefined && isScaled(row));
+    return isChange && isOurs ? [serviceKey(event.key)] : [];
+  }
+
+  keysOfTraffic(service: ServiceRow): readonly string[] {
+    return isScaled(service) ? [serviceKey(service.id)] : [];
+  }
+
+  allKeys(view: StoreView): Iterable<readonly string[]> {
+    return keyPages(view.eachService(), (row) => (isScaled(row) ? serviceKey(row.id) : undefined));
+  }
+
+  decide(view: StoreView, key: string, { nowMs, clusterMs }: DecideTime, budget: Budget): Decision {
+    const scope = parseKey(key);
+    const service = scope && view.service(scope.serviceId);
+    const [settings, replicas] = [service?.current.spec.scaling, service && replicasOf(service)];
+    if (service === undefined || settings === undefined || replicas === undefined) {
+      this.#memories.delete(key);
+      if (service?.scale === undefined) return noDecision;
+      const off = { reason: 'autoscaling is off', scale: undefined };
+      return { ...noDecision, sets: [draftOf(service, off)] };
+    }
+    budget.spend(1);
+    const loads = loadsOf(this.#sources, view, service, nowMs);
+    const isHeld = isInProgress(service.lifecycle);
+    const verdict = judge(this.#memories.get(key), { settings, replicas, loads, isHeld, nowMs });
+    this.#memories.set(key, verdict.memory);
+    const write =
+      countWrite(service, verdict, clusterMs) ??
+      limitWrite(service, settings, verdict, { nowMs, clusterMs });
+    const isIdle =
+      replicas === settings.min &&
+      !service.scale?.limitedSinceMs &&
+      loads.every(({ kind, steady }) => kind !== 'cpu' && steady === 0);
+    return {
+      sets: write === undefined ? [] : [draftOf(service, write)],
+      wakeAtMs: isIdle ? undefined : nowMs + judgeEveryMs,
+      more: false,
+    };
+  }
+}
+
+function isScaled({ current, scale }: ServiceRow): boolean {
+  return current.spec.scaling !== undefined || scale !== undefined;
+}
+
+/** Stores a new count. One that only the labels have changed is stored too, so that wider bounds do not bring the old one back. */
+function countWrite(
+  { scale }: ServiceRow,
+  { memory, replicas, need }: Verdict,
+  clusterMs: number,
+): ScaleWrite | undefined {
+  if (replicas === scale?.replicas) return undefined;
+  const isByLoad = need !== undefined && replicas !== memory.replicas;
+  const from = isByLoad ? memory.replicas : scale?.replicas;
+  const why = isByLoad
+    ? `${replicas < memory.replicas ? 'at most ' : ''}${describeNeed(need)}`
+    : 'the labels set new bounds';
+  const change =
+    from === undefined ? `starts at ${replicas}` : `from ${from} to ${replicas} (${why})`;
+  const reason = `autoscaling ${change}`;
+  return { reason, scale: newServiceScale({ replicas, changedAtMs: clusterMs, reason }) };
+}
+
+/** Records that the load asks for more than `max`, and that it has not done so for `downAfterMs`. */
+function limitWrite(
+  { scale }: ServiceRow,
+  { max, downAfterMs }: ScaleSettings,
+  { memory, replicas, need }: Verdict,
+  { nowMs, clusterMs }: DecideTime,
+): ScaleWrite | undefined {
+  if (scale === undefined) return undefined;
+  if (scale.limitedSinceMs === 0) {
+    if (need === undefined) return undefined;
+    const limitedBy = describeNeed(need);
+    return {
+      reason: `autoscaling is at its maximum of ${max} (${limitedBy})`,
+      scale: { ...scale, limitedSinceMs: clusterMs, limitedBy },
+    };
+  }
+  if (replicas === max && nowMs - memory.copesSinceMs < downAfterMs) return undefined;
+  return {
+    reason: 'autoscaling is no longer limited by its maximum',
+    scale: { ...scale, limitedSinceMs: 0, limitedBy: '' },
+  };
+}
+
+function draftOf(service: ServiceRow, { reason, scale }: ScaleWrite): Draft {
+  const facet = { ...homeOf.serviceScale, key: service.id };
+  const op = scale ? putOp(facet, { kind: 'serviceScale', value: scale }) : deleteFacetOp(facet);
+  const reads = [readServiceSpec(service.id, service), readScale(service)];
+  return { reason, reads, claims: [], ops: [op] };
+}

@@ -1,0 +1,11 @@
+// Traffic steers a cluster of three managers. Each group of steps removes its services and leaves all nodes ready.
+import { describe } from 'vitest';
+
+import { autoscaleSteps } from './traffic/autoscale-steps.ts';
+import { trafficCluster } from './traffic/cluster.ts';
+
+const cluster = trafficCluster();
+
+describe('autoscaling', { timeout: 240_000 }, () => {
+  autoscaleSteps(cluster);
+});
