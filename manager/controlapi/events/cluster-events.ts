@@ -10,6 +10,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { nodeAvailabilityName, NodeRole } from '../../../proto/gen/specs.ts';
 import type { StoreEvent } from '../../store/events.ts';
+import { replicasOf } from '../../store/replicas.ts';
 import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { taskState } from '../../store/task-state.ts';
 import { shownStatus } from '../../store/node-status.ts';
@@ -147,8 +148,7 @@ const updateStateWords: Readonly<Partial<Record<UpdateState, string>>> = {
 };
 
 function replicas(row: ServiceRow | undefined): string | undefined {
-  const mode = row?.current.spec.mode?.mode;
-  return mode?.kind === 'replicated' ? String(mode.value.replicas) : undefined;
+  return row && replicasOf(row)?.toString();
 }
 
 function describeNode(

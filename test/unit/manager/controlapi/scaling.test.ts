@@ -1,4 +1,7 @@
 // The `shoal.scale.*` labels in the control API, and what updates and deploys do to the autoscaler's count.
+import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
+import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
+import { Store } from '../../../../manager/store/store.ts';
 import { describe, expect, test } from 'vitest';
 import { serviceView } from '../../../../manager/controlapi/views.ts';
 import { createOp, homeOf, putOp } from '../../../../manager/store/ops.ts';
@@ -101,6 +104,22 @@ describe('the count', () => {
     expect(replicasOf(row())).toBe(6);
     rig.change('web', options({}, { replicas: 3 }));
     expect(replicasOf(row())).toBe(3);
+  });
+
+  test('survives a snapshot', () => {
+    const rig = new HomesRig();
+    rig.create('web', options(byCpu));
+    scaleTo(rig, rig.serviceNamed('web'), 6);
+    const [cut, installer, store] = [
+      captureSnapshot(rig.fixture.store),
+      new SnapshotInstaller(),
+      new Store(),
+    ];
+    while (!cut.isDone) installer.feed(cut.encodeSlice(100));
+    while (installer.step(100));
+    store.replace(installer.finish());
+    const { id, scale, scaleVersion } = rig.serviceNamed('web');
+    expect(store.view.service(id)).toMatchObject({ scale, scaleVersion });
   });
 
   test('is no change to a deploy, and a release replaces all replicas', async () => {

@@ -9,7 +9,12 @@ import { createOp } from '../../../../manager/store/ops.ts';
 import { replicasOf } from '../../../../manager/store/replicas.ts';
 import { isLive, isPlaced } from '../../../../manager/store/task-state.ts';
 import { TrafficTable } from '../../../../manager/traffic/traffic-table.ts';
-import { newCluster, newClusterLifecycle, TaskState } from '../../../../proto/gen/objects.ts';
+import {
+  newCluster,
+  newClusterLifecycle,
+  TaskState,
+  UpdateState,
+} from '../../../../proto/gen/objects.ts';
 import { newClusterSpec } from '../../../../proto/gen/specs.ts';
 import { newTrafficReport, newVersionTraffic } from '../../../../proto/gen/traffic.ts';
 import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
@@ -236,6 +241,24 @@ describe('limits', () => {
     }
     expect(bench.counts.slice(-4)).toEqual([8, 5, 6, 1]);
     expect(bench.row.scale).toBeUndefined();
+  });
+
+  test('an update lets the count rise, and keeps it from falling', async () => {
+    const bench = await Rig.start(web, { parallel: '1', pause: '20s' });
+    await bench.load(5, 50);
+    bench.words.image = 'web:2';
+    bench.rig.update('web', bench.specOf({ ...web, 'down-after': '5s' }));
+    await bench.load(3, 200);
+    await bench.load(40, 0);
+    expect(bench.row.lifecycle.updateState).toBe(UpdateState.updating);
+    expect(bench.counts.at(-1)).toBe(20);
+    await bench.load(150, 0);
+    expect(bench.row.lifecycle.updateState).toBe(UpdateState.completed);
+    const live = bench.rig.tasks('web').filter(isLive);
+    expect(live.map(({ revision }) => revision.spec.task.container.image)).toEqual([
+      'web:2',
+      'web:2',
+    ]);
   });
 
   test('an idle service at its minimum needs no timer', async () => {
