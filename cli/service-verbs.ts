@@ -32,6 +32,7 @@ export function addServiceVerbs(program: Command, { run, lazy }: VerbPorts): voi
     addInspect(service, run);
     addLogs(service, run);
     addUpdate(service, { run, lazy });
+    addPromote(service, run);
     addRollback(service, run);
     addScale(service, run);
     addRemoveVerb(service, '/services', run);
@@ -131,6 +132,18 @@ function addRollback(service: Command, run: RunBody): void {
   rollback.action(async (name: string, flags: WaitFlags) => {
     const { runServiceRollback } = await import('./commands/service-update.ts');
     await run((context, signal) => runServiceRollback(context, { service: name, flags }, signal));
+  });
+}
+
+function addPromote(service: Command, run: RunBody): void {
+  const promote = service
+    .command('promote')
+    .description('end the canary of a service and continue its update')
+    .argument('<service>', 'name or id');
+  addWaitOptions(promote);
+  promote.action(async (name: string, flags: WaitFlags) => {
+    const { runServicePromote } = await import('./commands/service-update.ts');
+    await run((context, signal) => runServicePromote(context, { service: name, flags }, signal));
   });
 }
 

@@ -394,7 +394,11 @@ export class Components {
     const { calendar, deciders: standard = standardDeciders } = this.#parts;
     const releases = new ReleaseDecider({ calendar, secrets: this.certificates?.secrets });
     const scale = new ScaleDecider({ traffic: this.#traffic.figures, cpu: this.cpu });
-    const deciders = [...standard(), new CronDecider(calendar), releases, scale];
+    const traffic = {
+      figures: this.#traffic.figures,
+      term: `${this.#parts.nodeId}/${clock.wallMs()}`,
+    };
+    const deciders = [...standard(traffic), new CronDecider(calendar), releases, scale];
     const names = deciders.map(({ name }) => name);
     return new ControlLoop({
       deciders,

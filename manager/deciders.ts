@@ -7,6 +7,7 @@ import { ReaperDecider } from './orchestrator/reaper/reaper.ts';
 import { RebalanceDecider } from './orchestrator/rebalance/rebalance.ts';
 import { ReplicatedDecider } from './orchestrator/replicated/replicated.ts';
 import { RestartDecider } from './orchestrator/restart/restart.ts';
+import type { TrafficSource } from './orchestrator/update/traffic-judge.ts';
 import { UpdateDecider } from './orchestrator/update/update.ts';
 import { spreadPlanner } from './relocation/rebalance-plan.ts';
 import { VolumeDecider } from './relocation/volume-decider.ts';
@@ -17,14 +18,14 @@ import type { Decider } from './store/decider.ts';
 /**
  * Creates the deciders for one leader term, in the order in which they receive each store event.
  */
-export function standardDeciders(): readonly Decider[] {
+export function standardDeciders(traffic?: TrafficSource): readonly Decider[] {
   const scheduler = new Scheduler();
   return [
     new ReplicatedDecider(),
     new GlobalDecider(),
     new JobDecider(),
     new VolumeDecider(),
-    new UpdateDecider(hasRoom),
+    new UpdateDecider(hasRoom, traffic),
     new Allocator(),
     scheduler,
     new RestartDecider(),

@@ -17,6 +17,7 @@ import type { DaemonFacts } from './controlapi/cluster/problem-control.ts';
 import type { EventBroker } from './events/port.ts';
 import type { HttpsPlatform } from './https/port.ts';
 import type { LoopOptions } from './loop/ports.ts';
+import type { TrafficSource } from './orchestrator/update/traffic-judge.ts';
 import type { Decider } from './store/decider.ts';
 import type { TreeArchives } from './controlapi/trees/tree-archives.ts';
 
@@ -69,7 +70,7 @@ export interface ManagerParts extends DaemonFacts {
   readonly turn: (signal: AbortSignal) => Promise<void>;
   readonly loopOptions: LoopOptions;
   /** Creates the control loop's deciders, once per leader term. Defaults to `standardDeciders`. */
-  readonly deciders?: () => readonly Decider[];
+  readonly deciders?: (traffic: TrafficSource) => readonly Decider[];
   /**
    * Receives the user-visible event (`docker events`) for each change, except changes replayed at
    * startup.

@@ -1,6 +1,7 @@
 import { at, type Json, numberAt, textAt } from '../render/json-fields.ts';
 import { type CommandContext, usageError } from './context.ts';
 import { apiPath, editsMax, getService, isOutOfSequence, printWarnings } from './resources.ts';
+import { callRoute } from './shoal-api.ts';
 import { readEnvFiles } from './spec/env-file.ts';
 import { applyReferences, type ReferenceFlags, resolveReferences } from './spec/references.ts';
 import { type EditFlags, editServiceSpec } from './spec/service-edit.ts';
@@ -57,6 +58,18 @@ export async function runServiceRollback(
   const id = await changeService(context, change, signal);
   if (flags.json !== true) context.out(`${service}\n`);
   await waitForService(context, id, { flags, isRollbackWanted: true }, signal);
+}
+
+/** `service promote`: ends the canary and, unless detached, waits until the service has converged. */
+export async function runServicePromote(
+  context: CommandContext,
+  { service, flags }: { readonly service: string; readonly flags: WaitFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const input = { id: service };
+  const { ID } = await callRoute(context, 'POST /shoal/services/:id/promote', input, signal);
+  if (flags.json !== true) context.out(`${service}\n`);
+  await waitForService(context, ID, { flags }, signal);
 }
 
 /**

@@ -37,7 +37,7 @@ export function progressScreen(step: ProgressStep, columns: number): readonly st
   });
   const { rollbackCause } = step.progress;
   const rollback = rollbackCause === undefined ? [] : [`rollback: ${rollbackCause}`];
-  const notes = step.progress.note === '' ? [] : [step.progress.note];
+  const notes = [step.progress.news ?? '', step.progress.note].filter(Boolean);
   return [step.progress.overall, ...rows, ...rollback, ...notes].map((line) =>
     clip(printable(line), columns),
   );

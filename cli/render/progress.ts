@@ -18,6 +18,9 @@ const taskLinesMax = 200;
 
 /** The state that the CLI keeps between polls while it waits for a service to converge. */
 export interface Progress {
+  /** The last result of `trafficNews`. */
+  readonly news?: string;
+  readonly hasSeenUpdate?: boolean;
   readonly overall: string;
   readonly taskLines: ReadonlySet<string>;
   /** The time since which all tasks have been running, on the caller's clock. */
@@ -94,8 +97,11 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
   const abandoned = isUpdating(seen.service) ? undefined : findAbandoned(slots, wanted);
   const givenUpSinceMs =
     abandoned === undefined ? undefined : (before.givenUpSinceMs ?? seen.nowMs);
+  const news = trafficNews(before, seen.service);
   const progress: Progress = {
     overall,
+    news,
+    hasSeenUpdate: before.hasSeenUpdate === true || isUpdating(seen.service),
     taskLines: new Set([...before.taskLines, ...added.lines]),
     runningSinceMs: stability.runningSinceMs,
     givenUpSinceMs,
@@ -110,6 +116,7 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
       ...(overall === before.overall ? [] : [overall]),
       ...added.lines,
       ...rollback.lines,
+      ...(news === '' || news === before.news ? [] : [news]),
       ...stability.lines,
     ],
     slots,
@@ -176,6 +183,12 @@ function newTaskLines(
     }
   }
   return { lines: [...lines].slice(0, Math.max(0, taskLinesMax - printed.size)), error };
+}
+
+/** The update's message if it tells of a canary, or of the requests during an update that this command has watched. */
+function trafficNews({ hasSeenUpdate }: Progress, { updateMessage }: ServiceView): string {
+  const isVerdict = hasSeenUpdate === true && /^\w+ completed./.test(updateMessage);
+  return isVerdict || updateMessage.startsWith('update in progress: ') ? updateMessage : '';
 }
 
 interface Rollback {

@@ -305,6 +305,9 @@ export interface ClusterApi {
     options: { readonly replace: boolean },
   ): Promise<{ readonly id: string; readonly iteration: number }>;
 
+  /** Ends the canary of the service's update, and returns the service's id. Throws `conflict` if it has none. */
+  promoteService(context: RequestContext, ref: string): Promise<string>;
+
   /** Says why each task of the service that should run does not. */
   explainService(context: RequestContext, ref: string): Promise<ServiceExplanation>;
   /** The recent changes of the cluster, in words. */

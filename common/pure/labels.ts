@@ -104,6 +104,19 @@ const groups = {
       },
     },
   },
+  rollouts: {
+    page: 'rollouts.md',
+    feature: 'trafficRollouts',
+    hasParser: true,
+    labels: {
+      maxErrors: { name: 'shoal.update.max-errors', values: 'a share from 0% to 100%, or off' },
+      canary: {
+        name: 'shoal.update.canary',
+        values:
+          'a share above 0% and up to 100%, with a time from 1s to 24h or manual, such as 5%:2m or 5%:manual',
+      },
+    },
+  },
   moves: {
     page: 'nodes.md#draining-a-node',
     feature: 'moves',
@@ -268,6 +281,7 @@ export const BalancingLabel: Names<'balancing'> = namesOf('balancing');
 export const CronLabel: Names<'cron'> = namesOf('cron');
 export const RouteLabel: Names<'routes'> = namesOf('routes');
 export const ScaleLabel: Names<'scale'> = namesOf('scale');
+export const RolloutLabel: Names<'rollouts'> = namesOf('rollouts');
 export const MoveLabel: Names<'moves'> = namesOf('moves');
 export const VolumeLabel: Names<'volumes'> = namesOf('volumes');
 export const BackupLabel: Names<'backups'> = namesOf('backups');

@@ -17,6 +17,10 @@ export async function rollBackService(
   await client.post(`/services/${ID}/update?${query}`, Spec);
 }
 
+export async function promoteService(client: Client, id: string): Promise<void> {
+  await client.post(`/shoal/services/${id}/promote`, {});
+}
+
 export async function rollBackStack(
   client: Client,
   name: string,

@@ -87,6 +87,7 @@ import { BackupControl } from './volumes/backup-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
 import { VolumeMoveControl } from './volumes/volume-move-control.ts';
 import { runJobChange } from './services/job.ts';
+import { promoteChange } from './services/rollout.ts';
 import { ImageControl } from './images/image-control.ts';
 import { LoginControl } from './images/login-control.ts';
 import { TreeControl } from './trees/tree-control.ts';
@@ -312,6 +313,12 @@ export class ControlApi implements ClusterApi {
         needsFreshView: true,
       };
     });
+  }
+
+  promoteService(context: RequestContext, ref: string): Promise<string> {
+    return submitChange(this.#parts, context, (view) =>
+      promoteChange(findService(view, ref), Math.max(view.clusterMs, this.#parts.wallMs())),
+    );
   }
 
   explainService(context: RequestContext, ref: string): Promise<ServiceExplanation> {

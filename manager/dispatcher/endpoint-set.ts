@@ -4,6 +4,7 @@ import { TaskState } from '../../proto/gen/objects.ts';
 import { PublishMode, type PortConfig } from '../../proto/gen/specs.ts';
 import type { NetworkId, ServiceId } from '../../common/pure/ids.ts';
 import { balancingOf } from '../specs/balancing-labels.ts';
+import { openCanary } from '../specs/open-canary.ts';
 import { servedRoute } from '../specs/routes.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -28,7 +29,7 @@ export function endpointSetOf(
   const route = service && servedRoute(view, service);
   if (service === undefined || (ports.length === 0 && route === undefined)) return undefined;
   const ingress = ingressId(view);
-  return newEndpointSet({
+  const set = newEndpointSet({
     serviceId,
     serviceName: service.current.spec.name,
     version,
@@ -38,6 +39,18 @@ export function endpointSetOf(
     endpoints: ingress === undefined ? [] : endpointsOf(view, service, ingress),
     balancing: balancingOf(service.current.spec.labels),
   });
+  return withCanary(set, service);
+}
+
+/** Marks the new tasks of an update that waits for its canary, unless no old task is left to take the other requests. */
+function withCanary(set: EndpointSet, { lifecycle }: ServiceRow): EndpointSet {
+  const canary = openCanary(lifecycle);
+  const isOld = ({ specVersion }: Endpoint): boolean => specVersion < (lifecycle?.specVersion ?? 0);
+  if (canary === undefined || !set.endpoints.some(isOld)) return set;
+  const endpoints = set.endpoints.map((one) =>
+    isOld(one) ? one : { ...one, routePort: 0, canaryPort: one.routePort },
+  );
+  return { ...set, endpoints, canaryShare: canary.share };
 }
 
 /** True if the service publishes a port in ingress mode, that is, on every node. */

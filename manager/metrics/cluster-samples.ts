@@ -1,12 +1,13 @@
 import type { CollectedSpec, Sample } from '../../common/ports/metrics.ts';
 import { JobRunState, NodeState, UpdateState, type ServiceJob } from '../../proto/gen/objects.ts';
 import { nodeAvailabilityName, nodeRoleName } from '../../proto/gen/specs.ts';
+import { openCanary } from '../specs/open-canary.ts';
 import { shownStatus } from '../store/node-status.ts';
 import { liveNodeIds, serviceStatus } from '../controlapi/views.ts';
 import { isFinishedOneShot } from '../problems/releases.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { isActiveRun } from '../store/job.ts';
-import type { NodeRow } from '../store/rows.ts';
+import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
 const byService = { type: 'gauge', labels: ['service', 'stack'] } as const;
@@ -37,6 +38,17 @@ const updateState: CollectedSpec = {
   help: '1 for the state of the latest update or rollback of the service.',
   type: 'gauge',
   labels: ['service', 'stack', 'state'],
+};
+const updateRequests: CollectedSpec = {
+  name: 'shoal_service_update_requests',
+  help: 'Requests during the latest update that was judged by its traffic, once it has failed or ended.',
+  type: 'gauge',
+  labels: ['service', 'stack', 'outcome'],
+};
+const canaryShare: CollectedSpec = {
+  ...byService,
+  name: 'shoal_service_canary_ratio',
+  help: 'The share of the requests that the canary of the service gets, while it has one.',
 };
 const activeRuns: CollectedSpec = {
   ...byService,
@@ -116,7 +128,17 @@ export function* clusterSamples(view: StoreView): Generator<Sample> {
     }
     const state = updateStates[row.lifecycle?.updateState ?? UpdateState.updateNone];
     if (state !== undefined) yield { spec: updateState, labels: { ...labels, state }, value: 1 };
+    yield* rolloutSamples(row, labels);
   }
+}
+
+function* rolloutSamples({ lifecycle }: ServiceRow, labels: Sample['labels']): Generator<Sample> {
+  const canary = openCanary(lifecycle);
+  if (canary !== undefined) yield { spec: canaryShare, labels, value: canary.share };
+  const tally = lifecycle?.traffic?.tally;
+  if (tally === undefined) return;
+  for (const outcome of ['served', 'failed'] as const)
+    yield { spec: updateRequests, labels: { ...labels, outcome }, value: tally[outcome] };
 }
 
 function nodeSample({ id, spec, status }: NodeRow): Sample {

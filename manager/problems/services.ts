@@ -1,6 +1,12 @@
 import { ScaleLabel } from '../../common/pure/labels.ts';
 import { mapInSteps, type Steps } from '../../common/pure/steps.ts';
-import { JobRunState, Table, TaskState, UpdateState } from '../../proto/gen/objects.ts';
+import {
+  JobRunState,
+  Table,
+  TaskState,
+  UpdateState,
+  type ServiceLifecycle,
+} from '../../proto/gen/objects.ts';
 import { allocationHold } from '../allocator/allocation-hold.ts';
 import { endOf, waitScope } from '../explain/waits.ts';
 import { isDown } from '../homes/copies.ts';
@@ -159,6 +165,13 @@ function missingEndpoint(scope: StuckScope): ServiceFinding | undefined {
   };
 }
 
+/** The time that a canary was given does not count. */
+function isSlow(status: ServiceLifecycle, clusterMs: number): boolean {
+  const { startedAtMs, traffic } = status;
+  const allowedMs = slowUpdateMs + (traffic?.canary?.durationMs ?? 0);
+  return isInProgress(status) && startedAtMs > 0 && clusterMs - startedAtMs > allowedMs;
+}
+
 function troubledUpdate(scope: StuckScope): ServiceFinding | undefined {
   const { service, clusterMs } = scope;
   const { lifecycle, current } = service;
@@ -166,6 +179,7 @@ function troubledUpdate(scope: StuckScope): ServiceFinding | undefined {
   const { name } = current.spec;
   const { updateState, startedAtMs, failedVersion } = lifecycle;
   const what = `the ${isRollback(lifecycle) ? 'rollback' : 'update'} of service ${name}`;
+  const fault = lifecycle.traffic?.fault ? `: ${lifecycle.traffic.fault}` : '';
   if (isPaused(lifecycle)) {
     const { text, atMs } = lastFailure(
       scope,
@@ -176,14 +190,14 @@ function troubledUpdate(scope: StuckScope): ServiceFinding | undefined {
     const remedy = `remove the cause and update the service again${orBack}`;
     return {
       kind: 'update-paused',
-      cause: `${what} is paused${text}`,
+      cause: `${what} is paused${fault || text}`,
       remedy,
       sinceMs: atMs ?? startedAtMs,
     };
   }
   const held = isInProgress(lifecycle) ? heldUpdate(scope, what) : undefined;
   if (held !== undefined) return held;
-  if (isInProgress(lifecycle) && startedAtMs > 0 && clusterMs - startedAtMs > slowUpdateMs) {
+  if (isSlow(lifecycle, clusterMs)) {
     const cause = `${what} has run for over an hour: ${lifecycle.message}`;
     return {
       kind: 'update-slow',
@@ -193,7 +207,7 @@ function troubledUpdate(scope: StuckScope): ServiceFinding | undefined {
     };
   }
   if (failedVersion === 0 || clusterMs - startedAtMs > rollbackShownMs) return undefined;
-  const { text } = lastFailure(scope, (task) => task.revision.version === failedVersion);
+  const text = fault || lastFailure(scope, (task) => task.revision.version === failedVersion).text;
   return {
     kind: 'update-rolled-back',
     cause: `the update of service ${name} was rolled back${text}`,

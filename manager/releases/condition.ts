@@ -6,11 +6,13 @@ import { isOccupied, isWanted, slotsOf, type Slot } from '../orchestrator/slot/s
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { isPaused } from '../orchestrator/update/update-status.ts';
 import { volumeHoldOf } from '../homes/gate.ts';
+import { openCanary } from '../specs/open-canary.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal, taskError } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted } from '../timeline/names.ts';
+import { tallyText } from '../traffic/rollout-words.ts';
 
 /** How long a task without a health check must run to count as working. */
 export const steadyMs = 5000;
@@ -77,12 +79,11 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   const dead = ended.filter((task) => isTerminal(task) && !completed.includes(task));
   if (dead.length > 0)
     return failed(`${stale.length > 0 ? 'a new' : 'its'} task ${endingOf(dead)}`, dead);
-  if (isPaused(service.lifecycle)) {
-    const why = crashes.length > 0 ? `a new task ${endingOf(crashes)}` : 'its update is paused';
-    return failed(why, crashes);
-  }
+  if (isPaused(service.lifecycle)) return paused(service, crashes, tasks.filter(isFresh));
   if (isCrashLoop(crashes))
     return failed(`its task keeps ending, and ${endingOf(crashes)}`, crashes);
+  if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
+    return starting(service.lifecycle.message, []);
   const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
   const running = fresh.filter(isServing);
   const missing = wanted - completed.length;
@@ -95,6 +96,17 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
     ...starting([count, why].filter(Boolean).join('; '), [...others, ...crashes]),
     isStarted,
   };
+}
+
+function paused(
+  service: ServiceRow,
+  crashes: readonly TaskRow[],
+  fresh: readonly TaskRow[],
+): Condition {
+  const { fault = '', tally } = service.lifecycle?.traffic ?? {};
+  if (fault !== '') return failed([fault, tallyText(tally)].filter(Boolean).join('; '), fresh);
+  const why = crashes.length > 0 ? `a new task ${endingOf(crashes)}` : 'its update is paused';
+  return failed(why, crashes);
 }
 
 /** The slot of a global service also ends with its node, which leaves a task that was shut down. */

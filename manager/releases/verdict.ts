@@ -2,14 +2,16 @@ import { ReleaseState, type Release } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type { Draft } from '../store/decider.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
+import { tallyText } from '../traffic/rollout-words.ts';
 import { putRelease, readReleases, releaseTitle } from './stack.ts';
 
 /** Says where a release stands, for the timeline and the list of problems. */
 export function releaseSentence(stack: string, release: Release): string {
   const [cause, secondCause] = [release.failure?.cause, release.rollbackFailure?.cause];
+  const tally = tallyText(release.tally);
   const predicates: Readonly<Record<ReleaseState, string>> = {
     [ReleaseState.releaseRunning]: 'is in progress',
-    [ReleaseState.releaseSucceeded]: 'succeeded',
+    [ReleaseState.releaseSucceeded]: tally === '' ? 'succeeded' : `succeeded (${tally})`,
     [ReleaseState.releaseRollingBack]: `failed and is being rolled back: ${cause}`,
     [ReleaseState.releaseRolledBack]: `was rolled back: ${cause}`,
     [ReleaseState.releaseFailed]: `failed and stays in place: ${cause}`,

@@ -12,6 +12,7 @@ import { compareText } from '../store/order.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
+import { tallyText } from '../traffic/rollout-words.ts';
 import { messageOf, progressOf, restorationOf, type PartProgress } from './progress.ts';
 import {
   activeRelease,
@@ -87,6 +88,7 @@ function releaseSummary(stack: StackRow, release: Release): http.ReleaseSummary 
     RollbackTo: release.rollbackTo || undefined,
     Current: release === currentRelease(stack),
     Kept: keptReleases(stack.releases).includes(release),
+    Traffic: tallyText(release.tally) || undefined,
     Failure: release.failure && failureOf(release.failure),
     RollbackFailure: release.rollbackFailure && failureOf(release.rollbackFailure),
   };

@@ -73,6 +73,8 @@ export const featureLevel = {
   /** A task with a `shoal.*` label needs a node that knows such labels. */
   shoalLabels: 2,
   startOrder: 2,
+  /** Updates that are judged by their traffic, and canaries. */
+  trafficRollouts: 3,
   /** Numbers above 2^53 - 1 in a service's spec. */
   wideIntegers: 2,
   /** Tokens with the role `monitor`, which an older manager would take for `read-only`. */

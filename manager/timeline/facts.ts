@@ -36,6 +36,7 @@ const noise: ReadonlySet<string> = new Set([
   'tasks allocated',
   'tasks placed',
   'tunnel addresses allocated',
+  'update noted its traffic',
 ]);
 
 const pastTense: Readonly<Record<string, string>> = {
@@ -95,7 +96,7 @@ function predicateOf(history: History, record: TimelineRecord, kind: string): st
   const { line, action, detail } = record;
   if (action === 'node status') return ` is ${detail}`;
   if (!action.startsWith(`${kind} `)) {
-    const named = line.reason.replace(/(?<=of task )\w+$/, (id) => {
+    const named = line.reason.replace(/(?<=of task )\w+(?=$|: )/, (id) => {
       const name = history.originOf(id)?.name ?? '';
       return name || id;
     });

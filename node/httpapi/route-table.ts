@@ -21,6 +21,7 @@ import { nodeRoutes } from './routes/nodes.ts';
 import { pingRoutes } from './routes/ping.ts';
 import { registryRoutes } from './routes/registries.ts';
 import { reportRoutes } from './routes/reports.ts';
+import { rolloutRoutes } from './routes/rollouts.ts';
 import { secretRoutes } from './routes/secrets.ts';
 import { serviceRoutes } from './routes/services.ts';
 import { stackRoutes } from './routes/stacks.ts';
@@ -62,6 +63,7 @@ export function allRoutes(
     ...eventRoutes(parts, engine),
     ...distributionRoutes(registries),
     ...reportRoutes(parts),
+    ...rolloutRoutes(parts),
     ...stackRoutes(parts, registries),
     ...treeRoutes(parts),
     ...jobRoutes(parts, lists),

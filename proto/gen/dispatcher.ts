@@ -1895,6 +1895,8 @@ export interface EndpointSet {
   readonly route: HttpRoute | undefined;
   /** Ports with `addresses`, which only the proxy serves. An older node ignores this field, and would open a port of `ports` on all addresses. */
   readonly addressedPorts: readonly PortConfig[];
+  /** The share of the route's requests for the endpoints with a `canary_port`, together. */
+  readonly canaryShare: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1912,6 +1914,7 @@ export function newEndpointSet(fields: Partial<EndpointSet> = {}): EndpointSet {
     balancing: fields.balancing,
     route: fields.route,
     addressedPorts: fields.addressedPorts ?? noItems,
+    canaryShare: fields.canaryShare ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1967,10 +1970,11 @@ export function writeEndpointSet(writer: Writer, value: EndpointSet): void {
     writePortConfig(writer, item);
     writer.finish(mark);
   }
+  if (!Object.is(value.canaryShare, 0)) writer.double(721, value.canaryShare);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 90];
 
 export function readEndpointSet(reader: Reader): EndpointSet {
   const value: Draft<EndpointSet> = {
@@ -1984,6 +1988,7 @@ export function readEndpointSet(reader: Reader): EndpointSet {
     balancing: undefined,
     route: undefined,
     addressedPorts: noItems,
+    canaryShare: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2040,6 +2045,9 @@ export function readEndpointSet(reader: Reader): EndpointSet {
         reader.leave(outerEnd);
         break;
       }
+      case 721:
+        value.canaryShare = reader.double('canaryShare');
+        break;
       default:
         unknown = reader.skip(tag, endpointSetFields, unknown);
     }
@@ -2316,6 +2324,8 @@ export interface Endpoint {
   readonly routePort: number;
   /** The task's spec version; 0 without a route. */
   readonly specVersion: number;
+  /** Takes the place of the route's port for a canary, so that a node which cannot weigh sends it no requests. */
+  readonly canaryPort: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2328,6 +2338,7 @@ export function newEndpoint(fields: Partial<Endpoint> = {}): Endpoint {
     address: fields.address ?? '',
     routePort: fields.routePort ?? 0,
     specVersion: fields.specVersion ?? 0,
+    canaryPort: fields.canaryPort ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2350,10 +2361,11 @@ export function writeEndpoint(writer: Writer, value: Endpoint): void {
   if (value.address !== '') writer.string(26, value.address);
   if (value.routePort !== 0) writer.uint32(32, value.routePort, 'Endpoint.routePort');
   if (value.specVersion !== 0) writer.uint64(640, value.specVersion, 'Endpoint.specVersion');
+  if (value.canaryPort !== 0) writer.uint32(720, value.canaryPort, 'Endpoint.canaryPort');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointFields: readonly number[] = [1, 2, 3, 4, 80];
+const endpointFields: readonly number[] = [1, 2, 3, 4, 80, 90];
 
 export function readEndpoint(reader: Reader): Endpoint {
   const value: Draft<Endpoint> = {
@@ -2362,6 +2374,7 @@ export function readEndpoint(reader: Reader): Endpoint {
     address: '',
     routePort: 0,
     specVersion: 0,
+    canaryPort: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2381,6 +2394,9 @@ export function readEndpoint(reader: Reader): Endpoint {
         break;
       case 640:
         value.specVersion = reader.uint64('specVersion');
+        break;
+      case 720:
+        value.canaryPort = reader.uint32('canaryPort');
         break;
       default:
         unknown = reader.skip(tag, endpointFields, unknown);

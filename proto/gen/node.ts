@@ -1090,6 +1090,8 @@ export interface ProxyRoute {
   readonly tls: boolean;
   /** The healthy tasks that this node can reach. Without any, the proxy answers 503. */
   readonly backends: readonly ProxyBackend[];
+  /** The share of the requests for the backends with a `canary_port`, together. */
+  readonly canaryShare: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1106,6 +1108,7 @@ export function newProxyRoute(fields: Partial<ProxyRoute> = {}): ProxyRoute {
     sticky: fields.sticky ?? false,
     tls: fields.tls ?? false,
     backends: fields.backends ?? noItems,
+    canaryShare: fields.canaryShare ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1136,10 +1139,11 @@ export function writeProxyRoute(writer: Writer, value: ProxyRoute): void {
     writeProxyBackend(writer, item);
     writer.finish(mark);
   }
+  if (!Object.is(value.canaryShare, 0)) writer.double(721, value.canaryShare);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 90];
 
 export function readProxyRoute(reader: Reader): ProxyRoute {
   const value: Draft<ProxyRoute> = {
@@ -1152,6 +1156,7 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
     sticky: false,
     tls: false,
     backends: noItems,
+    canaryShare: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1187,6 +1192,9 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
         reader.leave(outerEnd);
         break;
       }
+      case 721:
+        value.canaryShare = reader.double('canaryShare');
+        break;
       default:
         unknown = reader.skip(tag, proxyRouteFields, unknown);
     }
@@ -1201,6 +1209,8 @@ export interface ProxyBackend {
   readonly address: string;
   readonly port: number;
   readonly specVersion: number;
+  /** Takes the place of `port` for a canary, so that an older proxy sends it no requests. */
+  readonly canaryPort: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1212,6 +1222,7 @@ export function newProxyBackend(fields: Partial<ProxyBackend> = {}): ProxyBacken
     address: fields.address ?? '',
     port: fields.port ?? 0,
     specVersion: fields.specVersion ?? 0,
+    canaryPort: fields.canaryPort ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1233,10 +1244,11 @@ export function writeProxyBackend(writer: Writer, value: ProxyBackend): void {
   if (value.address !== '') writer.string(18, value.address);
   if (value.port !== 0) writer.uint32(24, value.port, 'ProxyBackend.port');
   if (value.specVersion !== 0) writer.uint64(640, value.specVersion, 'ProxyBackend.specVersion');
+  if (value.canaryPort !== 0) writer.uint32(720, value.canaryPort, 'ProxyBackend.canaryPort');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyBackendFields: readonly number[] = [1, 2, 3, 80];
+const proxyBackendFields: readonly number[] = [1, 2, 3, 80, 90];
 
 export function readProxyBackend(reader: Reader): ProxyBackend {
   const value: Draft<ProxyBackend> = {
@@ -1244,6 +1256,7 @@ export function readProxyBackend(reader: Reader): ProxyBackend {
     address: '',
     port: 0,
     specVersion: 0,
+    canaryPort: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1260,6 +1273,9 @@ export function readProxyBackend(reader: Reader): ProxyBackend {
         break;
       case 640:
         value.specVersion = reader.uint64('specVersion');
+        break;
+      case 720:
+        value.canaryPort = reader.uint32('canaryPort');
         break;
       default:
         unknown = reader.skip(tag, proxyBackendFields, unknown);

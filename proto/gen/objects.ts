@@ -4255,6 +4255,8 @@ export interface Release {
   readonly hasFallback: boolean;
   readonly failure: ReleaseFault | undefined;
   readonly rollbackFailure: ReleaseFault | undefined;
+  /** The requests to the routes of its services while they were updated. Set when it succeeds. */
+  readonly tally: RequestTally | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4276,6 +4278,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     hasFallback: fields.hasFallback ?? false,
     failure: fields.failure,
     rollbackFailure: fields.rollbackFailure,
+    tally: fields.tally,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4315,10 +4318,15 @@ export function writeRelease(writer: Writer, value: Release): void {
     writeReleaseFault(writer, value.rollbackFailure);
     writer.finish(mark);
   }
+  if (value.tally !== undefined) {
+    const mark = writer.begin(722);
+    writeRequestTally(writer, value.tally);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -4336,6 +4344,7 @@ export function readRelease(reader: Reader): Release {
     hasFallback: false,
     failure: undefined,
     rollbackFailure: undefined,
+    tally: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -4386,6 +4395,12 @@ export function readRelease(reader: Reader): Release {
       case 114: {
         const outerEnd = reader.enter('rollbackFailure');
         value.rollbackFailure = readReleaseFault(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 722: {
+        const outerEnd = reader.enter('tally');
+        value.tally = readRequestTally(reader);
         reader.leave(outerEnd);
         break;
       }
@@ -5730,6 +5745,8 @@ export interface ServiceLifecycle {
    * restore it.
    */
   readonly failedVersion: number;
+  /** Set if the update is judged by its traffic or has a canary. An automatic rollback keeps it. */
+  readonly traffic: UpdateTraffic | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5746,6 +5763,7 @@ export function newServiceLifecycle(fields: Partial<ServiceLifecycle> = {}): Ser
     failedSlots: fields.failedSlots ?? noItems,
     rollbackVersion: fields.rollbackVersion ?? 0,
     failedVersion: fields.failedVersion ?? 0,
+    traffic: fields.traffic,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5772,10 +5790,15 @@ export function writeServiceLifecycle(writer: Writer, value: ServiceLifecycle): 
   for (const item of value.failedSlots) writer.string(58, item);
   if (value.rollbackVersion !== 0) writer.uint64(64, value.rollbackVersion, 'ServiceLifecycle.rollbackVersion');
   if (value.failedVersion !== 0) writer.uint64(72, value.failedVersion, 'ServiceLifecycle.failedVersion');
+  if (value.traffic !== undefined) {
+    const mark = writer.begin(722);
+    writeUpdateTraffic(writer, value.traffic);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const serviceLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 90];
 
 export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
   const value: Draft<ServiceLifecycle> = {
@@ -5788,6 +5811,7 @@ export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
     failedSlots: noItems,
     rollbackVersion: 0,
     failedVersion: 0,
+    traffic: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5820,8 +5844,349 @@ export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
       case 72:
         value.failedVersion = reader.uint64('failedVersion');
         break;
+      case 722: {
+        const outerEnd = reader.enter('traffic');
+        value.traffic = readUpdateTraffic(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceLifecycleFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface UpdateTraffic {
+  /** By how much the new tasks' share of errors may exceed that of the old tasks. 1 turns the judgement off. */
+  readonly maxErrors: number;
+  readonly startedAtMs: number;
+  /** The leader term that counts the requests, and that leader's totals from before the update. */
+  readonly term: string;
+  readonly offset: RequestTally | undefined;
+  /** The figures of the old tasks when the last one stopped. */
+  readonly lastOld: ErrorSample | undefined;
+  /** The requests since `started_at_ms`. It is written when the update fails or ends. */
+  readonly tally: RequestTally | undefined;
+  /** Why the traffic has failed the update; otherwise empty. */
+  readonly fault: string;
+  readonly canary: Canary | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A UpdateTraffic of `fields`, with defaults for the rest. */
+export function newUpdateTraffic(fields: Partial<UpdateTraffic> = {}): UpdateTraffic {
+  const value: UpdateTraffic = {
+    maxErrors: fields.maxErrors ?? 0,
+    startedAtMs: fields.startedAtMs ?? 0,
+    term: fields.term ?? '',
+    offset: fields.offset,
+    lastOld: fields.lastOld,
+    tally: fields.tally,
+    fault: fields.fault ?? '',
+    canary: fields.canary,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeUpdateTraffic(value: UpdateTraffic): Uint8Array {
+  const writer = new Writer();
+  writeUpdateTraffic(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeUpdateTraffic(bytes: Uint8Array): UpdateTraffic {
+  return readUpdateTraffic(new Reader(bytes, 'UpdateTraffic'));
+}
+
+export function writeUpdateTraffic(writer: Writer, value: UpdateTraffic): void {
+  if (!Object.is(value.maxErrors, 0)) writer.double(9, value.maxErrors);
+  if (value.startedAtMs !== 0) writer.uint64(16, value.startedAtMs, 'UpdateTraffic.startedAtMs');
+  if (value.term !== '') writer.string(26, value.term);
+  if (value.offset !== undefined) {
+    const mark = writer.begin(34);
+    writeRequestTally(writer, value.offset);
+    writer.finish(mark);
+  }
+  if (value.lastOld !== undefined) {
+    const mark = writer.begin(42);
+    writeErrorSample(writer, value.lastOld);
+    writer.finish(mark);
+  }
+  if (value.tally !== undefined) {
+    const mark = writer.begin(50);
+    writeRequestTally(writer, value.tally);
+    writer.finish(mark);
+  }
+  if (value.fault !== '') writer.string(58, value.fault);
+  if (value.canary !== undefined) {
+    const mark = writer.begin(66);
+    writeCanary(writer, value.canary);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const updateTrafficFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+
+export function readUpdateTraffic(reader: Reader): UpdateTraffic {
+  const value: Draft<UpdateTraffic> = {
+    maxErrors: 0,
+    startedAtMs: 0,
+    term: '',
+    offset: undefined,
+    lastOld: undefined,
+    tally: undefined,
+    fault: '',
+    canary: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 9:
+        value.maxErrors = reader.double('maxErrors');
+        break;
+      case 16:
+        value.startedAtMs = reader.uint64('startedAtMs');
+        break;
+      case 26:
+        value.term = reader.string('term');
+        break;
+      case 34: {
+        const outerEnd = reader.enter('offset');
+        value.offset = readRequestTally(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 42: {
+        const outerEnd = reader.enter('lastOld');
+        value.lastOld = readErrorSample(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 50: {
+        const outerEnd = reader.enter('tally');
+        value.tally = readRequestTally(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 58:
+        value.fault = reader.string('fault');
+        break;
+      case 66: {
+        const outerEnd = reader.enter('canary');
+        value.canary = readCanary(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, updateTrafficFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RequestTally {
+  readonly served: number;
+  readonly failed: number;
+  readonly isIncomplete: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RequestTally of `fields`, with defaults for the rest. */
+export function newRequestTally(fields: Partial<RequestTally> = {}): RequestTally {
+  const value: RequestTally = {
+    served: fields.served ?? 0,
+    failed: fields.failed ?? 0,
+    isIncomplete: fields.isIncomplete ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRequestTally(value: RequestTally): Uint8Array {
+  const writer = new Writer();
+  writeRequestTally(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRequestTally(bytes: Uint8Array): RequestTally {
+  return readRequestTally(new Reader(bytes, 'RequestTally'));
+}
+
+export function writeRequestTally(writer: Writer, value: RequestTally): void {
+  if (value.served !== 0) writer.uint64(8, value.served, 'RequestTally.served');
+  if (value.failed !== 0) writer.uint64(16, value.failed, 'RequestTally.failed');
+  if (value.isIncomplete) writer.bool(24, value.isIncomplete);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const requestTallyFields: readonly number[] = [1, 2, 3];
+
+export function readRequestTally(reader: Reader): RequestTally {
+  const value: Draft<RequestTally> = {
+    served: 0,
+    failed: 0,
+    isIncomplete: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.served = reader.uint64('served');
+        break;
+      case 16:
+        value.failed = reader.uint64('failed');
+        break;
+      case 24:
+        value.isIncomplete = reader.bool('isIncomplete');
+        break;
+      default:
+        unknown = reader.skip(tag, requestTallyFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ErrorSample {
+  readonly attempts: number;
+  readonly failures: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ErrorSample of `fields`, with defaults for the rest. */
+export function newErrorSample(fields: Partial<ErrorSample> = {}): ErrorSample {
+  const value: ErrorSample = {
+    attempts: fields.attempts ?? 0,
+    failures: fields.failures ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeErrorSample(value: ErrorSample): Uint8Array {
+  const writer = new Writer();
+  writeErrorSample(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeErrorSample(bytes: Uint8Array): ErrorSample {
+  return readErrorSample(new Reader(bytes, 'ErrorSample'));
+}
+
+export function writeErrorSample(writer: Writer, value: ErrorSample): void {
+  if (!Object.is(value.attempts, 0)) writer.double(9, value.attempts);
+  if (!Object.is(value.failures, 0)) writer.double(17, value.failures);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const errorSampleFields: readonly number[] = [1, 2];
+
+export function readErrorSample(reader: Reader): ErrorSample {
+  const value: Draft<ErrorSample> = {
+    attempts: 0,
+    failures: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 9:
+        value.attempts = reader.double('attempts');
+        break;
+      case 17:
+        value.failures = reader.double('failures');
+        break;
+      default:
+        unknown = reader.skip(tag, errorSampleFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface Canary {
+  /** The share of the route's requests, above 0 and at most 1. */
+  readonly share: number;
+  /** 0 waits for a promotion by the user. */
+  readonly durationMs: number;
+  /** Cluster times at which the canary began to run and was promoted; 0 until then. */
+  readonly sinceMs: number;
+  readonly endedAtMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Canary of `fields`, with defaults for the rest. */
+export function newCanary(fields: Partial<Canary> = {}): Canary {
+  const value: Canary = {
+    share: fields.share ?? 0,
+    durationMs: fields.durationMs ?? 0,
+    sinceMs: fields.sinceMs ?? 0,
+    endedAtMs: fields.endedAtMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCanary(value: Canary): Uint8Array {
+  const writer = new Writer();
+  writeCanary(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCanary(bytes: Uint8Array): Canary {
+  return readCanary(new Reader(bytes, 'Canary'));
+}
+
+export function writeCanary(writer: Writer, value: Canary): void {
+  if (!Object.is(value.share, 0)) writer.double(9, value.share);
+  if (value.durationMs !== 0) writer.uint64(16, value.durationMs, 'Canary.durationMs');
+  if (value.sinceMs !== 0) writer.uint64(24, value.sinceMs, 'Canary.sinceMs');
+  if (value.endedAtMs !== 0) writer.uint64(32, value.endedAtMs, 'Canary.endedAtMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const canaryFields: readonly number[] = [1, 2, 3, 4];
+
+export function readCanary(reader: Reader): Canary {
+  const value: Draft<Canary> = {
+    share: 0,
+    durationMs: 0,
+    sinceMs: 0,
+    endedAtMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 9:
+        value.share = reader.double('share');
+        break;
+      case 16:
+        value.durationMs = reader.uint64('durationMs');
+        break;
+      case 24:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      case 32:
+        value.endedAtMs = reader.uint64('endedAtMs');
+        break;
+      default:
+        unknown = reader.skip(tag, canaryFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -1133,6 +1133,8 @@ export interface ServiceSpec {
   readonly behaviours: ReadonlyMap<string, string>;
   /** The addresses of `shoal.vip`, by network id. Only the control API sets it. */
   readonly fixedVips: ReadonlyMap<string, string>;
+  /** What the `shoal.update.*` labels ask for. Only the control API sets it. */
+  readonly rollout: RolloutSettings | undefined;
   /** What the `shoal.scale.*` labels ask for. Only the control API sets it, so labels that an older release stored have no effect. */
   readonly scaling: ScaleSettings | undefined;
   /** Unknown fields, preserved as encoded bytes. */
@@ -1155,6 +1157,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     hasLegacyNetworks: fields.hasLegacyNetworks ?? false,
     behaviours: fields.behaviours ?? noEntries,
     fixedVips: fields.fixedVips ?? noEntries,
+    rollout: fields.rollout,
     scaling: fields.scaling,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -1214,6 +1217,11 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
   if (value.hasLegacyNetworks) writer.bool(88, value.hasLegacyNetworks);
   writer.stringMap(98, value.behaviours);
   writer.stringMap(106, value.fixedVips);
+  if (value.rollout !== undefined) {
+    const mark = writer.begin(722);
+    writeRolloutSettings(writer, value.rollout);
+    writer.finish(mark);
+  }
   if (value.scaling !== undefined) {
     const mark = writer.begin(762);
     writeScaleSettings(writer, value.scaling);
@@ -1222,7 +1230,7 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 95];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1239,6 +1247,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     hasLegacyNetworks: false,
     behaviours: noEntries,
     fixedVips: noEntries,
+    rollout: undefined,
     scaling: undefined,
   };
   let unknown: number[] | undefined;
@@ -1305,6 +1314,12 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
       case 106:
         value.fixedVips = reader.stringEntry('fixedVips', value.fixedVips);
         break;
+      case 722: {
+        const outerEnd = reader.enter('rollout');
+        value.rollout = readRolloutSettings(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 762: {
         const outerEnd = reader.enter('scaling');
         value.scaling = readScaleSettings(reader);
@@ -1401,6 +1416,73 @@ export function readScaleSettings(reader: Reader): ScaleSettings {
         break;
       default:
         unknown = reader.skip(tag, scaleSettingsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** `UpdateTraffic` and `Canary` explain the fields. A share of 0 means no canary. */
+export interface RolloutSettings {
+  readonly maxErrors: number;
+  readonly canaryShare: number;
+  readonly canaryMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RolloutSettings of `fields`, with defaults for the rest. */
+export function newRolloutSettings(fields: Partial<RolloutSettings> = {}): RolloutSettings {
+  const value: RolloutSettings = {
+    maxErrors: fields.maxErrors ?? 0,
+    canaryShare: fields.canaryShare ?? 0,
+    canaryMs: fields.canaryMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRolloutSettings(value: RolloutSettings): Uint8Array {
+  const writer = new Writer();
+  writeRolloutSettings(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRolloutSettings(bytes: Uint8Array): RolloutSettings {
+  return readRolloutSettings(new Reader(bytes, 'RolloutSettings'));
+}
+
+export function writeRolloutSettings(writer: Writer, value: RolloutSettings): void {
+  if (!Object.is(value.maxErrors, 0)) writer.double(9, value.maxErrors);
+  if (!Object.is(value.canaryShare, 0)) writer.double(17, value.canaryShare);
+  if (value.canaryMs !== 0) writer.uint64(24, value.canaryMs, 'RolloutSettings.canaryMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const rolloutSettingsFields: readonly number[] = [1, 2, 3];
+
+export function readRolloutSettings(reader: Reader): RolloutSettings {
+  const value: Draft<RolloutSettings> = {
+    maxErrors: 0,
+    canaryShare: 0,
+    canaryMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 9:
+        value.maxErrors = reader.double('maxErrors');
+        break;
+      case 17:
+        value.canaryShare = reader.double('canaryShare');
+        break;
+      case 24:
+        value.canaryMs = reader.uint64('canaryMs');
+        break;
+      default:
+        unknown = reader.skip(tag, rolloutSettingsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -50,6 +50,8 @@ export interface ServiceSummary {
   readonly Desired: number;
   /** `UpdateStatus.State` and `UpdateStatus.Message` of the Docker API. */
   readonly Update?: { readonly State: string; readonly Message: string } | undefined;
+  /** True while the update waits for its canary to be promoted. */
+  readonly HasCanary?: boolean | undefined;
   /** The state of a job's newest run. */
   readonly LastRun?: 'active' | 'complete' | 'failed' | 'replaced' | undefined;
   /** While tasks are missing or a job has failed: the newest error in a slot without a running task. */

@@ -70,6 +70,8 @@ export const shoalRoutes = {
 
   /** What a drain does with each task of a node. */
   'GET /shoal/nodes/:id/drain': reader as Route<readonly DrainedTask[]>,
+  /** Ends the canary of a service's update, which then continues; 409 if it has none. */
+  'POST /shoal/services/:id/promote': operator as Route<{ ID: string }>,
   /** The moves that a rebalance would make. `services` is a comma-separated list; without it, all services count. */
   'GET /shoal/rebalance/plan': reader as Route<RebalanceReport, OfServices>,
   /** Starts those moves. */

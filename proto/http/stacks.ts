@@ -111,6 +111,8 @@ export interface ReleaseSummary {
   readonly Current: boolean;
   /** True if a rollback can return to it. */
   readonly Kept: boolean;
+  /** The requests to its routes while a successful release updated them, such as `410 requests served, 2 failed`. */
+  readonly Traffic?: string | undefined;
   /** Set from the moment of the failure. Read the logs at once: a rollback removes a new service after a few seconds. */
   readonly Failure?: ReleaseFailure | undefined;
   /** Why the state is `rollback-failed`. */

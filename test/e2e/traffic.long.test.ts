@@ -3,9 +3,13 @@ import { describe } from 'vitest';
 
 import { autoscaleSteps } from './traffic/autoscale-steps.ts';
 import { trafficCluster } from './traffic/cluster.ts';
+import { rolloutSteps } from './traffic/rollout-steps.ts';
 
 const cluster = trafficCluster();
 
 describe('autoscaling', { timeout: 240_000 }, () => {
   autoscaleSteps(cluster);
+});
+describe('rollouts', { timeout: 240_000 }, () => {
+  rolloutSteps(cluster);
 });

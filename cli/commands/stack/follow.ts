@@ -66,12 +66,13 @@ function verdictText({
   State,
   StartedAt,
   EndedAt,
+  Traffic,
   Failure,
   RollbackFailure,
 }: ReleaseStatus): string {
   const ms = (parseRfc3339(EndedAt ?? '') ?? 0) - (parseRfc3339(StartedAt) ?? 0);
   const time = `${(Math.max(0, ms) / 1000).toFixed(1)} s`;
-  if (State === 'succeeded') return `succeeded in ${time}`;
+  if (State === 'succeeded') return `succeeded in ${time}${Traffic ? `: ${Traffic}` : ''}`;
   const cause = Failure?.Cause.replace(/\.$/, '');
   if (State === 'rolled-back') return `was rolled back (data is not): ${cause}`;
   if (State === 'failed') return `failed, and stays in place for inspection: ${cause}`;

@@ -1,3 +1,6 @@
+import { promoteService } from '../../api/actions.ts';
+import { useSession } from '../../api/session.ts';
+import { Action } from '../../components/action.tsx';
 import type { VNode } from 'preact';
 
 import type { ServiceSummary } from '../../../proto/http/cluster-summary.ts';
@@ -17,6 +20,7 @@ interface RolloutProps {
 
 /** The progress of an unfinished update or rollback. */
 export function RolloutCard({ service, details, health }: RolloutProps): VNode {
+  const { client } = useSession();
   const query = filters({
     service: [service.ID],
     '_up-to-date': ['true'],
@@ -41,6 +45,17 @@ export function RolloutCard({ service, details, health }: RolloutProps): VNode {
           <span class="mono muted">
             {before} → {service.Image}
           </span>
+        )}
+        {service.HasCanary === true && (
+          <div>
+            <Action
+              verb="Promote"
+              subject={service.Name}
+              run={() => promoteService(client, service.ID)}
+            >
+              <p>The canary ends, and the update replaces the other tasks.</p>
+            </Action>
+          </div>
         )}
       </div>
     </Card>

@@ -20,6 +20,7 @@ import { resolveNetworks } from './networks.ts';
 import { withOperatorVolumes } from './operator-volumes.ts';
 import { portAddressWarnings } from './port-addresses.ts';
 import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
+import { withRollout } from './rollout.ts';
 import { guardRoute, withRoute } from './route.ts';
 import { scalingWarnings, withScaling } from './scaling.ts';
 import { withTrees, type TreeAdmission } from './trees.ts';
@@ -144,5 +145,6 @@ function completeSpec(
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
   const pinned = withPushedImage(view, withBehaviours(view, shipping, current));
   const routed = withRoute(view, withHostOptions(pinned, current), current);
-  return withScaling(view, withVolumeSettings(view, routed, row), current);
+  const scaled = withScaling(view, withVolumeSettings(view, routed, row), current);
+  return withRollout(view, scaled, current);
 }

@@ -4,7 +4,7 @@ import {
   parseHostOptions,
 } from '../../../common/pure/host-options.ts';
 import { labelWarnings } from '../../../common/pure/label-warnings.ts';
-import { RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
+import { RolloutLabel, RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dormantBehaviours } from './behaviours.ts';
 
@@ -33,12 +33,15 @@ export function serviceLabelWarnings(spec: ServiceSpec): string[] {
   return [...labelWarnings(spec.labels.keys(), containerLabels), ...hostlessRouteWarnings(spec)];
 }
 
-/** Warnings about the labels that `withHostOptions`, `withBehaviours`, `withRoute` or `withScaling` left without effect. */
+/** Warnings about the labels that `withHostOptions`, `withBehaviours`, `withRoute`, `withScaling` or `withRollout` left without effect. */
 export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   const isRouteDormant = spec.route === undefined && spec.labels.has(RouteLabel.host);
   const scale = spec.scaling ? [] : Object.values(ScaleLabel).filter((one) => spec.labels.has(one));
   const names = [...dormantOptions(spec).keys(), ...dormantBehaviours(spec).keys(), ...scale];
-  return [...names, ...(isRouteDormant ? [RouteLabel.host] : [])].map(
+  const rollout = Object.values(RolloutLabel).filter(
+    (one) => !spec.rollout && spec.labels.has(one),
+  );
+  return [...names, ...rollout, ...(isRouteDormant ? [RouteLabel.host] : [])].map(
     (name) =>
       `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`,
   );

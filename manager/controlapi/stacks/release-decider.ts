@@ -18,6 +18,7 @@ import {
   restorationOf,
   type PartProgress,
 } from '../../releases/progress.ts';
+import { releaseDeadlineMs, releaseTally } from '../../releases/release-traffic.ts';
 import { nextSharedHomes } from '../../releases/shared-homes.ts';
 import {
   activeRelease,
@@ -120,8 +121,9 @@ function advance(scope: Scope): Next {
   if (failed !== undefined) return fail(faultOf(failed, release.timeoutMs));
   const open = all.filter((progress) => !isSettled(progress));
   const [first] = open;
-  if (first === undefined) return succeed(scope);
-  const deadlineMs = release.startedAtMs + release.timeoutMs;
+  if (first === undefined)
+    return succeed({ ...scope, release: { ...release, tally: releaseTally(all) } });
+  const deadlineMs = releaseDeadlineMs(release, all, nowMs);
   if (nowMs >= deadlineMs) {
     const slowest = open.find(({ condition }) => condition?.isUp === false) ?? first;
     return fail(faultOf(slowest, release.timeoutMs));

@@ -5,6 +5,7 @@ import { allocationHold } from '../../allocator/allocation-hold.ts';
 import { attachmentsOf } from '../../allocator/attachments.ts';
 import { firstSlotOf, isBound, usesOfSlot, usesOfSpec } from '../../homes/mounts.ts';
 import { hasRun, isInRollback, updateHold } from '../../specs/dependencies.ts';
+import { openCanary } from '../../specs/open-canary.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
 import { lastPlaced } from '../../specs/succession.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
@@ -20,7 +21,7 @@ export function keptRevision(
 ): SpecRevisionRow | undefined {
   const isKept =
     isOutdated(service, revision) &&
-    (isPaused(service) || isHeld(view, service)) &&
+    (isStopped(service) || isHeld(view, service)) &&
     !isInRollback(view, service) &&
     hasRun(view, revision) &&
     isComplete(view, revision.spec) &&
@@ -34,11 +35,11 @@ export function revisionOfNewSlots(
   service: ServiceRow,
 ): SpecRevisionRow | undefined {
   if (service.previous === undefined) return undefined;
-  const isFailed = isPaused(service);
-  if (!isFailed && !isHeld(view, service)) return undefined;
+  const isWaiting = isStopped(service);
+  if (!isWaiting && !isHeld(view, service)) return undefined;
   const tasks = view.tasksOfService(service.id);
   const isCurrent = (task: TaskRow): boolean => !isOutdated(service, task.revision);
-  if (!isFailed && tasks.some((task) => task.runningSinceMs > 0 && isCurrent(task)))
+  if (!isWaiting && tasks.some((task) => task.runningSinceMs > 0 && isCurrent(task)))
     return undefined;
   const old = tasks.filter((task) => task.desiredState < TaskState.remove && !isCurrent(task));
   const running = old.filter((task) => isLive(task) && task.reportedState === TaskState.running);
@@ -61,8 +62,9 @@ function isOutdated({ job, current }: ServiceRow, { spec }: SpecRevisionRow): bo
   return job === undefined && !isSameVersion(spec, current.spec);
 }
 
-function isPaused({ lifecycle }: ServiceRow): boolean {
-  return lifecycle?.updateState === UpdateState.paused;
+/** True while the update is paused or waits for its canary. */
+function isStopped({ lifecycle }: ServiceRow): boolean {
+  return lifecycle?.updateState === UpdateState.paused || openCanary(lifecycle) !== undefined;
 }
 
 /** The store's cluster time may lag. A task then keeps its spec a little longer, and the update replaces it. */

@@ -1,6 +1,7 @@
 import { Facet, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateFailureAction, UpdateOrder } from '../../../proto/gen/specs.ts';
 import { allocationHold } from '../../allocator/allocation-hold.ts';
+import { openCanary } from '../../specs/open-canary.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { updateHold, type Hold } from '../../specs/dependencies.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
@@ -9,6 +10,7 @@ import { earlier, remainingMs } from '../slot/decision-time.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
+import { hasOldTask, planCanary, withdrawSteps } from './canary.ts';
 import { withHold } from './held-update.ts';
 import { isIdle, isPending, msUntilStuck, passingSlots, type RoomCheck } from './pending-slots.ts';
 import { failureIn, settledAtMs, type SlotProgress } from './slot-progress.ts';
@@ -19,11 +21,14 @@ import {
   settleSteps,
   type UpdateStep,
 } from './slot-steps.ts';
+import { sampleWaitMs, type Judgement, type TrafficJudge } from './traffic-judge.ts';
 import { settingsOf, type UpdateSettings } from './update-config.ts';
 import {
   automaticRollback,
   completedStatus,
+  dueToTask,
   isPaused,
+  isRollback,
   pausedStatus,
   startedStatus,
 } from './update-status.ts';
@@ -45,6 +50,7 @@ export interface UpdateInput {
   /** Requests budget for `count` replacements and returns how many are allowed in this call. */
   readonly grant: (count: number) => number;
   readonly hasRoom: RoomCheck;
+  readonly judge: TrafficJudge | undefined;
 }
 
 export interface UpdatePlan {
@@ -77,8 +83,9 @@ export interface UpdatePlan {
 export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   const before = input.service.lifecycle;
   const seen = input.look(before);
-  if (isPaused(before)) return { ...nothing, steps: settleSteps(seen) };
-  const status = begin(input.service, seen, now);
+  if (before !== undefined && isPaused(before))
+    return { ...nothing, steps: pausedSteps({ ...input, status: before, slots: seen }) };
+  const status = begin(input, seen, now);
   if (!isInProgress(status) || status === undefined) return nothing;
   const slots = status === before ? seen : input.look(status);
   const isDue = slots.some((slot) => slot.isDue);
@@ -86,7 +93,8 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   const hold = isDue
     ? (updateHold(view, service, now.clusterMs) ?? allocationHold(view, service))
     : undefined;
-  return proceed({ ...input, before, status: withHold(status, hold), slots, hold }, now);
+  const noted = input.judge?.noted(status, slots.some(hasOldTask)) ?? status;
+  return proceed({ ...input, before, status: withHold(noted, hold), slots, hold }, now);
 }
 
 const nothing: UpdatePlan = {
@@ -102,7 +110,7 @@ const nothing: UpdatePlan = {
  * rollback with its slot count filled in.
  */
 function begin(
-  service: ServiceRow,
+  { service, judge }: UpdateInput,
   slots: readonly SlotProgress[],
   now: DecideTime,
 ): ServiceLifecycle | undefined {
@@ -117,7 +125,8 @@ function begin(
   }
   if (due.length === 0) return status;
   const scope = { slots: due.length, rollbackVersion: rollbackVersionOf(service, due) };
-  return startedStatus(service, scope, now.clusterMs);
+  const started = startedStatus(service, scope, now.clusterMs);
+  return judge?.started(started) ?? started;
 }
 
 /**
@@ -147,17 +156,53 @@ interface Work extends Omit<UpdateInput, 'look'> {
   readonly hold: Hold | undefined;
 }
 
-function proceed(work: Work, now: DecideTime): UpdatePlan {
-  const settings = settingsOf(work.service.current.spec, work.status);
-  const { status, culprit } = noteFailures(work, settings);
-  if (culprit !== undefined) return giveUp({ ...work, status }, { settings, culprit }, now);
-  const rolled = roll({ ...work, status }, settings, now);
-  const isAtEnd = !rolled.more && isDone({ ...work, status }, rolled.steps);
-  const ended = isAtEnd ? complete({ ...work, status }, settings, now) : undefined;
-  const next = ended?.status ?? status;
+function proceed(given: Work, now: DecideTime): UpdatePlan {
+  const settings = settingsOf(given.service.current.spec, given.status);
+  // A canary is monitored for as long as it lasts.
+  const monitorMs = openCanary(given.status) ? Infinity : settings.monitorMs;
+  const { status, culprit } = noteFailures(given, { ...settings, monitorMs });
+  const work = { ...given, status };
+  if (culprit !== undefined) return giveUp(work, { settings, cause: dueToTask(culprit.id) }, now);
+  const isJudged = settings.failureAction !== UpdateFailureAction.updateContinue;
+  const judgement = (isJudged ? work.judge?.judge(status) : undefined) ?? { kind: 'fine' };
+  if (judgement.kind === 'failed') {
+    const traffic = status.traffic && { ...status.traffic, fault: judgement.cause };
+    const cause = `because ${judgement.cause}`;
+    return giveUp({ ...work, status: { ...status, traffic } }, { settings, cause }, now);
+  }
+  const plan = advance(work, { settings, doubt: judgement.kind }, now);
+  // A judgement also changes when its windows move on, which no report announces.
+  const againMs = judgement.kind === 'suspect' ? now.nowMs + 1000 : undefined;
+  return {
+    ...plan,
+    status: plan.status === work.before ? undefined : plan.status,
+    wakeAtMs: earlier(plan.wakeAtMs, againMs),
+  };
+}
+
+/** Continues an update that has not failed. Suspect new tasks delay its next step, and unseen ones its completion. */
+function advance(
+  work: Work,
+  { settings, doubt }: { readonly settings: UpdateSettings; readonly doubt: Judgement['kind'] },
+  now: DecideTime,
+): UpdatePlan {
+  const extraMs = doubt === 'suspect' ? sampleWaitMs : 0;
+  const canary = openCanary(work.status);
+  if (canary !== undefined && work.hold !== undefined && work.slots.some(hasOldTask)) {
+    const { restMs } = work.hold;
+    return { ...nothing, status: work.status, wakeAtMs: restMs && now.nowMs + restMs };
+  }
+  if (canary !== undefined) {
+    const plan = planCanary(work, { canary, extraMs }, now);
+    return { ...nothing, ...plan, more: openCanary(plan.status) === undefined };
+  }
+  const rolled = roll(work, { ...settings, delayMs: Math.max(settings.delayMs, extraMs) }, now);
+  const monitorMs = Math.max(settings.monitorMs, doubt === 'fine' ? 0 : sampleWaitMs);
+  const isAtEnd = !rolled.more && isDone(work, rolled.steps);
+  const ended = isAtEnd ? complete(work, { ...settings, monitorMs }, now) : undefined;
   return {
     ...rolled,
-    status: next === work.before ? undefined : next,
+    status: ended?.status ?? work.status,
     wakeAtMs: earlier(rolled.wakeAtMs, ended?.wakeAtMs),
   };
 }
@@ -201,19 +246,30 @@ function noteFailures(
  * otherwise pauses.
  */
 function giveUp(
-  { view, service, status, slots }: Work,
-  { settings, culprit }: { readonly settings: UpdateSettings; readonly culprit: TaskRow },
+  work: Work,
+  { settings, cause }: { readonly settings: UpdateSettings; readonly cause: string },
   now: DecideTime,
 ): UpdatePlan {
+  const { view, service } = work;
+  const status = work.judge?.tallied(work.status) ?? work.status;
   const target =
     settings.failureAction === UpdateFailureAction.updateRollback
       ? (view.specRevision(service.id, status.rollbackVersion) ?? service.previous)
       : undefined;
   if (target === undefined) {
-    return { ...nothing, status: pausedStatus(status, culprit.id), steps: settleSteps(slots) };
+    return { ...nothing, status: pausedStatus(status, cause), steps: pausedSteps(work) };
   }
-  const rollback = automaticRollback(service, culprit.id, now.clusterMs);
+  const rollback = automaticRollback(service, { status, cause }, now.clusterMs);
   return { ...nothing, status: rollback, rollbackTo: target, more: true };
+}
+
+/** A paused update keeps its new tasks, except for a canary. */
+function pausedSteps(work: Pick<Work, 'view' | 'status' | 'slots'>): readonly UpdateStep[] {
+  const withdrawn =
+    work.status.traffic?.canary?.endedAtMs === 0 && !isRollback(work.status)
+      ? withdrawSteps(work)
+      : [];
+  return withdrawn.length > 0 ? withdrawn : settleSteps(work.slots);
 }
 
 /**
@@ -350,7 +406,7 @@ function isDesireInFlight(view: StoreView, { id }: TaskRow): boolean {
  * and their tasks may restart forever.
  */
 function complete(
-  { status, slots }: Work,
+  { status, slots, judge }: Work,
   { failureAction, monitorMs }: UpdateSettings,
   now: DecideTime,
 ): { readonly status: ServiceLifecycle | undefined; readonly wakeAtMs: number | undefined } {
@@ -360,5 +416,8 @@ function complete(
   const sinceMs = watched.reduce((latest, slot) => Math.max(latest, settledAtMs(slot) ?? 0), 0);
   const restMs = isWatched ? remainingMs({ sinceMs, delayMs: monitorMs }, now) : 0;
   if (restMs > 0) return { status: undefined, wakeAtMs: now.nowMs + restMs };
-  return { status: completedStatus(status, now.clusterMs), wakeAtMs: undefined };
+  return {
+    status: completedStatus(judge?.tallied(status) ?? status, now.clusterMs),
+    wakeAtMs: undefined,
+  };
 }

@@ -4,6 +4,7 @@ import {
   type ServiceLifecycle,
 } from '../../../proto/gen/objects.ts';
 import type { ServiceRow } from '../../store/rows.ts';
+import { tallyText } from '../../traffic/rollout-words.ts';
 
 /** True when the status is that of a rollback: started, paused or completed. */
 export function isRollback(status: ServiceLifecycle | undefined): boolean {
@@ -83,45 +84,54 @@ export function silentStatus({ current, lifecycle }: ServiceRow): ServiceLifecyc
 }
 
 /**
- * Returns the status of a rollback triggered by a failed task. The same change set must restore the
+ * Returns the status of a rollback of the update that failed with `status`. The same change set must restore the
  * earlier spec.
  */
 export function automaticRollback(
   service: ServiceRow,
-  taskId: string,
+  { status, cause }: { readonly status: ServiceLifecycle; readonly cause: string },
   clusterMs: number,
 ): ServiceLifecycle {
   return newServiceLifecycle({
     updateState: UpdateState.rollbackStarted,
-    message: `update rolled back due to ${becauseOf(taskId)}`,
+    message: withTally(`update rolled back ${cause}`, status),
+    traffic: status.traffic,
     startedAtMs: clusterMs,
     specVersion: service.current.version + 1,
     failedVersion: service.current.version,
   });
 }
 
-/** Returns `status` paused because of a failed task. */
-export function pausedStatus(status: ServiceLifecycle, taskId: string): ServiceLifecycle {
+/** Returns `status` paused. `cause` continues the message. */
+export function pausedStatus(status: ServiceLifecycle, cause: string): ServiceLifecycle {
   const word = isRollback(status) ? 'rollback' : 'update';
   return {
     ...status,
     updateState: isRollback(status) ? UpdateState.rollbackPaused : UpdateState.paused,
-    message: `${word} paused due to ${becauseOf(taskId)}`,
+    message: withTally(`${word} paused ${cause}`, status),
   };
 }
 
 /** Returns `status` marked as completed, with the list of failed slots cleared. */
 export function completedStatus(status: ServiceLifecycle, clusterMs: number): ServiceLifecycle {
+  const why = status.traffic?.fault ? ` after ${status.traffic.fault}` : '';
   return {
     ...status,
     updateState: isRollback(status) ? UpdateState.rollbackCompleted : UpdateState.completed,
-    message: isRollback(status) ? 'rollback completed' : 'update completed',
+    message: withTally(
+      isRollback(status) ? `rollback completed${why}` : 'update completed',
+      status,
+    ),
     startedAtMs: status.startedAtMs || clusterMs,
     completedAtMs: clusterMs,
     failedSlots: [],
   };
 }
 
-function becauseOf(taskId: string): string {
-  return `failure or early termination of task ${taskId}`;
+export function dueToTask(taskId: string): string {
+  return `due to failure or early termination of task ${taskId}`;
+}
+
+function withTally(message: string, { traffic }: ServiceLifecycle): string {
+  return [message, tallyText(traffic?.tally)].filter(Boolean).join(': ');
 }

@@ -37,6 +37,7 @@ import { planUpdate, type UpdatePlan } from './plan-update.ts';
 import { ProgressMemo } from './progress-memo.ts';
 import type { SlotProgress } from './slot-progress.ts';
 import type { UpdateStep } from './slot-steps.ts';
+import { TrafficJudge, type TrafficSource } from './traffic-judge.ts';
 
 /**
  * Decider for rolling updates. It replaces outdated tasks slot by slot, and pauses or rolls back
@@ -49,9 +50,15 @@ export class UpdateDecider implements Decider {
   readonly name = 'update';
   readonly derivedIndex: ProgressMemo = new ProgressMemo();
   readonly #hasRoom: RoomCheck;
+  readonly #traffic: TrafficSource | undefined;
 
-  constructor(hasRoom: RoomCheck) {
+  constructor(hasRoom: RoomCheck, traffic?: TrafficSource) {
     this.#hasRoom = hasRoom;
+    this.#traffic = traffic;
+  }
+
+  keysOfTraffic({ id, lifecycle }: ServiceRow): readonly string[] {
+    return isInProgress(lifecycle) && lifecycle?.traffic !== undefined ? [serviceKey(id)] : [];
   }
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
@@ -96,7 +103,8 @@ export class UpdateDecider implements Decider {
     const look = (status: ServiceLifecycle | undefined): readonly SlotProgress[] =>
       memo.look(view, service, status);
     const grant = (count: number): number => spendUpTo(budget, count);
-    const plan = planUpdate({ view, service, look, grant, hasRoom: this.#hasRoom }, now);
+    const judge = this.#traffic && new TrafficJudge(this.#traffic, view, service, now);
+    const plan = planUpdate({ view, service, look, grant, judge, hasRoom: this.#hasRoom }, now);
     return {
       sets: draftsOf({ view, service }, plan, now),
       wakeAtMs: plan.wakeAtMs,
@@ -181,11 +189,16 @@ function statusDraft(service: ServiceRow, { status, rollbackTo }: UpdatePlan): D
     ops.push(putOp(spec, { kind: 'serviceSpec', value: rollbackTo.spec }));
   }
   return {
-    reason: status.message,
+    reason: isNote(status, service.lifecycle) ? 'update noted its traffic' : status.message,
     reads: [readServiceSpec(service.id, service), readOf(lifecycle, service.lifecycleVersion)],
     claims: [],
     ops,
   };
+}
+
+/** True when only the figures in the status have changed. */
+function isNote(status: ServiceLifecycle, before: ServiceLifecycle | undefined): boolean {
+  return status.message === before?.message && status.traffic !== before.traffic;
 }
 
 /**

@@ -4,6 +4,7 @@ import {
   newService,
   type Service,
   type ServiceJob,
+  type ServiceLifecycle,
   type ServicePlacement,
 } from '../../../proto/gen/objects.ts';
 import {
@@ -73,6 +74,8 @@ export const services: TableDescription<ServiceRow, Service> = {
       kind: 'serviceLifecycle',
       property: 'lifecycle',
       versionProperty: 'lifecycleVersion',
+      levelOf: (value: ServiceLifecycle) =>
+        levelNeeded({ trafficRollouts: value.traffic !== undefined }),
       isDeletable: true,
     }),
     plainFacet({
@@ -210,6 +213,7 @@ function specLevel(spec: ServiceSpec): number {
     pushedImages: spec.task?.container?.pushedImage === true,
     referenceBuckets: referencesOf(spec).length > 0,
     routes: spec.route !== undefined,
+    trafficRollouts: spec.rollout !== undefined,
     volumes: spec.volumes !== undefined || spec.operatorVolumes.length > 0,
     wideIntegers: hasWideInteger(spec),
   });

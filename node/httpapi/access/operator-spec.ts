@@ -154,6 +154,7 @@ const serviceRules: Rules<ServiceSpec> = {
   behaviours: true,
   fixedVips: true,
   scaling: true,
+  rollout: true,
 };
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */

@@ -1,4 +1,5 @@
 import type { NodeView, ServiceView, TaskView } from '../../../common/ports/cluster-api.ts';
+import { openCanary } from '../../../manager/specs/open-canary.ts';
 import { JobRunState, NodeState, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import type {
   ClusterSummary,
@@ -155,6 +156,7 @@ function writeService(
       lifecycle === undefined || lifecycle.updateState === UpdateState.updateNone
         ? undefined
         : { State: enumName(updateStateNames, lifecycle.updateState), Message: lifecycle.message },
+    HasCanary: openCanary(lifecycle) && true,
     LastRun: run && runNames[run.state],
     Error: error,
   };

@@ -1,7 +1,7 @@
 /*
  * The test image: answers HTTP with its host name, without libc at run time (static).
  *
- *   GET /            host name
+ *   GET /            host name, with the status STATUS (200) from the environment
  *   GET /exit?code=N answers, then exits with N
  *   GET /sick        fails its health check from now on; GET /well undoes it
  *   GET /client      the client's address, which it also logs as `client ADDRESS`
@@ -154,7 +154,7 @@ static void serve(int client, int *sick) {
     fflush(stdout);
   }
   if (sscanf(request, "GET /complain?%255[A-Za-z0-9_]", name) == 1) fprintf(stderr, "%s\n", name);
-  answer(client, 200, host);
+  answer(client, number("STATUS", 200), host);
 }
 
 static void serve_parallel(int client, int *sick) {

@@ -213,6 +213,10 @@ export class FakeCluster implements ClusterApi {
     return this.#do(`removeNode ${ref}${force ? ' by force' : ''}`, () => undefined);
   }
 
+  promoteService(_: RequestContext, ref: string): Promise<string> {
+    return this.#do(`promoteService ${ref}`, () => this.#service(ref).meta.id);
+  }
+
   runJob(
     _: RequestContext,
     ref: string,

@@ -1,3 +1,4 @@
+import { TrafficTable } from '../../../manager/traffic/traffic-table.ts';
 import { createHash } from 'node:crypto';
 import { translateProject } from '../../../cli/compose/translate/translate.ts';
 import { systemCalendar } from '../../../common/platform/calendar.ts';
@@ -66,6 +67,9 @@ export class ReleasesRig extends DeciderRig {
   /** Is called whenever a container has started. */
   onReport = () => undefined;
   readonly api;
+  /** The figures that the leader has heard. */
+  traffic = new TrafficTable();
+  #term = 0;
   #deciders = [];
   #timers = [];
   #ids = 0;
@@ -180,11 +184,23 @@ export class ReleasesRig extends DeciderRig {
 
   /** Forgets all that the deciders hold in memory, and visits every key as a new leader does. */
   newLeader() {
-    this.#deciders = [...standardDeciders(), new ReleaseDecider({ calendar: systemCalendar })];
+    this.#term += 1;
+    const traffic = { figures: this.traffic, term: String(this.#term) };
+    this.#deciders = [
+      ...standardDeciders(traffic),
+      new ReleaseDecider({ calendar: systemCalendar }),
+    ];
     this.#events();
     this.#timers = this.#deciders.flatMap((decider) =>
       [...decider.allKeys(this.view)].flat().map((key) => ({ decider, key, atMs: 0 })),
     );
+  }
+
+  /** Wakes the deciders that follow the service's traffic. */
+  noteTraffic(service) {
+    for (const decider of this.#deciders)
+      for (const key of decider.keysOfTraffic?.(service) ?? [])
+        this.#timers.push({ decider, key, atMs: 0 });
   }
 
   /** Runs the deciders and the nodes for `durationMs`. */

@@ -50,12 +50,19 @@ export class Backend {
   }
 }
 
+/** The backends of a route that are an update's canary, and their share of the requests. */
+export interface CanarySplit {
+  readonly share: number;
+  readonly fresh: readonly Backend[];
+}
+
 /** What limits the choice of a backend for one request. */
 export interface PickOptions {
   /** The backends that have already failed this request. */
   readonly tried: readonly Backend[];
   /** The value of the request's sticky cookie. */
   readonly cookie: string | undefined;
+  readonly canary?: CanarySplit | undefined;
   readonly nowMs: number;
   readonly random: Random;
 }
@@ -71,10 +78,28 @@ export function pickBackend(all: readonly Backend[], options: PickOptions): Back
     const named = untried.find((backend) => backend.cookie === cookie);
     if (named !== undefined && !named.isEjected(nowMs)) return named;
   }
-  const picked = lessLoadedOfTwo(untried, random);
+  const side = options.canary ? sideOf(untried, options.canary, options) : untried;
+  const picked = lessLoadedOfTwo(side, random);
   if (picked === undefined || !picked.isEjected(nowMs)) return picked;
-  const healthy = untried.filter((backend) => !backend.isEjected(nowMs));
+  const healthy = side.filter((backend) => !backend.isEjected(nowMs));
   return lessLoadedOfTwo(healthy, random) ?? picked;
+}
+
+/**
+ * Picks the version for a request. Only a first attempt without a cookie may draw the canary, so a sticky client whose task is gone stays on the
+ * old version, and a retry does not add to the canary's share. The canary takes other requests only when no old task is left to try.
+ */
+function sideOf(
+  untried: readonly Backend[],
+  { share, fresh }: CanarySplit,
+  { tried, cookie, nowMs, random }: PickOptions,
+): readonly Backend[] {
+  if (tried.length === 0 && cookie === undefined && random.below(1e6) < share * 1e6) {
+    const usable = fresh.filter((one) => !one.isEjected(nowMs) && untried.includes(one));
+    if (usable.length > 0) return usable;
+  }
+  const others = untried.filter((backend) => !fresh.includes(backend));
+  return others.length > 0 ? others : untried;
 }
 
 function lessLoadedOfTwo(backends: readonly Backend[], random: Random): Backend | undefined {

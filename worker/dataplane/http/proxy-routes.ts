@@ -24,6 +24,7 @@ function routeOf({
   serviceName,
   route,
   endpoints,
+  canaryShare,
 }: EndpointSet): ProxyRoute | undefined {
   if (route === undefined) return undefined;
   const { hosts, path, stripPath, h2c, sticky } = route;
@@ -35,9 +36,10 @@ function routeOf({
     stripPath,
     h2c,
     sticky,
+    canaryShare,
     tls: route.tls !== RouteTls.off,
-    backends: endpoints.map(({ taskId, address, routePort, specVersion }) =>
-      newProxyBackend({ taskId, address, port: routePort, specVersion }),
+    backends: endpoints.map(({ taskId, address, routePort, canaryPort, specVersion }) =>
+      newProxyBackend({ taskId, address, port: routePort, canaryPort, specVersion }),
     ),
   });
 }

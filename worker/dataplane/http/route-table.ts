@@ -1,5 +1,5 @@
 import type { HttpStats, ProxyBackend, ProxyRoute } from '../../../proto/gen/node.ts';
-import { Backend } from './backend.ts';
+import { Backend, type CanarySplit } from './backend.ts';
 import { RequestCounts } from './request-counts.ts';
 import { hasPathPrefix, lenientPath } from './request-path.ts';
 import { StickyCookie } from './sticky-cookie.ts';
@@ -14,6 +14,7 @@ export interface Route {
   /** The prefix as `lenientPath` reads it. */
   readonly lenientPrefix: string;
   readonly backends: readonly Backend[];
+  readonly canary: CanarySplit | undefined;
   readonly cookie: StickyCookie | undefined;
   readonly counts: RequestCounts;
 }
@@ -77,14 +78,16 @@ export class RouteTable {
     counts.serviceName = config.serviceName;
     this.#counts.set(serviceId, counts);
     const prefix = config.pathPrefix.replace(/\/+$/, '');
+    const backendsOf = (targets: readonly ProxyBackend[]): Backend[] =>
+      targets.filter(canDial).map((target) => this.#backendOf(target, previous));
+    const old = backendsOf(config.backends);
+    const fresh = backendsOf(config.backends.map((one) => ({ ...one, port: one.canaryPort })));
     return {
       config,
       prefix,
       lenientPrefix: lenientPath(prefix) ?? prefix,
-      // Only IP addresses are dialled, so that no route can make the proxy look up a name.
-      backends: config.backends
-        .filter(({ address, port }) => isIpAddress(address) && port >= 1 && port <= 65_535)
-        .map((target) => this.#backendOf(target, previous)),
+      backends: [...old, ...fresh],
+      canary: fresh.length > 0 ? { share: config.canaryShare, fresh } : undefined,
       cookie: config.sticky ? new StickyCookie(serviceId) : undefined,
       counts,
     };
@@ -97,6 +100,11 @@ export class RouteTable {
     this.#backends.set(key, backend);
     return backend;
   }
+}
+
+/** Only IP addresses are dialled, so that no route can make the proxy look up a name. */
+function canDial({ address, port }: ProxyBackend): boolean {
+  return port >= 1 && port <= 65_535 && isIpAddress(address);
 }
 
 function byPrecedence(left: Route, right: Route): number {

@@ -272,7 +272,13 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     const { random, deadlines } = this.#context;
     const { route, request } = this.#forward;
     const tried = this.#tried;
-    const backend = pickBackend(backends, { tried, cookie: this.#cookie, nowMs, random });
+    const backend = pickBackend(backends, {
+      tried,
+      cookie: this.#cookie,
+      canary: route.canary,
+      nowMs,
+      random,
+    });
     if (backend === undefined) return false;
     this.#backend = backend;
     this.#counter?.ended(nowMs);

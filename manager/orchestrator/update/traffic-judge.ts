@@ -1,0 +1,213 @@
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import {
+  newCanary,
+  newErrorSample,
+  newRequestTally,
+  newUpdateTraffic,
+  ReleaseState,
+  Table,
+  UpdateState,
+  type RequestTally,
+  type ServiceLifecycle,
+  type UpdateTraffic,
+} from '../../../proto/gen/objects.ts';
+import { maxErrorsDefault } from '../../specs/rollout-labels.ts';
+import type { DecideTime } from '../../store/decider.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import {
+  hasAttempts,
+  isSurelyWorse,
+  looksWorse,
+  minus,
+  shareOf,
+  worstOf,
+  type Sample,
+} from '../../traffic/error-shares.ts';
+import { percentText } from '../../traffic/rollout-words.ts';
+import {
+  noTaskVersion,
+  trafficWindowMsMax,
+  type TrafficReading,
+  type TrafficView,
+} from '../../traffic/traffic-view.ts';
+
+/** The figures of one leader term. Totals can be compared only within a term. */
+export interface TrafficSource {
+  readonly figures: TrafficView;
+  readonly term: string;
+}
+
+/** `suspect`: the new tasks look worse, but that may be chance. `unseen`: the route has traffic, and the new tasks have had too little. */
+export type Judgement =
+  | { readonly kind: 'fine' | 'suspect' | 'unseen' }
+  | { readonly kind: 'failed'; readonly cause: string };
+
+/** The longest time that an update waits for a sample that is large enough to tell. */
+export const sampleWaitMs = 30_000;
+/** An update waits for this many requests to its new tasks, if the route had as many in the last minute. */
+const attemptsWanted = 20;
+const windowsMs = [1_000, 2_000, 10_000, trafficWindowMsMax];
+const none: Sample = { attempts: 0, failures: 0 };
+
+/** Counts and judges the traffic of one service's update. An instance is valid for one `decide` call. */
+export class TrafficJudge {
+  readonly #source: TrafficSource;
+  readonly #view: StoreView;
+  readonly #service: ServiceRow;
+  readonly #now: DecideTime;
+
+  constructor(source: TrafficSource, view: StoreView, service: ServiceRow, now: DecideTime) {
+    this.#source = source;
+    this.#view = view;
+    this.#service = service;
+    this.#now = now;
+  }
+
+  /** Adds the record to the status of an update that starts now, if its labels or its release ask for that. */
+  started(status: ServiceLifecycle): ServiceLifecycle {
+    const { route, rollout, labels } = this.#service.current.spec;
+    const isFirstRun = status.updateState === UpdateState.updating && status.completedAtMs === 0;
+    if (route === undefined || !isFirstRun) return status;
+    const stack = this.#view.row(Table.stacks, labels.get(stackNamespaceLabel) ?? '');
+    const release = stack?.releases.history.findLast(
+      ({ state }) => state === ReleaseState.releaseRunning,
+    );
+    if (rollout === undefined && release === undefined) return status;
+    const { maxErrors = maxErrorsDefault, canaryShare = 0, canaryMs = 0 } = rollout ?? {};
+    const isBack = release !== undefined && release.rollbackTo !== 0;
+    const hasCanary = canaryShare > 0 && !isBack;
+    const traffic = newUpdateTraffic({
+      maxErrors: isBack ? 1 : maxErrors,
+      canary: hasCanary ? newCanary({ share: canaryShare, durationMs: canaryMs }) : undefined,
+      startedAtMs: this.#now.clusterMs,
+      term: this.#source.term,
+      offset: this.#count(Infinity),
+    });
+    return { ...status, traffic };
+  }
+
+  /** Returns `status` with what a later decision could no longer read: a new leader's offset, and the last figures of the old tasks. */
+  noted(status: ServiceLifecycle, hasOldTask: boolean): ServiceLifecycle {
+    let { traffic } = status;
+    if (traffic === undefined) return status;
+    const { term } = this.#source;
+    if (traffic.term !== term) {
+      const windowMs = Math.min(trafficWindowMsMax, this.#elapsedMs(traffic));
+      const offset = less(this.#count(Infinity), this.#count(windowMs));
+      traffic = { ...traffic, term, offset: { ...offset, isIncomplete: true } };
+    }
+    if (!hasOldTask && traffic.lastOld === undefined && isJudged(status)) {
+      const lastOld = worstOf(windowsMs.map((windowMs) => this.#sides(status, windowMs).old));
+      traffic = { ...traffic, lastOld: newErrorSample(lastOld) };
+    }
+    return traffic === status.traffic ? status : { ...status, traffic };
+  }
+
+  /** Returns `status` with the requests since the update started. */
+  tallied(status: ServiceLifecycle): ServiceLifecycle {
+    const { traffic } = status;
+    return traffic ? { ...status, traffic: { ...traffic, tally: this.#tally(traffic) } } : status;
+  }
+
+  /** Missing figures only make the samples smaller, so they cannot fail an update. */
+  judge(status: ServiceLifecycle): Judgement {
+    const { traffic } = status;
+    if (traffic === undefined || !isJudged(status)) return { kind: 'fine' };
+    const { maxErrors, lastOld } = traffic;
+    const windows = windowsMs.map((windowMs) => this.#sides(status, windowMs));
+    // The old tasks count with their worst window, so that an outage which has just begun or ended is not held against the new ones.
+    const old = lastOld ?? worstOf(windows.map((window) => window.old));
+    const all = this.#sides(status, Infinity).fresh;
+    const { served, failed } = this.#tally(traffic);
+    const allOld = minus({ attempts: served + failed, failures: failed }, this.#answers(status));
+    const pairs = [
+      { fresh: all, old: worstOf(lastOld ? [old] : [old, allOld]) },
+      ...windows.map(({ fresh }) => ({ fresh, old })),
+    ];
+    const proof = pairs.find((pair) => isSurelyWorse(pair.fresh, pair.old, maxErrors));
+    if (proof !== undefined && isLasting(windows, lastOld ?? none, maxErrors))
+      return { kind: 'failed', cause: causeOf(proof, maxErrors) };
+    if (hasAttempts(old) && pairs.some((pair) => looksWorse(pair.fresh, pair.old, maxErrors)))
+      return { kind: 'suspect' };
+    const isBusy = this.#read(trafficWindowMsMax).sum.requests >= attemptsWanted;
+    return { kind: isBusy && all.attempts < attemptsWanted ? 'unseen' : 'fine' };
+  }
+
+  #tally(traffic: UpdateTraffic): RequestTally {
+    const { completeSinceMs = Infinity } = this.#read(Infinity);
+    const hasGap = completeSinceMs > this.#now.nowMs - this.#elapsedMs(traffic) + 1;
+    const offset = traffic.offset ?? newRequestTally();
+    return { ...less(this.#count(Infinity), offset), isIncomplete: hasGap || offset.isIncomplete };
+  }
+
+  #elapsedMs({ startedAtMs }: UpdateTraffic): number {
+    return Math.max(1, this.#now.clusterMs - startedAtMs);
+  }
+
+  #count(windowMs: number): RequestTally {
+    const { requests, errors } = this.#read(windowMs).sum;
+    return newRequestTally({ served: Math.round(requests - errors), failed: Math.round(errors) });
+  }
+
+  /** The new tasks' part of the tally. */
+  #answers({ specVersion }: ServiceLifecycle): Sample {
+    const { requests, errors } = this.#read(Infinity, (version) => version >= specVersion).sum;
+    return { attempts: requests, failures: errors };
+  }
+
+  #sides({ specVersion }: ServiceLifecycle, windowMs: number): Sides {
+    const sample = (versions: (version: number) => boolean): Sample => {
+      const { requests, errors, retried } = this.#read(windowMs, versions).sum;
+      return { attempts: requests + retried, failures: errors + retried };
+    };
+    return {
+      fresh: sample((version) => version >= specVersion),
+      old: sample((version) => version !== noTaskVersion && version < specVersion),
+    };
+  }
+
+  #read(windowMs: number, versions: (version: number) => boolean = () => true): TrafficReading {
+    const query = { serviceId: this.#service.id, nowMs: this.#now.nowMs, windowMs, versions };
+    return this.#source.figures.read(this.#view, query);
+  }
+}
+
+interface Sides {
+  readonly fresh: Sample;
+  readonly old: Sample;
+}
+
+function isJudged({ updateState, traffic }: ServiceLifecycle): boolean {
+  return updateState === UpdateState.updating && (traffic?.maxErrors ?? 1) < 1;
+}
+
+function less(left: RequestTally, right: RequestTally): RequestTally {
+  return newRequestTally({
+    served: Math.max(0, left.served - right.served),
+    failed: Math.max(0, left.failed - right.failed),
+  });
+}
+
+/**
+ * True when the new tasks were worse in the last two periods in which they had requests, and not only in the last second. An outage that
+ * begins together with a new task looks like that task's fault for one period.
+ */
+function isLasting(windows: readonly Sides[], lastOld: Sample, limit: number): boolean {
+  const periods = windows.map(({ fresh, old }, index) => ({
+    index,
+    fresh: minus(fresh, windows[index - 1]?.fresh ?? none),
+    old: minus(old, windows[index - 1]?.old ?? none),
+  }));
+  const latest = periods.filter(({ fresh }) => hasAttempts(fresh)).slice(0, 2);
+  const isWorse = latest.every(({ index, fresh }) => {
+    const since = periods.slice(0, index + 1).map(({ old }) => old);
+    return looksWorse(fresh, worstOf([lastOld, ...since]), limit);
+  });
+  return isWorse && latest.some(({ index }) => index > 0);
+}
+
+function causeOf({ fresh, old }: Sides, limit: number): string {
+  const [failures, attempts] = [Math.round(fresh.failures), Math.round(fresh.attempts)];
+  return `the new tasks failed ${failures} of ${attempts} requests (${percentText(shareOf(fresh))}, old tasks ${percentText(shareOf(old))}, allowed difference ${percentText(limit)})`;
+}

@@ -1,0 +1,38 @@
+import {
+  newRequestTally,
+  type Release,
+  type RequestTally,
+  type ServiceLifecycle,
+} from '../../proto/gen/objects.ts';
+import { openCanary } from '../specs/open-canary.ts';
+import type { PartProgress } from './progress.ts';
+
+/** Sums the requests during the updates that the release has caused. */
+export function releaseTally(all: readonly PartProgress[]): RequestTally | undefined {
+  const tallies = updatesOf(all).flatMap(({ traffic }) => traffic?.tally ?? []);
+  if (tallies.length === 0) return undefined;
+  return newRequestTally({
+    served: tallies.reduce((sum, { served }) => sum + served, 0),
+    failed: tallies.reduce((sum, { failed }) => sum + failed, 0),
+    isIncomplete: tallies.some(({ isIncomplete }) => isIncomplete),
+  });
+}
+
+/** A release does not time out while a canary runs. Its time starts again at the promotion. */
+export function releaseDeadlineMs(
+  release: Release,
+  all: readonly PartProgress[],
+  nowMs: number,
+): number {
+  const starts = updatesOf(all).map((status) =>
+    (openCanary(status)?.sinceMs ?? 0) > 0 ? nowMs : (status.traffic?.canary?.endedAtMs ?? 0),
+  );
+  return Math.max(release.startedAtMs, ...starts) + release.timeoutMs;
+}
+
+function updatesOf(all: readonly PartProgress[]): readonly ServiceLifecycle[] {
+  return all.flatMap(({ part, service }) => {
+    const status = part.step === undefined ? undefined : service?.lifecycle;
+    return status !== undefined && status.specVersion >= part.statusVersion ? status : [];
+  });
+}

@@ -1,0 +1,376 @@
+// Updates and releases that are judged by their traffic, and canaries, with the real API, deciders, traffic table and balancing.
+import { describe, expect, test } from 'vitest';
+import { seededRandom } from '../../../../common/pure/random.ts';
+import { endpointSetOf } from '../../../../manager/dispatcher/endpoint-set.ts';
+import { TrafficTable } from '../../../../manager/traffic/traffic-table.ts';
+import { TaskState, UpdateState } from '../../../../proto/gen/objects.ts';
+import { newRouteSettings, UpdateFailureAction } from '../../../../proto/gen/specs.ts';
+import { pickBackend } from '../../../../worker/dataplane/http/backend.ts';
+import { proxyRoutes } from '../../../../worker/dataplane/http/proxy-routes.ts';
+import { RouteTable } from '../../../../worker/dataplane/http/route-table.ts';
+import { TrafficMeter } from '../../../../worker/dataplane/http/traffic-meter.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const judged = { 'shoal.update.max-errors': '5%' };
+const canary = (value) => ({ 'shoal.update.canary': value });
+
+function project(image, replicas, labels = {}, more = {}) {
+  const deploy = { replicas, labels: { 'shoal.http.host': 'web.test', ...labels } };
+  return { web: { image, deploy, ...more } };
+}
+
+/** The service `shop_web` under load on n1. A task of the image `web:e30` fails 30 % of its requests. */
+class Rig extends ReleasesRig {
+  perSecond = 200;
+  /** The share of all requests that fails, as when the database is down. */
+  outage = 0;
+  isReporting = true;
+  seen = { served: 0, failed: 0 };
+  random = seededRandom(1);
+  readonly #meter = new TrafficMeter(() => undefined);
+
+  static async start(replicas, labels = {}, fields = {}) {
+    const rig = Object.assign(new Rig(), fields);
+    await rig.deploy(project(fields.image ?? 'web:e0', replicas, labels));
+    rig.load(20);
+    rig.seen = { served: 0, failed: 0 };
+    return rig;
+  }
+
+  get web() {
+    return this.named('web');
+  }
+
+  get lifecycle() {
+    return this.web.lifecycle;
+  }
+
+  get route() {
+    const sets = [endpointSetOf(this.view, this.web.id, 1)];
+    const { routes } = proxyRoutes(sets, newRouteSettings());
+    return new RouteTable(routes).match('web.test', '/', 'prefix');
+  }
+
+  imageOf({ target }) {
+    return this.view.task(target.taskId).revision.spec.task.container.image.replace(/@.*/, '');
+  }
+
+  pick(route, options = {}) {
+    const { random, nowMs } = this;
+    return pickBackend(route.backends, {
+      tried: [],
+      canary: route.canary,
+      random,
+      nowMs,
+      ...options,
+    });
+  }
+
+  load(seconds, until = () => false) {
+    for (let tick = 0; tick < 2 * seconds && !until(); tick += 1) {
+      const { route } = this;
+      for (let count = 0; count < this.perSecond / 2; count += 1) this.#request(route);
+      this.advance(500);
+      const report = this.#meter.take(this.nowMs, false);
+      if (this.isReporting) {
+        this.traffic.record({ nodeId: 'n1', source: this }, report, this.nowMs);
+        this.traffic.record({ nodeId: 'n2', source: this }, { versions: [] }, this.nowMs);
+        this.noteTraffic(this.web);
+      }
+      this.run();
+    }
+  }
+
+  #request(route) {
+    const backend = this.pick(route);
+    const own = Number(/e(\d+)/.exec(this.imageOf(backend))[1]) / 100;
+    const fails = this.random.below(1000) < 1000 * Math.max(own, this.outage);
+    this.#meter.counter(this.web.id, backend.target.specVersion).answered(fails ? 500 : 200, 1);
+    this.seen[fails ? 'failed' : 'served'] += 1;
+  }
+
+  async change(edit) {
+    const { id, current } = this.web;
+    await this.api.updateService(context, id, current.version, edit(current.spec));
+    this.run();
+  }
+
+  /** Updates the service as `service update` does, outside a release. */
+  roll(image, update = {}) {
+    return this.change((spec) => ({
+      ...spec,
+      update: { ...spec.update, failureAction: UpdateFailureAction.updateRollback, ...update },
+      task: { ...spec.task, container: { ...spec.task.container, image } },
+    }));
+  }
+
+  /** Returns the seconds until no update is in progress. */
+  end(seconds = 300) {
+    const startMs = this.nowMs;
+    const busy = [UpdateState.updating, UpdateState.rollbackStarted];
+    this.load(seconds, () => !busy.includes(this.lifecycle.updateState));
+    return (this.nowMs - startMs) / 1000;
+  }
+
+  async release(services, seconds = 60) {
+    const { Release } = await this.start(services);
+    this.run();
+    this.load(seconds);
+    return await this.status(Release);
+  }
+}
+
+describe('an update', () => {
+  test.each([1, 4])('of %i replicas that answers 500 is rolled back', async (replicas) => {
+    const rig = await Rig.start(replicas, judged);
+    await rig.roll('web:e100');
+    expect(rig.end()).toBeLessThan(10);
+    expect(rig.running()).toEqual(Array(replicas).fill('web web:e0'));
+    const { served, failed } = rig.seen;
+    expect(rig.lifecycle.message).toMatch(/^rollback completed after the new tasks failed \d+ of/);
+    expect(rig.lifecycle.message).toContain(`: ${served} requests served, ${failed} failed`);
+  });
+
+  test('that fails some requests pauses, and says why', async () => {
+    const rig = await Rig.start(4, judged);
+    await rig.roll('web:e30', { failureAction: UpdateFailureAction.updatePause, delayNs: 1e9 });
+    rig.end();
+    expect(rig.lifecycle.message).toMatch(/^update paused because .* old tasks 0%, allowed .* 5%/);
+    expect(rig.running()).toContain('web web:e0');
+  });
+
+  test('that works completes in the usual time, with exact counts', async () => {
+    const rig = await Rig.start(3, judged);
+    await rig.roll('web:e1');
+    expect(rig.end()).toBe(5);
+    const { served, failed } = rig.seen;
+    expect(rig.lifecycle.message).toBe(
+      `update completed: ${served} requests served, ${failed} failed`,
+    );
+  });
+
+  test('without traffic is not slowed', async () => {
+    const rig = await Rig.start(3, judged, { perSecond: 0 });
+    await rig.roll('web:e100');
+    expect(rig.end()).toBe(5);
+    expect(rig.lifecycle.message).toBe('update completed');
+  });
+
+  test('with little traffic waits for a sample beyond its monitoring time', async () => {
+    const rig = await Rig.start(3, judged, { perSecond: 2 });
+    await rig.roll('web:e100', { monitorNs: 1e8 });
+    rig.end();
+    expect(rig.lifecycle.updateState).toBe(UpdateState.rollbackCompleted);
+  });
+
+  test.each([
+    ['without the label', {}, {}],
+    ['with off', { 'shoal.update.max-errors': ' OFF\r' }, {}],
+    ['with the action continue', judged, { failureAction: UpdateFailureAction.updateContinue }],
+  ])('%s is not judged', async (_, labels, update) => {
+    const rig = await Rig.start(2, labels);
+    await rig.roll('web:e100', { delayNs: 5e9, ...update });
+    rig.end();
+    expect(rig.lifecycle.updateState).toBe(UpdateState.completed);
+  });
+
+  test.each([
+    [-1, 100],
+    [0, 100],
+    [0, 1.5],
+    [0.5, 3],
+    [3, 100],
+    [5, 4],
+    [7.5, 100],
+  ])('is not blamed for an outage from second %d that lasts %d', async (from, seconds) => {
+    const rig = await Rig.start(4, judged);
+    rig.outage = from < 0 ? 1 : 0;
+    rig.load(-from);
+    await rig.roll('web:v2-e0', { delayNs: 3e9, monitorNs: 20e9 });
+    rig.load(from);
+    rig.outage = 1;
+    rig.end(seconds);
+    rig.outage = 0;
+    rig.end();
+    expect(rig.lifecycle.updateState).toBe(UpdateState.completed);
+  });
+
+  test.each([2, 10, 100])('is not blamed for chance at %i requests a second', async (perSecond) => {
+    const rig = await Rig.start(2, judged, { perSecond, image: 'web:e20' });
+    for (let round = 0; round < 10; round += 1) {
+      await rig.roll(`web:v${round}-e20`, { delayNs: 5e9 });
+      rig.end();
+      expect(rig.lifecycle.updateState).toBe(UpdateState.completed);
+    }
+  });
+
+  test('is not rolled back without figures, and says that they are incomplete', async () => {
+    const rig = await Rig.start(2, judged);
+    await rig.roll('web:e100');
+    Object.assign(rig, { traffic: new TrafficTable(), isReporting: false });
+    rig.newLeader();
+    rig.end();
+    expect(rig.lifecycle.message).toMatch(/^update completed: .*incomplete: the leader changed/);
+  });
+
+  test('is judged by a new leader too', async () => {
+    const rig = await Rig.start(2, judged);
+    await rig.roll('web:e100');
+    rig.traffic = new TrafficTable();
+    rig.newLeader();
+    rig.end();
+    expect(rig.lifecycle.message).toMatch(/^rollback completed .*incomplete/);
+  });
+
+  test('back to a worse version is not judged', async () => {
+    const rig = await Rig.start(2, { ...judged, ...canary('5%:5s') }, { image: 'web:e100' });
+    await rig.roll('web:e0');
+    rig.end();
+    const { id, current } = rig.web;
+    await rig.api.updateService(context, id, current.version, current.spec, { rollback: true });
+    rig.end();
+    expect(rig.lifecycle.message).toBe('rollback completed');
+    expect(rig.running()).toEqual(['web web:e100', 'web web:e100']);
+  });
+});
+
+describe('a release', () => {
+  test('is judged without a label, and leaves an unchanged stack alone', async () => {
+    const rig = await Rig.start(2);
+    expect(rig.web.current.spec.rollout).toBeUndefined();
+    expect(await rig.plan(project('web:e0', 2))).toMatchObject({ Unchanged: true });
+    expect(await rig.release(project('web:e100', 2))).toMatchObject({
+      State: 'rolled-back',
+      Failure: { Cause: expect.stringMatching(/new tasks failed .* requests served, \d+ failed$/) },
+    });
+    expect(await rig.release(project('web:v2-e0', 2))).toMatchObject({
+      State: 'succeeded',
+      Traffic: '1000 requests served, 0 failed',
+    });
+  });
+
+  test('that goes back is not judged, and has no canary', async () => {
+    const rig = await Rig.start(2, canary('5%:manual'), { image: 'web:e100' });
+    await rig.release(project('web:e0', 2));
+    const { Release } = await rig.api.stacks.rollBack(rig.caller, 'shop', {});
+    rig.load(20);
+    expect(await rig.status(Release)).toMatchObject({ State: 'succeeded' });
+  });
+
+  test('outlasts its timeout while a canary waits', async () => {
+    const rig = await Rig.start(2, {}, { perSecond: 2 });
+    const { Number, ...status } = await rig.release(
+      project('web:v2-e0', 2, canary('5%:manual')),
+      1000,
+    );
+    expect(status.Services[0].Message).toContain('until "shoal service promote"');
+    await rig.api.promoteService(context, 'shop_web');
+    rig.load(40);
+    expect(await rig.status(Number)).toMatchObject({ State: 'succeeded' });
+  });
+});
+
+describe('a canary', () => {
+  test.each([1, 8])('beside %i replicas gets its share for its time', async (replicas) => {
+    const rig = await Rig.start(replicas, canary('5%:2m'));
+    await rig.roll('web:v2-e0');
+    rig.load(60);
+    rig.newLeader();
+    rig.load(59);
+    expect(rig.running()).toEqual([...Array(replicas).fill('web web:e0'), 'web web:v2-e0']);
+    const { route } = rig;
+    const picks = Array.from({ length: 10_000 }, () => rig.imageOf(rig.pick(route)));
+    expect(picks.filter((image) => image !== 'web:e0').length / 1e4).toBeCloseTo(0.05, 2);
+    expect(rig.end()).toBeLessThanOrEqual(6);
+    expect(rig.running()).toEqual(Array(replicas).fill('web web:v2-e0'));
+    expect(rig.route.canary).toBeUndefined();
+  });
+
+  test.each([
+    [UpdateFailureAction.updateRollback, UpdateState.rollbackCompleted],
+    [UpdateFailureAction.updatePause, UpdateState.paused],
+  ])('that fails is stopped, and touches no old task (%i)', async (failureAction, state) => {
+    const rig = await Rig.start(3, canary('5%:2m'));
+    await rig.roll('web:e100', { failureAction });
+    rig.load(60);
+    expect(rig.lifecycle.updateState).toBe(state);
+    expect(rig.seen.failed / rig.seen.served).toBeLessThan(0.01);
+    expect(rig.running()).toEqual(Array(3).fill('web web:e0'));
+    expect(rig.started).toHaveLength(4);
+    await rig.roll('web:v3-e0');
+    rig.end();
+    expect(rig.running()).toEqual(Array(3).fill('web web:v3-e0'));
+  });
+
+  test('that exits late fails the update', async () => {
+    const rig = await Rig.start(2, canary('5%:2m'));
+    await rig.roll('web:v2-e0');
+    rig.load(60);
+    rig.report(rig.view.task(rig.route.canary.fresh[0].target.taskId), TaskState.failed);
+    rig.run(20_000);
+    expect(rig.lifecycle.updateState).toBe(UpdateState.rollbackCompleted);
+    expect(rig.running()).toEqual(Array(2).fill('web web:e0'));
+  });
+
+  test('stays alone while replicas fail, are added, or another update begins', async () => {
+    const rig = await Rig.start(2, canary('5%:manual'));
+    await rig.roll('web:v2-e0');
+    const second = rig.tasks(rig.web.id).find(({ slot }) => slot === 2);
+    rig.report(second, TaskState.failed);
+    await rig.change((spec) => ({
+      ...spec,
+      mode: { mode: { kind: 'replicated', value: { ...spec.mode.mode.value, replicas: 3 } } },
+    }));
+    rig.load(20);
+    expect(rig.running()).toEqual([...Array(3).fill('web web:e0'), 'web web:v2-e0']);
+    await rig.roll('web:v3-e0');
+    expect(rig.running()).toEqual([...Array(3).fill('web web:e0'), 'web web:v3-e0']);
+    await rig.api.promoteService(context, 'shop_web');
+    rig.end();
+    expect(rig.running()).toEqual(Array(3).fill('web web:v3-e0'));
+    await expect(rig.api.promoteService(context, 'shop_web')).rejects.toThrow('has no canary');
+  });
+
+  test('keeps sticky clients on their version, takes no retries, and is hidden from old nodes', async () => {
+    const rig = await Rig.start(2, canary('100%:manual'));
+    await rig.roll('web:v2-e0');
+    const { route } = rig;
+    const [[old], [fresh]] = [route.backends, route.canary.fresh];
+    expect(rig.pick(route)).toBe(fresh);
+    expect(rig.pick(route, { cookie: fresh.cookie })).toBe(fresh);
+    expect(rig.pick(route, { cookie: old.cookie })).toBe(old);
+    expect(rig.imageOf(rig.pick(route, { cookie: 'of-a-stopped-task' }))).toBe('web:e0');
+    expect(rig.imageOf(rig.pick(route, { tried: [old] }))).toBe('web:e0');
+    expect(rig.pick(route, { tried: route.backends.slice(0, 2) })).toBe(fresh);
+    fresh.eject(rig.nowMs);
+    expect(rig.imageOf(rig.pick(route))).toBe('web:e0');
+    expect(route.config.backends.filter(({ port }) => port > 0)).toHaveLength(2);
+  });
+});
+
+describe('bad input', () => {
+  const errorsOf = async (services, more?) =>
+    (await new Rig().plan(services, more)).Errors.map(({ Message }) => Message).join('\n');
+
+  test.each([
+    ...['101%', '-1%', '0.5', '', 'five'].map((value) => ['max-errors', value]),
+    ...['0%:2m', '101%:2m', '5%', '5%:0s', '5%:25h', '5%:2m:x'].map((value) => ['canary', value]),
+  ])('shoal.update.%s=%s is refused', async (name, value) => {
+    const labels = { [`shoal.update.${name}`]: value };
+    expect(await errorsOf(project('web:1', 1, labels))).toContain(
+      `invalid value "${value}" for label shoal.update.${name}`,
+    );
+  });
+
+  test('a label needs a route, and a canary refuses an exclusive volume', async () => {
+    expect(await errorsOf({ web: { deploy: { labels: judged } } })).toContain(
+      'label shoal.update.max-errors needs an HTTP route',
+    );
+    const volumes = [{ type: 'volume', source: 'data', target: '/data' }];
+    const services = project('web:1', 1, canary('5%:2m'), { volumes });
+    expect(await errorsOf(services, { volumes: { data: { name: 'shop_data' } } })).toContain(
+      'label shoal.update.canary cannot be used with an exclusive volume',
+    );
+  });
+});
