@@ -64,6 +64,15 @@ function addSettingsVerbs(route: Command, run: RunBody): void {
       'addresses or CIDR ranges whose forwarding headers are believed, or "none"; replaces the list',
       collect,
     )
+    .option(
+      '--proxy-protocol-from <list>',
+      'addresses or CIDR ranges of load balancers that send the PROXY protocol, or "none"; replaces the list',
+      collect,
+    )
+    .option(
+      '--client-connections <count>',
+      'the connections, and the requests in flight, of one client on a node (initially 512)',
+    )
     .addOption(choiceOption('--access-log <state>', 'log every request on its node', ['on', 'off']))
     .option(
       '--acme-directory <url>',

@@ -67,6 +67,7 @@ const capabilities = [
   Capability.imageStores,
   Capability.compose,
   Capability.traffic,
+  Capability.routeGuards,
 ];
 
 export interface WorkerParts extends VolumePorts {

@@ -12,6 +12,8 @@ export interface RouteConfigFlags {
   readonly httpPort?: string;
   readonly httpsPort?: string;
   readonly trustedProxies?: readonly string[];
+  readonly proxyProtocolFrom?: readonly string[];
+  readonly clientConnections?: string;
   readonly accessLog?: string;
   readonly acmeDirectory?: string;
   readonly acmeAcceptTerms?: string;
@@ -52,9 +54,9 @@ export async function runRouteConfig(
   const body = {
     HTTPPort: portOf('--http-port', flags.httpPort),
     HTTPSPort: portOf('--https-port', flags.httpsPort),
-    TrustedProxies: flags.trustedProxies
-      ?.flatMap((list) => list.split(/[\s,]+/))
-      .filter((range) => range !== '' && range !== 'none'),
+    TrustedProxies: rangesOf(flags.trustedProxies),
+    ProxyProtocolFrom: rangesOf(flags.proxyProtocolFrom),
+    ClientConnections: connectionsOf(flags.clientConnections),
     AccessLog: flags.accessLog === undefined ? undefined : flags.accessLog === 'on',
     ACMEDirectory: noneAsEmpty(flags.acmeDirectory),
     ACMEAcceptTerms:
@@ -66,6 +68,11 @@ export async function runRouteConfig(
   const settings = Object.values(body).some((value) => value !== undefined)
     ? await callRoute(context, 'POST /shoal/route-settings', { body }, signal)
     : await callRoute(context, 'GET /shoal/route-settings', {}, signal);
+  const isNew = (body.ProxyProtocolFrom ?? body.ClientConnections) !== undefined;
+  if (isNew && settings.ClientConnections === undefined)
+    throw usageError(
+      'this manager ignores --proxy-protocol-from and --client-connections: upgrade Shoal there',
+    );
   if (flags.json === true) printJson(context, settings);
   else context.out(renderRouteSettings(settings));
 }
@@ -97,4 +104,16 @@ function portOf(flag: string, text: string | undefined): number | undefined {
   const port = /^\d{1,5}$/.test(text.trim()) ? Number(text) : 0;
   if (port >= 1 && port <= 65_535) return port;
   throw usageError(`invalid ${flag} ${JSON.stringify(text)}: must be a port from 1 to 65535`);
+}
+
+function rangesOf(lists: readonly string[] | undefined): string[] | undefined {
+  return lists
+    ?.flatMap((list) => list.split(/[\s,]+/))
+    .filter((range) => range !== '' && range !== 'none');
+}
+
+function connectionsOf(text: string | undefined): number | undefined {
+  if (text === undefined) return undefined;
+  if (/^[1-9]\d{0,8}$/.test(text.trim())) return Number(text);
+  throw usageError('--client-connections must be a number from 1 to 50000');
 }

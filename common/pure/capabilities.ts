@@ -47,6 +47,8 @@ export const Capability = {
   fileTrees: 'file-trees',
   /** The node reports the traffic of its HTTP routes (`proto/traffic.proto`). */
   traffic: 'traffic',
+  /** The node enforces the guards of HTTP routes and reads the PROXY protocol. No task needs it: any other node answers 503 for a guarded route. */
+  routeGuards: 'route-guards',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

@@ -117,6 +117,22 @@ const groups = {
       },
     },
   },
+  guards: {
+    page: 'route-guards.md',
+    feature: 'routeGuards',
+    hasParser: true,
+    labels: {
+      allow: { name: 'shoal.http.allow', values: 'a list of IP addresses or CIDR ranges' },
+      auth: { name: 'shoal.http.auth', values: 'secret:NAME' },
+      rateLimit: {
+        name: 'shoal.http.rate-limit',
+        values: 'a number of requests and a period, such as 20/s, 600/m or 5/10m',
+      },
+      connectionLimit: { name: 'shoal.http.connection-limit', values: 'a number from 1 to 50000' },
+      maxBody: { name: 'shoal.http.max-body', values: 'a size such as 512k or 10m' },
+      redirectFrom: { name: 'shoal.http.redirect-from', values: 'a list of host names' },
+    },
+  },
   moves: {
     page: 'nodes.md#draining-a-node',
     feature: 'moves',
@@ -282,6 +298,7 @@ export const CronLabel: Names<'cron'> = namesOf('cron');
 export const RouteLabel: Names<'routes'> = namesOf('routes');
 export const ScaleLabel: Names<'scale'> = namesOf('scale');
 export const RolloutLabel: Names<'rollouts'> = namesOf('rollouts');
+export const GuardLabel: Names<'guards'> = namesOf('guards');
 export const MoveLabel: Names<'moves'> = namesOf('moves');
 export const VolumeLabel: Names<'volumes'> = namesOf('volumes');
 export const BackupLabel: Names<'backups'> = namesOf('backups');

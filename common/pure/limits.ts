@@ -239,6 +239,8 @@ export const limits = {
   httpHeadBytes: 32_768,
   /** Header fields in one message. */
   httpHeaderFields: 200,
+  /** The default for the connections, and for the requests in flight, of one client on a node's HTTP ports. */
+  httpClientConnections: 512,
 
   // ---- Service logs ----
 

@@ -73,10 +73,11 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
     const address = servesTraffic(task) ? addressOn(task, ingress) : undefined;
     if (endpoints.length === maxEndpointSetTasks) break;
     if (address === undefined) continue;
-    const routePort = route === undefined ? 0 : (task.revision.spec.route ?? route).port;
     const specVersion = route === undefined ? 0 : task.revision.version;
     const { id: taskId, nodeId } = task;
-    endpoints.push(newEndpoint({ taskId, nodeId, address, routePort, specVersion }));
+    const port = route === undefined ? 0 : (task.revision.spec.route ?? route).port;
+    const ports = route?.guards === undefined ? { routePort: port } : { guardedRoutePort: port };
+    endpoints.push(newEndpoint({ taskId, nodeId, address, specVersion, ...ports }));
   }
   return endpoints;
 }

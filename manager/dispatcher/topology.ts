@@ -53,7 +53,15 @@ export function isSameRouteSettings(
 /** Keeps only the settings that the proxies need. */
 function nodeRouteSettings(settings: RouteSettings): RouteSettings {
   const { httpPort, httpsPort, trustedProxies, accessLog } = settings;
-  return newRouteSettings({ httpPort, httpsPort, trustedProxies, accessLog });
+  const { proxyProtocolFrom, clientConnections } = settings;
+  return newRouteSettings({
+    httpPort,
+    httpsPort,
+    trustedProxies,
+    accessLog,
+    proxyProtocolFrom,
+    clientConnections,
+  });
 }
 
 /** True if both versions of a node's row yield the same peer in the topology. */

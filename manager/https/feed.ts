@@ -7,10 +7,12 @@ import {
   type ServedCertificate,
   type WatchCertificatesRequest,
 } from '../../proto/gen/certificates.ts';
+import { Table } from '../../proto/gen/objects.ts';
 import { RouteTls } from '../../proto/gen/specs.ts';
 import type { CertificateFeedServer } from '../../proto/rpc/certificates.ts';
 import { batches } from '../dispatcher/batches.ts';
 import type { ProposerPort } from '../proposer/port.ts';
+import { parseUserList } from '../specs/user-list.ts';
 import type { StoreView } from '../store/view.ts';
 import { keyPemOf } from './pem-blocks.ts';
 import { hostId, stateOf } from './records.ts';
@@ -28,7 +30,7 @@ interface FeedParts {
 
 type Entries = ReadonlyMap<string, ServedCertificate>;
 
-/** Streams the certificates and challenges to the nodes whose sessions this manager holds. The CA's key and the account's key stay here. */
+/** Streams the certificates, challenges and users of routes to the nodes whose sessions this manager holds. The CA's key and the account's key stay here. */
 export class CertificateFeed implements CertificateFeedServer {
   readonly #parts: FeedParts;
   /** Shared by all streams. Undefined after a change. */
@@ -78,6 +80,12 @@ function servedCertificates(view: StoreView, secrets: SecretCertificates): Entri
     if (entry === undefined) continue;
     entries.set(entry.id, { ...entry, hosts: [...(entries.get(entry.id)?.hosts ?? []), host] });
   }
+  for (const { current } of view.servicesWithRoutes()) {
+    const id = current.spec.route?.guards?.authSecretId ?? '';
+    const secret = entries.has(id) ? undefined : view.row(Table.secrets, id);
+    const users = secret && parseUserList(secret.content.data);
+    if (Array.isArray(users)) entries.set(id, newServedCertificate({ id, users }));
+  }
   return entries;
 }
 
@@ -112,6 +120,10 @@ function isSame(before: ServedCertificate | undefined, after: ServedCertificate)
   return before.hosts.join() === after.hosts.join();
 }
 
-function bytesOf({ hosts, chainPem, keyPem }: ServedCertificate): number {
-  return hosts.join().length + chainPem.length + keyPem.length;
+function bytesOf({ hosts, chainPem, keyPem, users }: ServedCertificate): number {
+  const userBytes = users.reduce(
+    (sum, { name, password }) => sum + name.length + password.length + 8,
+    0,
+  );
+  return userBytes + hosts.join().length + chainPem.length + keyPem.length;
 }

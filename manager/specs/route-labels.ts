@@ -1,5 +1,6 @@
 import { routeSecretName } from '../../common/pure/route-secret-name.ts';
 import {
+  GuardLabel,
   isAllowedWord,
   labelError,
   labelValueError,
@@ -7,6 +8,7 @@ import {
   RouteLabel,
 } from '../../common/pure/labels.ts';
 import { newHttpRoute, RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
+import { parseGuardLabels } from './guard-labels.ts';
 
 /** Host names of one HTTP route. Let's Encrypt puts no more into one certificate. */
 const maxRouteHosts = 100;
@@ -32,7 +34,7 @@ export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
   const hosts = labels.get(RouteLabel.host);
   if (hosts === undefined) return undefined;
   const route = newHttpRoute({
-    hosts: parseHosts(hosts),
+    ...withGuards(parseHosts(RouteLabel.host, hosts), labels),
     path: parsePath(labels),
     stripPath: choice(labels, RouteLabel.stripPath) === 'true',
     port: parsePort(labels),
@@ -51,7 +53,8 @@ export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
 
 /** True when both sets of labels have the same `shoal.http.*` values. */
 export function hasSameRouteLabels(left: Labels, right: Labels): boolean {
-  return Object.values(RouteLabel).every((name) => left.get(name) === right.get(name));
+  const names = [...Object.values(RouteLabel), ...Object.values(GuardLabel)];
+  return names.every((name) => left.get(name) === right.get(name));
 }
 
 /** Returns a route's TLS mode as the value of `shoal.http.tls`. */
@@ -61,26 +64,44 @@ export function tlsLabelValue({ tls, tlsSecret }: HttpRoute): string {
   return tls === RouteTls.internal ? 'internal' : 'off';
 }
 
-function parseHosts(value: string): string[] {
+/** The hosts that redirect are hosts of the route too, so they are claimed and get certificates. */
+function withGuards(hosts: string[], labels: Labels): Pick<HttpRoute, 'hosts' | 'guards'> {
+  const guards = parseGuardLabels(labels);
+  const name = GuardLabel.redirectFrom;
+  const value = labels.get(name);
+  if (guards === undefined || value === undefined) return { hosts, guards };
+  const redirectFrom = parseHosts(name, value);
+  const wildcard = redirectFrom.find((host) => host.startsWith('*'));
+  if (wildcard !== undefined) refuse(name, wildcard, 'must not be a wildcard');
+  const served = redirectFrom.find((host) => hosts.includes(host));
+  if (served !== undefined) refuse(name, served, `must not be in ${RouteLabel.host} too`);
+  if (hosts.length + redirectFrom.length > maxRouteHosts)
+    refuse(name, value, `a route can have at most ${maxRouteHosts} host names`);
+  const redirectTo =
+    hosts.find((host) => !host.startsWith('*')) ??
+    refuse(name, value, `needs a host without a wildcard in ${RouteLabel.host} to redirect to`);
+  return { hosts: [...hosts, ...redirectFrom], guards: { ...guards, redirectFrom, redirectTo } };
+}
+
+function parseHosts(label: string, value: string): string[] {
   const names = value.split(/[\s,]+/).filter((name) => name !== '');
-  if (names.length === 0) refuse(RouteLabel.host, value);
-  const hosts = [...new Set(names.map(parseHost))];
+  if (names.length === 0) refuse(label, value);
+  const hosts = [...new Set(names.map((name) => parseHost(label, name)))];
   if (hosts.length > maxRouteHosts)
-    refuse(RouteLabel.host, value, `must have at most ${maxRouteHosts} host names`);
+    refuse(label, value, `must have at most ${maxRouteHosts} host names`);
   return hosts;
 }
 
-function parseHost(name: string): string {
+function parseHost(label: string, name: string): string {
   // Checked before the case is folded, because some other characters fold to ASCII letters.
   if (/[^ -~]/.test(name))
-    refuse(RouteLabel.host, name, 'must be ASCII: write an international name as xn--...');
+    refuse(label, name, 'must be ASCII: write an international name as xn--...');
   const host = name.toLowerCase().replace(/\.$/, '');
-  if (/^[\d.]+$|^\[/.test(host))
-    refuse(RouteLabel.host, name, 'must be a host name, not an IP address');
+  if (/^[\d.]+$|^\[/.test(host)) refuse(label, name, 'must be a host name, not an IP address');
   const parts = host.replace(/^\*\./, '').split('.');
   if (host.length > hostCharsMax || !parts.every((part) => dnsLabel.test(part))) {
     refuse(
-      RouteLabel.host,
+      label,
       name,
       'must be a host name such as shop.example.com or *.example.com, without scheme, port or path',
     );

@@ -50,8 +50,13 @@ export function referencesOf({ task, route }: ServiceSpec): readonly string[] {
     ...(task?.networks ?? []).map(({ target }) => networkBucket(target)),
     ...(task?.container?.secrets ?? []).map(({ id }) => secretBucket(id)),
     ...(task?.container?.configs ?? []).map(({ id }) => configBucket(id)),
-    ...(route?.tlsSecretId ? [secretBucket(route.tlsSecretId)] : []),
+    ...routeSecretIds(route).map((id) => secretBucket(id)),
   ];
+}
+
+/** The ids of the secrets that hold a route's certificate and its users. */
+export function routeSecretIds(route: ServiceSpec['route']): string[] {
+  return [route?.tlsSecretId ?? '', route?.guards?.authSecretId ?? ''].filter((id) => id !== '');
 }
 
 /**

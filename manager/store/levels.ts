@@ -67,6 +67,8 @@ export const featureLevel = {
   registryLogins: 2,
   /** Stacks and their releases. */
   releases: 3,
+  /** The labels of `GuardLabel`, the PROXY protocol on the HTTP ports, and the setting of a client's connections. */
+  routeGuards: 3,
   routes: 2,
   /** Secrets and configs. */
   secrets: 2,

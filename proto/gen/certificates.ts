@@ -1,4 +1,9 @@
 // Generated from proto/certificates.proto by `npm run generate`: change that, not this.
+import {
+  readRouteUser,
+  type RouteUser,
+  writeRouteUser,
+} from './specs.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
 export interface WatchCertificatesRequest {
@@ -138,6 +143,8 @@ export interface ServedCertificate {
   /** Empty without a pending challenge. */
   readonly token: string;
   readonly keyAuthorization: string;
+  /** Set instead of all of the above for the secret of a route's basic authentication. `id` is then the secret's id. */
+  readonly users: readonly RouteUser[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -151,6 +158,7 @@ export function newServedCertificate(fields: Partial<ServedCertificate> = {}): S
     keyPem: fields.keyPem ?? '',
     token: fields.token ?? '',
     keyAuthorization: fields.keyAuthorization ?? '',
+    users: fields.users ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -174,10 +182,15 @@ export function writeServedCertificate(writer: Writer, value: ServedCertificate)
   if (value.keyPem !== '') writer.string(34, value.keyPem);
   if (value.token !== '') writer.string(42, value.token);
   if (value.keyAuthorization !== '') writer.string(50, value.keyAuthorization);
+  for (const item of value.users) {
+    const mark = writer.begin(682);
+    writeRouteUser(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const servedCertificateFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const servedCertificateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 85];
 
 export function readServedCertificate(reader: Reader): ServedCertificate {
   const value: Draft<ServedCertificate> = {
@@ -187,6 +200,7 @@ export function readServedCertificate(reader: Reader): ServedCertificate {
     keyPem: '',
     token: '',
     keyAuthorization: '',
+    users: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -210,6 +224,12 @@ export function readServedCertificate(reader: Reader): ServedCertificate {
       case 50:
         value.keyAuthorization = reader.string('keyAuthorization');
         break;
+      case 682: {
+        const outerEnd = reader.enter('users');
+        value.users = reader.added('users', value.users, readRouteUser(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, servedCertificateFields, unknown);
     }

@@ -2324,6 +2324,8 @@ export interface Endpoint {
   readonly routePort: number;
   /** The task's spec version; 0 without a route. */
   readonly specVersion: number;
+  /** Takes the place of `route_port` if the route has guards. A node that knows no guards then has no port to send requests to, and answers 503. */
+  readonly guardedRoutePort: number;
   /** Takes the place of the route's port for a canary, so that a node which cannot weigh sends it no requests. */
   readonly canaryPort: number;
   /** Unknown fields, preserved as encoded bytes. */
@@ -2338,6 +2340,7 @@ export function newEndpoint(fields: Partial<Endpoint> = {}): Endpoint {
     address: fields.address ?? '',
     routePort: fields.routePort ?? 0,
     specVersion: fields.specVersion ?? 0,
+    guardedRoutePort: fields.guardedRoutePort ?? 0,
     canaryPort: fields.canaryPort ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -2361,11 +2364,12 @@ export function writeEndpoint(writer: Writer, value: Endpoint): void {
   if (value.address !== '') writer.string(26, value.address);
   if (value.routePort !== 0) writer.uint32(32, value.routePort, 'Endpoint.routePort');
   if (value.specVersion !== 0) writer.uint64(640, value.specVersion, 'Endpoint.specVersion');
+  if (value.guardedRoutePort !== 0) writer.uint32(680, value.guardedRoutePort, 'Endpoint.guardedRoutePort');
   if (value.canaryPort !== 0) writer.uint32(720, value.canaryPort, 'Endpoint.canaryPort');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointFields: readonly number[] = [1, 2, 3, 4, 80, 90];
+const endpointFields: readonly number[] = [1, 2, 3, 4, 80, 85, 90];
 
 export function readEndpoint(reader: Reader): Endpoint {
   const value: Draft<Endpoint> = {
@@ -2374,6 +2378,7 @@ export function readEndpoint(reader: Reader): Endpoint {
     address: '',
     routePort: 0,
     specVersion: 0,
+    guardedRoutePort: 0,
     canaryPort: 0,
   };
   let unknown: number[] | undefined;
@@ -2394,6 +2399,9 @@ export function readEndpoint(reader: Reader): Endpoint {
         break;
       case 640:
         value.specVersion = reader.uint64('specVersion');
+        break;
+      case 680:
+        value.guardedRoutePort = reader.uint32('guardedRoutePort');
         break;
       case 720:
         value.canaryPort = reader.uint32('canaryPort');

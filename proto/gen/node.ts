@@ -20,6 +20,14 @@ import {
   writeTopology,
 } from './dispatcher.ts';
 import {
+  readRouteGuards,
+  readRouteUser,
+  type RouteGuards,
+  type RouteUser,
+  writeRouteGuards,
+  writeRouteUser,
+} from './specs.ts';
+import {
   readTrafficReport,
   type TrafficReport,
   writeTrafficReport,
@@ -988,6 +996,9 @@ export interface ProxyHttp {
   readonly trustedProxies: readonly string[];
   /** When true, the proxy appends one JSON line per request to `access.log` in its directory. */
   readonly accessLog: boolean;
+  /** As in `RouteSettings`. */
+  readonly proxyProtocolFrom: readonly string[];
+  readonly clientConnections: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1000,6 +1011,8 @@ export function newProxyHttp(fields: Partial<ProxyHttp> = {}): ProxyHttp {
     httpsPort: fields.httpsPort ?? 0,
     trustedProxies: fields.trustedProxies ?? noItems,
     accessLog: fields.accessLog ?? false,
+    proxyProtocolFrom: fields.proxyProtocolFrom ?? noItems,
+    clientConnections: fields.clientConnections ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1026,10 +1039,12 @@ export function writeProxyHttp(writer: Writer, value: ProxyHttp): void {
   if (value.httpsPort !== 0) writer.uint32(24, value.httpsPort, 'ProxyHttp.httpsPort');
   for (const item of value.trustedProxies) writer.string(34, item);
   if (value.accessLog) writer.bool(40, value.accessLog);
+  for (const item of value.proxyProtocolFrom) writer.string(682, item);
+  if (value.clientConnections !== 0) writer.uint32(688, value.clientConnections, 'ProxyHttp.clientConnections');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyHttpFields: readonly number[] = [1, 2, 3, 4, 5];
+const proxyHttpFields: readonly number[] = [1, 2, 3, 4, 5, 85, 86];
 
 export function readProxyHttp(reader: Reader): ProxyHttp {
   const value: Draft<ProxyHttp> = {
@@ -1038,6 +1053,8 @@ export function readProxyHttp(reader: Reader): ProxyHttp {
     httpsPort: 0,
     trustedProxies: noItems,
     accessLog: false,
+    proxyProtocolFrom: noItems,
+    clientConnections: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1060,6 +1077,12 @@ export function readProxyHttp(reader: Reader): ProxyHttp {
         break;
       case 40:
         value.accessLog = reader.bool('accessLog');
+        break;
+      case 682:
+        value.proxyProtocolFrom = reader.added('proxyProtocolFrom', value.proxyProtocolFrom, reader.string('proxyProtocolFrom'));
+        break;
+      case 688:
+        value.clientConnections = reader.uint32('clientConnections');
         break;
       default:
         unknown = reader.skip(tag, proxyHttpFields, unknown);
@@ -1090,6 +1113,7 @@ export interface ProxyRoute {
   readonly tls: boolean;
   /** The healthy tasks that this node can reach. Without any, the proxy answers 503. */
   readonly backends: readonly ProxyBackend[];
+  readonly guards: RouteGuards | undefined;
   /** The share of the requests for the backends with a `canary_port`, together. */
   readonly canaryShare: number;
   /** Unknown fields, preserved as encoded bytes. */
@@ -1108,6 +1132,7 @@ export function newProxyRoute(fields: Partial<ProxyRoute> = {}): ProxyRoute {
     sticky: fields.sticky ?? false,
     tls: fields.tls ?? false,
     backends: fields.backends ?? noItems,
+    guards: fields.guards,
     canaryShare: fields.canaryShare ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -1139,11 +1164,16 @@ export function writeProxyRoute(writer: Writer, value: ProxyRoute): void {
     writeProxyBackend(writer, item);
     writer.finish(mark);
   }
+  if (value.guards !== undefined) {
+    const mark = writer.begin(682);
+    writeRouteGuards(writer, value.guards);
+    writer.finish(mark);
+  }
   if (!Object.is(value.canaryShare, 0)) writer.double(721, value.canaryShare);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 90];
+const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85, 90];
 
 export function readProxyRoute(reader: Reader): ProxyRoute {
   const value: Draft<ProxyRoute> = {
@@ -1156,6 +1186,7 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
     sticky: false,
     tls: false,
     backends: noItems,
+    guards: undefined,
     canaryShare: 0,
   };
   let unknown: number[] | undefined;
@@ -1189,6 +1220,12 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
       case 74: {
         const outerEnd = reader.enter('backends');
         value.backends = reader.added('backends', value.backends, readProxyBackend(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 682: {
+        const outerEnd = reader.enter('guards');
+        value.guards = readRouteGuards(reader);
         reader.leave(outerEnd);
         break;
       }
@@ -1291,6 +1328,7 @@ export interface ProxyCertificates {
   readonly sequence: number;
   readonly certificates: readonly ProxyCertificate[];
   readonly challenges: readonly ProxyChallenge[];
+  readonly userLists: readonly ProxyUserList[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1301,6 +1339,7 @@ export function newProxyCertificates(fields: Partial<ProxyCertificates> = {}): P
     sequence: fields.sequence ?? 0,
     certificates: fields.certificates ?? noItems,
     challenges: fields.challenges ?? noItems,
+    userLists: fields.userLists ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1329,16 +1368,22 @@ export function writeProxyCertificates(writer: Writer, value: ProxyCertificates)
     writeProxyChallenge(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.userLists) {
+    const mark = writer.begin(682);
+    writeProxyUserList(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyCertificatesFields: readonly number[] = [1, 2, 3];
+const proxyCertificatesFields: readonly number[] = [1, 2, 3, 85];
 
 export function readProxyCertificates(reader: Reader): ProxyCertificates {
   const value: Draft<ProxyCertificates> = {
     sequence: 0,
     certificates: noItems,
     challenges: noItems,
+    userLists: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1359,8 +1404,140 @@ export function readProxyCertificates(reader: Reader): ProxyCertificates {
         reader.leave(outerEnd);
         break;
       }
+      case 682: {
+        const outerEnd = reader.enter('userLists');
+        value.userLists = reader.added('userLists', value.userLists, readProxyUserList(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, proxyCertificatesFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The users of the routes whose `auth_secret_id` is `secret_id`. Such a route answers 503 until its list has arrived. */
+export interface ProxyUserList {
+  readonly secretId: string;
+  readonly users: readonly RouteUser[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyUserList of `fields`, with defaults for the rest. */
+export function newProxyUserList(fields: Partial<ProxyUserList> = {}): ProxyUserList {
+  const value: ProxyUserList = {
+    secretId: fields.secretId ?? '',
+    users: fields.users ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyUserList(value: ProxyUserList): Uint8Array {
+  const writer = new Writer();
+  writeProxyUserList(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyUserList(bytes: Uint8Array): ProxyUserList {
+  return readProxyUserList(new Reader(bytes, 'ProxyUserList'));
+}
+
+export function writeProxyUserList(writer: Writer, value: ProxyUserList): void {
+  if (value.secretId !== '') writer.string(10, value.secretId);
+  for (const item of value.users) {
+    const mark = writer.begin(18);
+    writeRouteUser(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyUserListFields: readonly number[] = [1, 2];
+
+export function readProxyUserList(reader: Reader): ProxyUserList {
+  const value: Draft<ProxyUserList> = {
+    secretId: '',
+    users: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.secretId = reader.string('secretId');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('users');
+        value.users = reader.added('users', value.users, readRouteUser(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, proxyUserListFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface GuardRefusals {
+  readonly guard: string;
+  readonly count: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A GuardRefusals of `fields`, with defaults for the rest. */
+export function newGuardRefusals(fields: Partial<GuardRefusals> = {}): GuardRefusals {
+  const value: GuardRefusals = {
+    guard: fields.guard ?? '',
+    count: fields.count ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeGuardRefusals(value: GuardRefusals): Uint8Array {
+  const writer = new Writer();
+  writeGuardRefusals(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeGuardRefusals(bytes: Uint8Array): GuardRefusals {
+  return readGuardRefusals(new Reader(bytes, 'GuardRefusals'));
+}
+
+export function writeGuardRefusals(writer: Writer, value: GuardRefusals): void {
+  if (value.guard !== '') writer.string(10, value.guard);
+  if (value.count !== 0) writer.uint64(16, value.count, 'GuardRefusals.count');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const guardRefusalsFields: readonly number[] = [1, 2];
+
+export function readGuardRefusals(reader: Reader): GuardRefusals {
+  const value: Draft<GuardRefusals> = {
+    guard: '',
+    count: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.guard = reader.string('guard');
+        break;
+      case 16:
+        value.count = reader.uint64('count');
+        break;
+      default:
+        unknown = reader.skip(tag, guardRefusalsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -2048,6 +2225,8 @@ export interface ProxyStats {
   readonly http: readonly HttpStats[];
   /** The published ports that have had a connection since they were published. */
   readonly ports: readonly PortConnections[];
+  /** How often each guard or limit has refused a request or closed a connection. */
+  readonly refusals: readonly GuardRefusals[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2064,6 +2243,7 @@ export function newProxyStats(fields: Partial<ProxyStats> = {}): ProxyStats {
     dns: fields.dns,
     http: fields.http ?? noItems,
     ports: fields.ports ?? noItems,
+    refusals: fields.refusals ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2106,10 +2286,15 @@ export function writeProxyStats(writer: Writer, value: ProxyStats): void {
     writePortConnections(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.refusals) {
+    const mark = writer.begin(682);
+    writeGuardRefusals(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85];
 
 export function readProxyStats(reader: Reader): ProxyStats {
   const value: Draft<ProxyStats> = {
@@ -2122,6 +2307,7 @@ export function readProxyStats(reader: Reader): ProxyStats {
     dns: undefined,
     http: noItems,
     ports: noItems,
+    refusals: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2163,6 +2349,12 @@ export function readProxyStats(reader: Reader): ProxyStats {
       case 74: {
         const outerEnd = reader.enter('ports');
         value.ports = reader.added('ports', value.ports, readPortConnections(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 682: {
+        const outerEnd = reader.enter('refusals');
+        value.refusals = reader.added('refusals', value.refusals, readGuardRefusals(reader));
         reader.leave(outerEnd);
         break;
       }

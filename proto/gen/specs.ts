@@ -417,6 +417,10 @@ export interface RouteSettings {
   readonly trustedProxies: readonly string[];
   readonly accessLog: boolean;
   readonly acme: AcmeSettings | undefined;
+  /** IP addresses or CIDR ranges of the load balancers whose connections must begin with a PROXY protocol header. */
+  readonly proxyProtocolFrom: readonly string[];
+  /** The connections, and the requests in flight, that one client may have on a node. 0 means the default. */
+  readonly clientConnections: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -429,6 +433,8 @@ export function newRouteSettings(fields: Partial<RouteSettings> = {}): RouteSett
     trustedProxies: fields.trustedProxies ?? noItems,
     accessLog: fields.accessLog ?? false,
     acme: fields.acme,
+    proxyProtocolFrom: fields.proxyProtocolFrom ?? noItems,
+    clientConnections: fields.clientConnections ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -455,10 +461,12 @@ export function writeRouteSettings(writer: Writer, value: RouteSettings): void {
     writeAcmeSettings(writer, value.acme);
     writer.finish(mark);
   }
+  for (const item of value.proxyProtocolFrom) writer.string(682, item);
+  if (value.clientConnections !== 0) writer.uint32(688, value.clientConnections, 'RouteSettings.clientConnections');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const routeSettingsFields: readonly number[] = [1, 2, 3, 4, 5];
+const routeSettingsFields: readonly number[] = [1, 2, 3, 4, 5, 85, 86];
 
 export function readRouteSettings(reader: Reader): RouteSettings {
   const value: Draft<RouteSettings> = {
@@ -467,6 +475,8 @@ export function readRouteSettings(reader: Reader): RouteSettings {
     trustedProxies: noItems,
     accessLog: false,
     acme: undefined,
+    proxyProtocolFrom: noItems,
+    clientConnections: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -490,6 +500,12 @@ export function readRouteSettings(reader: Reader): RouteSettings {
         reader.leave(outerEnd);
         break;
       }
+      case 682:
+        value.proxyProtocolFrom = reader.added('proxyProtocolFrom', value.proxyProtocolFrom, reader.string('proxyProtocolFrom'));
+        break;
+      case 688:
+        value.clientConnections = reader.uint32('clientConnections');
+        break;
       default:
         unknown = reader.skip(tag, routeSettingsFields, unknown);
     }
@@ -1575,6 +1591,8 @@ export interface HttpRoute {
   readonly tlsSecret: string;
   /** The id of that secret, which cannot be removed while the route exists. */
   readonly tlsSecretId: string;
+  /** Absent for a route without guards. */
+  readonly guards: RouteGuards | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1591,6 +1609,7 @@ export function newHttpRoute(fields: Partial<HttpRoute> = {}): HttpRoute {
     tls: fields.tls ?? RouteTls.off,
     tlsSecret: fields.tlsSecret ?? '',
     tlsSecretId: fields.tlsSecretId ?? '',
+    guards: fields.guards,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1617,10 +1636,15 @@ export function writeHttpRoute(writer: Writer, value: HttpRoute): void {
   if (value.tls !== RouteTls.off) writer.int32(56, value.tls, 'HttpRoute.tls');
   if (value.tlsSecret !== '') writer.string(66, value.tlsSecret);
   if (value.tlsSecretId !== '') writer.string(74, value.tlsSecretId);
+  if (value.guards !== undefined) {
+    const mark = writer.begin(682);
+    writeRouteGuards(writer, value.guards);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const httpRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const httpRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85];
 
 export function readHttpRoute(reader: Reader): HttpRoute {
   const value: Draft<HttpRoute> = {
@@ -1633,6 +1657,7 @@ export function readHttpRoute(reader: Reader): HttpRoute {
     tls: RouteTls.off,
     tlsSecret: '',
     tlsSecretId: '',
+    guards: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1665,8 +1690,189 @@ export function readHttpRoute(reader: Reader): HttpRoute {
       case 74:
         value.tlsSecretId = reader.string('tlsSecretId');
         break;
+      case 682: {
+        const outerEnd = reader.enter('guards');
+        value.guards = readRouteGuards(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, httpRouteFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What the proxy checks before a request reaches a task. 0 or an empty value turns a guard off. Nodes write this to disk, so it holds no password. */
+export interface RouteGuards {
+  /** One client may send `rate_requests` in `rate_period_ms` to each node. */
+  readonly rateRequests: number;
+  readonly ratePeriodMs: number;
+  /** One client's requests in flight and open WebSockets on each node. */
+  readonly connections: number;
+  /** IP addresses or CIDR ranges. */
+  readonly allow: readonly string[];
+  /** The name and the id of the secret that lists the users. */
+  readonly authSecret: string;
+  readonly authSecretId: string;
+  readonly maxBodyBytes: number;
+  /** The hosts of the route that only redirect, and where to. */
+  readonly redirectFrom: readonly string[];
+  readonly redirectTo: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RouteGuards of `fields`, with defaults for the rest. */
+export function newRouteGuards(fields: Partial<RouteGuards> = {}): RouteGuards {
+  const value: RouteGuards = {
+    rateRequests: fields.rateRequests ?? 0,
+    ratePeriodMs: fields.ratePeriodMs ?? 0,
+    connections: fields.connections ?? 0,
+    allow: fields.allow ?? noItems,
+    authSecret: fields.authSecret ?? '',
+    authSecretId: fields.authSecretId ?? '',
+    maxBodyBytes: fields.maxBodyBytes ?? 0,
+    redirectFrom: fields.redirectFrom ?? noItems,
+    redirectTo: fields.redirectTo ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRouteGuards(value: RouteGuards): Uint8Array {
+  const writer = new Writer();
+  writeRouteGuards(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRouteGuards(bytes: Uint8Array): RouteGuards {
+  return readRouteGuards(new Reader(bytes, 'RouteGuards'));
+}
+
+export function writeRouteGuards(writer: Writer, value: RouteGuards): void {
+  if (value.rateRequests !== 0) writer.uint32(8, value.rateRequests, 'RouteGuards.rateRequests');
+  if (value.ratePeriodMs !== 0) writer.uint32(16, value.ratePeriodMs, 'RouteGuards.ratePeriodMs');
+  if (value.connections !== 0) writer.uint32(24, value.connections, 'RouteGuards.connections');
+  for (const item of value.allow) writer.string(34, item);
+  if (value.authSecret !== '') writer.string(42, value.authSecret);
+  if (value.authSecretId !== '') writer.string(50, value.authSecretId);
+  if (value.maxBodyBytes !== 0) writer.uint64(56, value.maxBodyBytes, 'RouteGuards.maxBodyBytes');
+  for (const item of value.redirectFrom) writer.string(66, item);
+  if (value.redirectTo !== '') writer.string(74, value.redirectTo);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const routeGuardsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+
+export function readRouteGuards(reader: Reader): RouteGuards {
+  const value: Draft<RouteGuards> = {
+    rateRequests: 0,
+    ratePeriodMs: 0,
+    connections: 0,
+    allow: noItems,
+    authSecret: '',
+    authSecretId: '',
+    maxBodyBytes: 0,
+    redirectFrom: noItems,
+    redirectTo: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.rateRequests = reader.uint32('rateRequests');
+        break;
+      case 16:
+        value.ratePeriodMs = reader.uint32('ratePeriodMs');
+        break;
+      case 24:
+        value.connections = reader.uint32('connections');
+        break;
+      case 34:
+        value.allow = reader.added('allow', value.allow, reader.string('allow'));
+        break;
+      case 42:
+        value.authSecret = reader.string('authSecret');
+        break;
+      case 50:
+        value.authSecretId = reader.string('authSecretId');
+        break;
+      case 56:
+        value.maxBodyBytes = reader.uint64('maxBodyBytes');
+        break;
+      case 66:
+        value.redirectFrom = reader.added('redirectFrom', value.redirectFrom, reader.string('redirectFrom'));
+        break;
+      case 74:
+        value.redirectTo = reader.string('redirectTo');
+        break;
+      default:
+        unknown = reader.skip(tag, routeGuardsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** One line of the secret that `shoal.http.auth` names. Nodes keep it in memory only. */
+export interface RouteUser {
+  readonly name: string;
+  /** A password hash as `htpasswd` writes it, or the password itself. */
+  readonly password: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RouteUser of `fields`, with defaults for the rest. */
+export function newRouteUser(fields: Partial<RouteUser> = {}): RouteUser {
+  const value: RouteUser = {
+    name: fields.name ?? '',
+    password: fields.password ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRouteUser(value: RouteUser): Uint8Array {
+  const writer = new Writer();
+  writeRouteUser(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRouteUser(bytes: Uint8Array): RouteUser {
+  return readRouteUser(new Reader(bytes, 'RouteUser'));
+}
+
+export function writeRouteUser(writer: Writer, value: RouteUser): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.password !== '') writer.string(18, value.password);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const routeUserFields: readonly number[] = [1, 2];
+
+export function readRouteUser(reader: Reader): RouteUser {
+  const value: Draft<RouteUser> = {
+    name: '',
+    password: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.password = reader.string('password');
+        break;
+      default:
+        unknown = reader.skip(tag, routeUserFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -11,6 +11,8 @@ export interface RouteSummary {
   readonly Sticky: 'none' | 'cookie';
   /** The value of `shoal.http.tls`. */
   readonly TLS: string;
+  /** The guard labels without `shoal.http.`, such as `max-body=10m`. Absent without guards. */
+  readonly Guards?: readonly string[];
   /** The number of healthy tasks that take requests. */
   readonly Tasks: number;
   /** One for each host, with TLS. */
@@ -63,6 +65,10 @@ export interface RouteConfig {
   readonly HTTPPort: number;
   readonly HTTPSPort: number;
   readonly TrustedProxies: readonly string[];
+  /** The load balancers that send the PROXY protocol. */
+  readonly ProxyProtocolFrom?: readonly string[];
+  /** The connections, and the requests in flight, of one client on a node. Setting 0 restores the default. */
+  readonly ClientConnections?: number;
   readonly AccessLog: boolean;
   readonly ACMEDirectory: string;
   readonly ACMEDirectoryInUse: string;

@@ -197,7 +197,7 @@ const edgePackages: Readonly<Record<string, readonly string[]>> = {
   'manager/ca/signer': ['@peculiar/x509', 'reflect-metadata'],
   'manager/events/nats': ['nats'],
   'node/metrics': ['prom-client'],
-  'worker/proxy/process': ['dns-packet'],
+  'worker/proxy/process': ['apache-md5', 'bcryptjs', 'dns-packet'],
 };
 
 /**

@@ -9,7 +9,7 @@ import {
   type AwaitChallengeResponse,
   type ServedCertificate,
 } from '../../proto/gen/certificates.ts';
-import { newProxyCertificate, newProxyChallenge } from '../../proto/gen/node.ts';
+import { newProxyCertificate, newProxyChallenge, newProxyUserList } from '../../proto/gen/node.ts';
 import { certificateFeedClient, type ChallengeChecksServer } from '../../proto/rpc/certificates.ts';
 import type { RouteCertificates } from '../proxy/port.ts';
 import type { SessionServer } from './session.ts';
@@ -26,7 +26,7 @@ interface FollowerParts {
   readonly log: Log;
 }
 
-/** Passes the certificates and ACME challenges of HTTP routes from the manager to the proxy. It writes nothing to disk. */
+/** Passes the certificates, ACME challenges and users of HTTP routes from the manager to the proxy. It writes nothing to disk. */
 export class CertificateFollower implements SessionServer, ChallengeChecksServer {
   readonly #parts: FollowerParts;
   /** The tokens of the challenges that the proxy has confirmed. */
@@ -71,8 +71,11 @@ export class CertificateFollower implements SessionServer, ChallengeChecksServer
       .flatMap(({ hosts, token, keyAuthorization }) =>
         hosts.map((host) => newProxyChallenge({ host, token, keyAuthorization })),
       );
+    const userLists = entries
+      .filter(({ users }) => users.length > 0)
+      .map(({ id, users }) => newProxyUserList({ secretId: id, users }));
     try {
-      await this.#parts.proxy.setCertificates({ certificates, challenges }, signal);
+      await this.#parts.proxy.setCertificates({ certificates, challenges, userLists }, signal);
       this.#tokens = new Set(challenges.map(({ token }) => token));
     } catch (error) {
       if (!isShoalError(error, 'limitExceeded')) throw error;

@@ -187,7 +187,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   }
 
   async setCertificates(
-    value: Pick<ProxyCertificates, 'certificates' | 'challenges'>,
+    value: Partial<Omit<ProxyCertificates, 'sequence'>>,
     signal: AbortSignal,
   ): Promise<void> {
     const sequence = this.#certificatesSequence + 1;

@@ -144,7 +144,7 @@ export class ProxyControl implements AsyncDisposable {
         this.#receiveNames(session, message.value);
         return;
       case 'certificates': {
-        this.#dependencies.proxy.certificates.replace(message.value);
+        this.#dependencies.proxy.setCertificates(message.value);
         const value = newProxyCertificatesApplied({ sequence: message.value.sequence });
         this.#send({ kind: 'certificatesApplied', value });
         return;

@@ -15,6 +15,8 @@ import {
  */
 const magic = 0x45504853;
 const formatVersion = 1;
+/** The version of a file with a guarded route. An older proxy cannot read it, and so never serves that route without its guards. */
+const guardedVersion = 2;
 const headerBytes = 12;
 
 /**
@@ -84,7 +86,8 @@ function encode(endpoints: ProxyEndpoints): Uint8Array {
   const payload = encodeProxyEndpoints(endpoints);
   const header = new DataView(new ArrayBuffer(headerBytes));
   header.setUint32(0, magic, true);
-  header.setUint32(4, formatVersion, true);
+  const isGuarded = endpoints.http?.routes.some(({ guards }) => guards !== undefined) === true;
+  header.setUint32(4, isGuarded ? guardedVersion : formatVersion, true);
   header.setUint32(8, crc32(payload), true);
   return concatBytes([new Uint8Array(header.buffer), payload]);
 }
@@ -95,7 +98,7 @@ function decode(bytes: Uint8Array): ProxyEndpoints | undefined {
   const payload = bytes.subarray(headerBytes);
   const isWhole =
     header.getUint32(0, true) === magic &&
-    header.getUint32(4, true) === formatVersion &&
+    [formatVersion, guardedVersion].includes(header.getUint32(4, true)) &&
     header.getUint32(8, true) === crc32(payload);
   return isWhole ? decodeProxyEndpoints(payload) : undefined;
 }

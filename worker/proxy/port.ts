@@ -82,14 +82,14 @@ export interface ServiceNames {
 /** The certificates and ACME challenges of this node's HTTP routes, as the agent sees them. */
 export interface RouteCertificates {
   /**
-   * Replaces all certificates and challenges. Resolves when the proxy uses them or newer ones, or
+   * Replaces all certificates, challenges and users. Resolves when the proxy uses them or newer ones, or
    * when no proxy runs and none is needed. Every proxy process that starts later gets them too,
    * even if this call fails with an abort. Until the first call, a running proxy keeps what it has.
    * @throws ShoalError `limitExceeded` when they do not fit in one frame; the signal's reason when
    *   it aborts first.
    */
   setCertificates(
-    value: Pick<ProxyCertificates, 'certificates' | 'challenges'>,
+    value: Partial<Omit<ProxyCertificates, 'sequence'>>,
     signal: AbortSignal,
   ): Promise<void>;
 }

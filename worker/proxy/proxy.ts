@@ -13,13 +13,13 @@ import {
   newProxyStats,
   newTaskConnections,
   type ProxyAcknowledge,
+  type ProxyCertificates,
   type ProxyHttp,
   type ProxyStats,
   type TaskConnections,
 } from '../../proto/gen/node.ts';
 import type { TrafficReport } from '../../proto/gen/traffic.ts';
 import type { BalancedEndpoint } from '../dataplane/balancer.ts';
-import type { CertificateTable } from '../dataplane/http/certificate-table.ts';
 import { planProxyPorts } from '../dataplane/port-plan.ts';
 import { Connection, type ConnectionOwner } from './connection.ts';
 import type { Datagrams } from './datagrams.ts';
@@ -129,9 +129,11 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
     return this.#group.signal;
   }
 
-  /** The certificates and ACME challenges of the HTTP routes. */
-  get certificates(): CertificateTable {
-    return this.#http.context.router.certificates;
+  /** Replaces the certificates, ACME challenges and users of the HTTP routes. */
+  setCertificates(value: ProxyCertificates): void {
+    const { router, guards } = this.#http.context;
+    router.certificates.replace(value);
+    guards.auth.replace(value.userLists);
   }
 
   async apply(
@@ -176,6 +178,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
         tasks: this.#openByTask(),
         ports: this.#ports.connections,
         http: this.#http.context.router.table.stats(),
+        refusals: this.#http.context.router.refusals.stats(),
       }),
     );
   }

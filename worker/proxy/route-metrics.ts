@@ -1,5 +1,5 @@
 import type { CollectedSpec, Sample } from '../../common/ports/metrics.ts';
-import type { HttpStats } from '../../proto/gen/node.ts';
+import type { GuardRefusals, HttpStats } from '../../proto/gen/node.ts';
 import { cumulativeBuckets, requestCount } from './route-report.ts';
 
 const requests: CollectedSpec = {
@@ -20,6 +20,17 @@ const latency: CollectedSpec = {
   type: 'histogram',
   labels: ['service'],
 };
+
+const refusals: CollectedSpec = {
+  name: 'shoal_http_refusals_total',
+  help: 'Requests and connections that a guard or a limit has refused or closed on this node.',
+  type: 'counter',
+  labels: ['guard'],
+};
+
+export function refusalSample({ guard, count }: GuardRefusals): Sample {
+  return { spec: refusals, labels: { guard }, value: count };
+}
 
 /** Converts the proxy's counts for one route to metrics. */
 export function routeSamples(stats: HttpStats): Sample[] {

@@ -1,6 +1,5 @@
 // Adds what a project's files leave implied, and drops what its profiles do not use.
-import { RouteLabel } from '../../../common/pure/labels.ts';
-import { routeSecretName } from '../../../common/pure/route-secret-name.ts';
+import { routeSecretLabels, routeSecretName } from '../../../common/pure/route-secret-name.ts';
 import type { Discovery } from './discover.ts';
 import type { Variables } from './interpolate.ts';
 import { references, type Sources } from './sources.ts';
@@ -48,19 +47,22 @@ export function completeProject(tree: Tree, found: Discovery, sources: Sources):
   return result;
 }
 
-/** Where a service can name the secret of its route. */
-const tlsKeys = [
-  ['x-shoal', 'route', 'tls'],
-  ['x-shoal', 'route.tls'],
-  ['labels', RouteLabel.tls],
-  ['deploy', 'labels', RouteLabel.tls],
-];
+/** Where a service can name the secrets of its route. */
+const routeSecretKeys = routeSecretLabels.flatMap((label) => {
+  const key = label.replace('shoal.http.', '');
+  return [
+    ['x-shoal', 'route', key],
+    ['x-shoal', `route.${key}`],
+    ['labels', label],
+    ['deploy', 'labels', label],
+  ];
+});
 
 /** Drops the resources that no service uses. Unlike Compose, it keeps a secret that a route names. */
 export function withoutUnused(tree: Tree): Tree {
   const uses = [...entriesOf(treeAt(tree, 'services')).values()].flatMap((service) => [
     ...usesOf(service),
-    ...tlsKeys.map((keys) => ({
+    ...routeSecretKeys.map((keys) => ({
       section: 'secrets',
       name: routeSecretName(textAt(service, ...keys)),
     })),

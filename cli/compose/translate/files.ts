@@ -1,6 +1,5 @@
 import { encodeBase64 } from '../../../common/pure/base64.ts';
-import { RouteLabel } from '../../../common/pure/labels.ts';
-import { routeSecretName } from '../../../common/pure/route-secret-name.ts';
+import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import type { ReleaseFile } from '../../../proto/http/release-request.ts';
@@ -40,9 +39,9 @@ export function withRouteSecret(
   { secrets = {} }: ComposeModel,
   labels: ReadonlyMap<string, string>,
 ): ReadonlyMap<string, string> {
-  const key = routeSecretName(labels.get(RouteLabel.tls));
-  if (!Object.hasOwn(secrets, key)) return labels;
-  return new Map([...labels, [RouteLabel.tls, `secret:${secrets[key]?.name}`]]);
+  return renameRouteSecrets(labels, (key) =>
+    Object.hasOwn(secrets, key) ? secrets[key]?.name : undefined,
+  );
 }
 
 /** Translates a service's `secrets` or `configs`. */

@@ -1,5 +1,4 @@
-import { RouteLabel } from '../../../common/pure/labels.ts';
-import { routeSecretName } from '../../../common/pure/route-secret-name.ts';
+import { routeSecretLabels, routeSecretName } from '../../../common/pure/route-secret-name.ts';
 import type { ReleaseFile, ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { ComposeBuild, ComposeModel, ComposeService } from '../model.ts';
 import { readExtension } from './extension.ts';
@@ -73,6 +72,8 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
 }
 
 function routeSecrets({ labels, deploy, 'x-shoal': extension }: ComposeService): string[] {
-  const typed = readExtension(extension, new Place([])).labels.get(RouteLabel.tls);
-  return [routeSecretName(typed ?? deploy?.labels?.[RouteLabel.tls] ?? labels?.[RouteLabel.tls])];
+  const typed = readExtension(extension, new Place([])).labels;
+  return routeSecretLabels.map((name) =>
+    routeSecretName(typed.get(name) ?? deploy?.labels?.[name] ?? labels?.[name]),
+  );
 }

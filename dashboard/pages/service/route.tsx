@@ -31,6 +31,7 @@ export function RouteCard({ serviceId: id }: { readonly serviceId: string }): VN
           rows={{
             Address: route.URLs.join(', '),
             TLS: route.TLS,
+            Guards: route.Guards?.join('; ') ?? '',
             Requests: `${number(traffic.Requests)} on ${count(traffic.Nodes, 'node')}`,
             Rate: rate === undefined ? '' : `${number(rate)} per second`,
             'Client errors': share(traffic.ClientErrors, traffic),

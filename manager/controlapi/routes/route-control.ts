@@ -16,6 +16,7 @@ import { routeSettingsOf, withDefaultPorts } from '../../specs/routes.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { requireCluster } from '../cluster/cluster.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
 import { guardRouteSettings } from './route-ports.ts';
 import { routeSummary, routeUrls, sumTraffic } from './route-views.ts';
 import { findService } from '../services/service.ts';
@@ -127,6 +128,12 @@ function settingsChange(view: StoreView, changed: Partial<RouteSettings>): Chang
   const routes = { ...(cluster.spec.routes ?? newRouteSettings()), ...changed };
   const settings = withDefaultPorts(routes);
   checkRouteSettings(settings);
+  if (settings.proxyProtocolFrom.length + settings.clientConnections > 0)
+    checkFeatureLevel(
+      view,
+      'routeGuards',
+      'the PROXY protocol and the limit of client connections need',
+    );
   const { reads, claims } = guardRouteSettings(view, settings);
   const facet = { table: Table.clusters, key: cluster.id, facet: Facet.spec };
   return {

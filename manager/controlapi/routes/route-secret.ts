@@ -1,26 +1,35 @@
-// The checks of `shoal.http.tls=secret:NAME`.
-import { labelError, RouteLabel } from '../../../common/pure/labels.ts';
+// The checks of `shoal.http.tls=secret:NAME` and `shoal.http.auth=secret:NAME`.
+import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { SecretCertificates } from '../../https/secret-certificate.ts';
 import { hasSameRouteLabels } from '../../specs/route-labels.ts';
+import { parseUserList } from '../../specs/user-list.ts';
 import type { StoreView } from '../../store/view.ts';
 
 /**
- * Records the id of the secret that a route names, which keeps that secret from being removed.
+ * Records the ids of the secrets that a route names, which keeps them from being removed.
  *
  * @throws ShoalError `invalidSpec {field}`
  */
 export function withSecretId(view: StoreView, route: HttpRoute | undefined): HttpRoute | undefined {
-  if (route?.tls !== RouteTls.secret) return route;
-  const [secret] = view.named(Table.secrets, route.tlsSecret);
-  if (secret === undefined)
-    throw labelError(`label ${RouteLabel.tls}: secret ${route.tlsSecret} not found`);
-  return { ...route, tlsSecretId: secret.id };
+  if (route === undefined) return undefined;
+  const idOf = (label: string, name: string): string => {
+    if (name === '') return '';
+    const [secret] = view.named(Table.secrets, name);
+    if (secret === undefined) throw labelError(`label ${label}: secret ${name} not found`);
+    return secret.id;
+  };
+  const { guards } = route;
+  return {
+    ...route,
+    tlsSecretId: idOf(RouteLabel.tls, route.tlsSecret),
+    guards: guards && { ...guards, authSecretId: idOf(GuardLabel.auth, guards.authSecret) },
+  };
 }
 
 /**
- * Checks that the secret of a new or changed route holds a certificate and its key.
+ * Checks that the secrets of a new or changed route hold a certificate with its key, and users.
  *
  * @throws ShoalError `invalidSpec {field}`
  */
@@ -34,4 +43,10 @@ export function checkRouteSecret(
   const { route } = spec;
   const read = route?.tls === RouteTls.secret ? secrets?.read(view, route.tlsSecret) : undefined;
   if (typeof read === 'string') throw labelError(`label ${RouteLabel.tls}: ${read}`);
+  const secret = view.row(Table.secrets, route?.guards?.authSecretId ?? '');
+  const users = secret && parseUserList(secret.content.data);
+  if (typeof users === 'string')
+    throw labelError(
+      `label ${GuardLabel.auth}: secret ${secret?.spec.name} must be an htpasswd file or lines of user:password, but ${users}`,
+    );
 }

@@ -1,11 +1,16 @@
+import { Capability } from '../../../common/pure/capabilities.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { GuardLabel } from '../../../common/pure/labels.ts';
+import { Table } from '../../../proto/gen/objects.ts';
 import type { NodeRouteReport } from '../../../proto/gen/routes.ts';
 import { RouteTls, type HttpRoute, type RouteSettings } from '../../../proto/gen/specs.ts';
 import type { RouteCertificate, RouteSummary, RouteTraffic } from '../../../proto/http/routes.ts';
 import { endpointSetOf } from '../../dispatcher/endpoint-set.ts';
+import { nodeName } from '../../homes/copies.ts';
 import { certificateProblems } from '../../https/status.ts';
+import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { tlsLabelValue } from '../../specs/route-labels.ts';
-import { routeOwner } from '../../specs/routes.ts';
+import { routeOwner, routeSettingsOf } from '../../specs/routes.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 
@@ -35,20 +40,54 @@ export function routeSummary(
     Protocol: route.h2c ? 'h2c' : 'http',
     Sticky: route.sticky ? 'cookie' : 'none',
     TLS: tlsLabelValue(route),
+    ...(route.guards && { Guards: guardTexts(row.current.spec.labels) }),
     Tasks: tasks,
     Certificates,
     Problems: [
       ...taken,
       ...(isIdle ? ['no healthy task: requests get 503'] : []),
+      ...guardProblems(view, route),
       ...certificateProblems(Certificates),
     ],
   };
 }
 
-export function routeUrls({ hosts, path, tls }: HttpRoute, settings: RouteSettings): string[] {
+function guardTexts(labels: ReadonlyMap<string, string>): string[] {
+  return guardLabelsOf(labels).map(
+    (name) => `${name.replace('shoal.http.', '')}=${labels.get(name)?.trim()}`,
+  );
+}
+
+function guardProblems(view: StoreView, { guards }: HttpRoute): string[] {
+  if (guards === undefined && routeSettingsOf(view).proxyProtocolFrom.length === 0) return [];
+  const lacks =
+    guards === undefined
+      ? 'cannot read the PROXY protocol'
+      : 'cannot enforce guards and answers 503';
+  const problems = view
+    .nodes()
+    .filter(
+      ({ status }) => status.description?.capabilities.includes(Capability.routeGuards) === false,
+    )
+    .map((node) => `node ${nodeName(node)} ${lacks}: upgrade Shoal there`);
+  // An automatic rollback can restore a route whose secret is gone.
+  if (guards?.authSecretId && view.row(Table.secrets, guards.authSecretId) === undefined)
+    problems.push(
+      `secret ${guards.authSecret} of ${GuardLabel.auth} was removed: requests get 503`,
+    );
+  return problems;
+}
+
+/** Leaves out the hosts that only redirect. */
+export function routeUrls(
+  { hosts, path, tls, guards }: HttpRoute,
+  settings: RouteSettings,
+): string[] {
   const [scheme, port, implied] =
     tls === RouteTls.off ? ['http', settings.httpPort, 80] : ['https', settings.httpsPort, 443];
-  return hosts.map((host) => `${scheme}://${host}${port === implied ? '' : `:${port}`}${path}`);
+  return hosts
+    .filter((host) => guards?.redirectFrom.includes(host) !== true)
+    .map((host) => `${scheme}://${host}${port === implied ? '' : `:${port}`}${path}`);
 }
 
 export function sumTraffic(reports: readonly NodeRouteReport[]): RouteTraffic {

@@ -2,7 +2,7 @@ import type { Filters } from '../../../common/ports/cluster-api.ts';
 import type { SecretInput } from '../../../common/ports/secret-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { fileKinds, fileReferences, type FileKind } from '../../../common/pure/file-references.ts';
-import { labelError, RouteLabel } from '../../../common/pure/labels.ts';
+import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.ts';
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, newSecret, newSecretContent, Table } from '../../../proto/gen/objects.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -168,10 +168,16 @@ export function secretReads(view: StoreView, spec: ServiceSpec): Read[] {
 }
 
 function routeSecretReads(view: StoreView, route: HttpRoute | undefined): Read[] {
-  if (route === undefined || route.tlsSecretId === '') return [];
-  const row = view.row(Table.secrets, route.tlsSecretId);
-  if (row !== undefined) return [existenceRead('secret', row)];
-  throw labelError(`label ${RouteLabel.tls}: secret ${route.tlsSecret} was removed`);
+  const read = (label: string, id = '', name = ''): Read[] => {
+    if (id === '') return [];
+    const row = view.row(Table.secrets, id);
+    if (row !== undefined) return [existenceRead('secret', row)];
+    throw labelError(`label ${label}: secret ${name} was removed`);
+  };
+  return [
+    ...read(RouteLabel.tls, route?.tlsSecretId, route?.tlsSecret),
+    ...read(GuardLabel.auth, route?.guards?.authSecretId, route?.guards?.authSecret),
+  ];
 }
 
 /**

@@ -4,8 +4,9 @@ import {
   parseHostOptions,
 } from '../../../common/pure/host-options.ts';
 import { labelWarnings } from '../../../common/pure/label-warnings.ts';
-import { RolloutLabel, RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
+import { GuardLabel, RolloutLabel, RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { dormantBehaviours } from './behaviours.ts';
 
 /**
@@ -30,7 +31,11 @@ export function withHostOptions(spec: ServiceSpec, current?: ServiceSpec): Servi
 /** Warnings about the labels of a spec that have no effect. */
 export function serviceLabelWarnings(spec: ServiceSpec): string[] {
   const containerLabels = spec.task?.container?.labels.keys() ?? [];
-  return [...labelWarnings(spec.labels.keys(), containerLabels), ...hostlessRouteWarnings(spec)];
+  return [
+    ...labelWarnings(spec.labels.keys(), containerLabels),
+    ...hostlessRouteWarnings(spec),
+    ...unguardedPortWarnings(spec),
+  ];
 }
 
 /** Warnings about the labels that `withHostOptions`, `withBehaviours`, `withRoute`, `withScaling` or `withRollout` left without effect. */
@@ -41,6 +46,8 @@ export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   const rollout = Object.values(RolloutLabel).filter(
     (one) => !spec.rollout && spec.labels.has(one),
   );
+  if (spec.route !== undefined && spec.route.guards === undefined)
+    names.push(...guardLabelsOf(spec.labels));
   return [...names, ...rollout, ...(isRouteDormant ? [RouteLabel.host] : [])].map(
     (name) =>
       `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`,
@@ -61,9 +68,19 @@ function askedOptions({ labels, task }: ServiceSpec): Map<string, string> {
 
 function hostlessRouteWarnings({ labels }: ServiceSpec): string[] {
   if (labels.has(RouteLabel.host)) return [];
-  return Object.values(RouteLabel)
+  const names = Object.values(RouteLabel).filter((name) => labels.has(name));
+  return [...names, ...guardLabelsOf(labels)].map(
+    (name) => `label ${name} has no effect without ${RouteLabel.host}`,
+  );
+}
+
+function unguardedPortWarnings({ labels, endpoint }: ServiceSpec): string[] {
+  if ((endpoint?.ports.length ?? 0) === 0) return [];
+  return [GuardLabel.allow, GuardLabel.auth]
     .filter((name) => labels.has(name))
-    .map((name) => `label ${name} has no effect without ${RouteLabel.host}`);
+    .map(
+      (name) => `label ${name} guards only the route: the published ports stay open to everyone`,
+    );
 }
 
 function dormantOptions(spec: ServiceSpec): Map<string, string> {

@@ -1,6 +1,7 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { labelError, RouteLabel } from '../../../common/pure/labels.ts';
+import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
+import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { hasSameRouteLabels, parseRouteLabels } from '../../specs/route-labels.ts';
 import { routeClaims, routeOwner } from '../../specs/routes.ts';
@@ -24,7 +25,9 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
   const route = parseRouteLabels(spec.labels);
   if (route !== undefined && isJobSpec(spec))
     throw labelError(`label ${RouteLabel.host} cannot be used with a job`);
-  if (route !== undefined) checkLabelLevel(view, RouteLabel.host);
+  if (route !== undefined)
+    for (const name of [RouteLabel.host, ...guardLabelsOf(spec.labels)])
+      checkLabelLevel(view, name);
   return { ...spec, route: withSecretId(view, route) };
 }
 
@@ -52,8 +55,11 @@ function checkHostsFree(view: StoreView, { id, before }: SpecChange, route: Http
     const owner = routeOwner(view, host, route.path);
     if (owner === undefined || owner === id || known.includes(host)) continue;
     const name = view.service(asId<'service'>(owner))?.current.spec.name ?? owner;
+    const label = route.guards?.redirectFrom.includes(host)
+      ? GuardLabel.redirectFrom
+      : RouteLabel.host;
     throw labelError(
-      `label ${RouteLabel.host}: service ${name} already has the route ${host}${route.path}: choose another host, or another ${RouteLabel.path}`,
+      `label ${label}: service ${name} already has the route ${host}${route.path}: choose another host, or another ${RouteLabel.path}`,
     );
   }
 }

@@ -13,6 +13,7 @@ import {
   servicesOfStack,
   stackOf,
 } from '../../releases/stack.ts';
+import { routeSecretIds } from '../../store/buckets.ts';
 import type { Draft } from '../../store/decider.ts';
 import { deleteOp } from '../../store/ops.ts';
 import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
@@ -68,7 +69,7 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
     parts.flatMap(({ spec: { service } }) => [
       ...fileReferences(service?.task?.container).map(({ id }) => id),
       ...(service?.task?.networks ?? []).map(({ target }) => target),
-      service?.route?.tlsSecretId,
+      ...routeSecretIds(service?.route),
     ]),
   );
   for (const { id, spec, removal } of objectsOfStack(view, stack.id)) {

@@ -3,7 +3,7 @@ import type { Project } from '../../../common/ports/stack-api.ts';
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { RouteLabel } from '../../../common/pure/labels.ts';
-import { routeSecretName } from '../../../common/pure/route-secret-name.ts';
+import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { FileReference, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedService, StackPlan } from '../../../proto/http/stacks.ts';
@@ -104,9 +104,8 @@ function withStored(spec: ServiceSpec, files: StoredFiles, unusable: Set<string>
 }
 
 function withRouteSecret(spec: ServiceSpec, files: StoredFiles): ServiceSpec {
-  const file = files.get(`secret/${routeSecretName(spec.labels.get(RouteLabel.tls))}`);
-  if (file === undefined) return spec;
-  return { ...spec, labels: new Map([...spec.labels, [RouteLabel.tls, `secret:${file.name}`]]) };
+  const labels = renameRouteSecrets(spec.labels, (name) => files.get(`secret/${name}`)?.name);
+  return { ...spec, labels };
 }
 
 export function planGoal(context: PlanContext, goal: Goal): Planned {

@@ -30,6 +30,7 @@ const features: Readonly<Record<Capability, string>> = {
   compose: 'port addresses and other Compose behaviours',
   'file-trees': 'file trees',
   traffic: 'traffic reports',
+  'route-guards': 'route guards',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */

@@ -24,6 +24,9 @@ export const clusters: TableDescription<ClusterRow, Cluster> = plainTable({
       empty: newClusterSpec,
       levelOf: (spec: ClusterSpec) =>
         levelNeeded({
+          routeGuards:
+            (spec.routes?.proxyProtocolFrom.length ?? 0) + (spec.routes?.clientConnections ?? 0) >
+            0,
           routes: spec.routes !== undefined,
           certificateRotation:
             spec.forceRotate > 0 || spec.forceRotateDigits !== '' || spec.longNodeCertExpiryMs > 0,

@@ -212,6 +212,7 @@ function specLevel(spec: ServiceSpec): number {
     networks: hasNewPort === true,
     pushedImages: spec.task?.container?.pushedImage === true,
     referenceBuckets: referencesOf(spec).length > 0,
+    routeGuards: spec.route?.guards !== undefined,
     routes: spec.route !== undefined,
     trafficRollouts: spec.rollout !== undefined,
     volumes: spec.volumes !== undefined || spec.operatorVolumes.length > 0,

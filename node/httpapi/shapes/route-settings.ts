@@ -1,4 +1,5 @@
 import type { AcmeChange, RouteSettingsChange } from '../../../common/ports/route-api.ts';
+import { limits } from '../../../common/pure/limits.ts';
 import { directoryOf } from '../../../manager/https/acme-settings.ts';
 import { newAcmeSettings, type RouteSettings } from '../../../proto/gen/specs.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
@@ -12,6 +13,12 @@ export function readRouteSettings(
     ...(fields.has('HTTPPort') && { httpPort: fields.count32('HTTPPort') }),
     ...(fields.has('HTTPSPort') && { httpsPort: fields.count32('HTTPSPort') }),
     ...(fields.has('TrustedProxies') && { trustedProxies: fields.texts('TrustedProxies') }),
+    ...(fields.has('ProxyProtocolFrom') && {
+      proxyProtocolFrom: fields.texts('ProxyProtocolFrom'),
+    }),
+    ...(fields.has('ClientConnections') && {
+      clientConnections: fields.count32('ClientConnections'),
+    }),
     ...(fields.has('AccessLog') && { accessLog: fields.flag('AccessLog') }),
     acme: readAcmeChange(fields),
   };
@@ -33,6 +40,8 @@ export function writeRouteSettings(settings: RouteSettings): RouteConfig {
     HTTPPort: settings.httpPort,
     HTTPSPort: settings.httpsPort,
     TrustedProxies: settings.trustedProxies,
+    ProxyProtocolFrom: settings.proxyProtocolFrom,
+    ClientConnections: settings.clientConnections || limits.httpClientConnections,
     AccessLog: settings.accessLog,
     ACMEDirectory: acme.directory,
     ACMEDirectoryInUse: directoryOf(acme),

@@ -4,6 +4,10 @@
  * `wrk` loads the proxies in turns, and the median of the rounds is reported. Only a proxy's own CPU counts. `SHOAL_BENCH=full` measures more.
  * Results are in docs/development/benchmarks.md.
  */
+import {
+  idleTlsSlack,
+  maxIdleTlsConnections,
+} from '../../../worker/proxy/process/http/idle-tls.ts';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
@@ -97,12 +101,15 @@ it.each(schemes)(
     const status = await readFile(`/proc/${shoal.pid}/status`, 'utf8');
     const residentMb = Number(/^VmRSS:\s+(\d+)/m.exec(status)?.[1]) / 1000;
     const stillOpen = sockets.filter((socket) => !socket.destroyed).length;
+    const isNewestOpen = sockets.slice(-1000).every((socket) => !socket.destroyed);
     for (const socket of sockets) socket.destroy();
     console.log(`${stillOpen} idle ${scheme} connections: ${residentMb.toFixed(0)} MB resident`);
-    expect(stillOpen).toBe(idleConnections);
-    // The memory target for idle connections is 150 MB. Node's TLS buffers exceed it, so the HTTPS
-    // bound only guards against growth.
-    expect(residentMb).toBeLessThan(scheme === 'http' ? 150 : 800);
+    const kept =
+      scheme === 'http' ? idleConnections : Math.min(idleConnections, maxIdleTlsConnections);
+    expect(stillOpen).toBeGreaterThanOrEqual(kept);
+    expect(stillOpen).toBeLessThanOrEqual(kept + 2 * idleTlsSlack);
+    expect(isNewestOpen).toBe(true);
+    expect(residentMb).toBeLessThan(scheme === 'http' ? 150 : 300);
   },
   limitMs,
 );

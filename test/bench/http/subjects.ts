@@ -54,7 +54,7 @@ export async function startShoal(
     1,
     [],
     never,
-    newProxyHttp({ routes, httpPort: port, httpsPort: tlsPort }),
+    newProxyHttp({ routes, httpPort: port, httpsPort: tlsPort, clientConnections: 50_000 }),
   );
   await daemon.client.setCertificates({ certificates: [certificate], challenges: [] }, never);
   const { pid } = daemon.client.status();

@@ -39,6 +39,7 @@ export function routeSteps(cluster: Cluster): void {
       .toMatchObject({ code: 0, stdout: 'ONE\nTWO' });
   });
   test('shows the routes, and the requests of all nodes', () => checkReports(cluster));
+  test('guards a route on every node', () => checkGuards(cluster));
   test('moves to the port of the settings', async () => {
     const [manager, worker] = [cluster.bed.host(1), cluster.bed.host(4)];
     const moved = await manager.shoal('route', 'config', '--http-port', '8088');
@@ -75,8 +76,14 @@ async function createServices({ bed }: Cluster): Promise<void> {
 }
 
 /** Returns the status of one request from outside for the host `NAME.test`; `000` if there is no response. */
-async function get({ bed }: Cluster, host: Host, name: string, port = 80): Promise<string> {
-  const curl = ['curl', '-s', '-m', '5', '-o', '/dev/null', '-w', '%{http_code}'];
+async function get(
+  { bed }: Cluster,
+  host: Host,
+  name: string,
+  port = 80,
+  ...flags: string[]
+): Promise<string> {
+  const curl = ['curl', ...flags, '-s', '-m', '5', '-o', '/dev/null', '-w', '%{http_code}'];
   const target = ['-H', `Host: ${name}.test`, `http://${host.address}:${port}/`];
   return (await runCommand([...bed.outside, ...curl, ...target], {})).stdout;
 }
@@ -120,4 +127,24 @@ async function checkReports(cluster: Cluster): Promise<void> {
   expect(await entry.curl(`http://${address}/metrics`)).toContain(
     'shoal_http_requests_total{service="empty",code="5xx"} 1\n',
   );
+}
+
+async function checkGuards(cluster: Cluster): Promise<void> {
+  const { hosts } = cluster.bed;
+  const manager = cluster.bed.host(1);
+  const Data = Buffer.from('ann:right\r\n').toString('base64');
+  await manager.api('POST', '/secrets/create', { Name: 'shop-users', Data });
+  const update = (...flags: string[]) =>
+    manager.mustDocker('service', 'update', '-d', ...flags, 'shop');
+  await update(
+    '--label-add=shoal.http.auth=secret:shop-users',
+    '--label-add=shoal.http.redirect-from=old.test',
+  );
+  for (const host of hosts) {
+    await expect.poll(() => get(cluster, host, 'shop'), patiently).toBe('401');
+    expect(await get(cluster, host, 'shop', 80, '-u', 'ann:right')).toBe('200');
+    expect(await get(cluster, host, 'old')).toBe('308');
+  }
+  await update('--label-rm=shoal.http.auth', '--label-rm=shoal.http.redirect-from');
+  await manager.mustDocker('secret', 'rm', 'shop-users');
 }

@@ -1,4 +1,6 @@
 // Node loops forever, writing empty frames, if a stream with unsent data is destroyed before its reset is submitted.
+import { TrafficMeter } from '../../../worker/dataplane/http/traffic-meter.ts';
+import { HeldUploads } from '../../../worker/proxy/process/http/held-uploads.ts';
 import { once } from 'node:events';
 import { connect, constants, createServer, type ServerHttp2Stream } from 'node:http2';
 import type { AddressInfo } from 'node:net';
@@ -20,6 +22,8 @@ function waitingContext(): ExchangeContext {
   const pool = { take: () => undefined, connect: () => ({ cancel() {} }), close() {} };
   return {
     router,
+    guards: { admit: () => undefined },
+    meter: new TrafficMeter(() => undefined),
     backends: new Backends({ newPool: () => pool, onIdle() {} }),
     clock: new VirtualClock(),
     random: seededRandom(1),
@@ -41,7 +45,12 @@ it('lets Node submit the reset when it cancels a stream, as it does when the soc
   const context = waitingContext();
   const peer = { address: '127.0.0.1', port: 80, serverName: undefined };
   stream.on('error', () => undefined);
-  new Http2ClientStream(context, stream, peer, raw);
+  new Http2ClientStream(
+    { context, peer, client: undefined, uploads: new HeldUploads() },
+    stream,
+    raw,
+    true,
+  );
   expect(context.backends.inFlight).toBe(1);
 
   stream.close(constants.NGHTTP2_CANCEL);

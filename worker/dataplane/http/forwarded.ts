@@ -1,5 +1,5 @@
+import { isIpAddress, type AddressRanges } from '../../../common/pure/address-ranges.ts';
 import type { RequestHead } from './request-head.ts';
-import { isIpAddress, type TrustedProxies } from './trusted-proxies.ts';
 
 /** The client's end of a connection to the proxy. */
 export interface Peer {
@@ -14,6 +14,8 @@ export interface Peer {
 /** Where a request came from, taking the word of trusted proxies. */
 export interface Origin {
   readonly address: string;
+  /** False when a trusted proxy has named the client with something other than an address. `address` is then that proxy's. */
+  readonly isKnown: boolean;
   /** True when the original client used HTTPS. */
   readonly isSecure: boolean;
   /** The `Forwarded`, `X-Forwarded-*` and `X-Real-IP` header lines for the task. */
@@ -28,7 +30,7 @@ export interface Origin {
 export function originOf(
   request: RequestHead,
   peer: Peer,
-  trusted: TrustedProxies,
+  trusted: AddressRanges,
   strippedPrefix: string,
 ): Origin {
   const { address } = peer;
@@ -40,14 +42,15 @@ export function originOf(
   if (fields.forwarding === undefined || !trusted.has(address)) {
     const prefix = strippedPrefix === '' ? '' : `X-Forwarded-Prefix: ${strippedPrefix}\r\n`;
     const lines = `X-Forwarded-For: ${address}\r\nX-Forwarded-Host: ${authority}\r\nX-Forwarded-Port: ${peer.port}\r\nX-Forwarded-Proto: ${proto}\r\nX-Real-IP: ${address}\r\nForwarded: ${forwarded}\r\n${prefix}`;
-    return { address, isSecure, fields: lines };
+    return { address, isKnown: true, isSecure, fields: lines };
   }
   const values = new Map(fields.forwarding);
   const append = (name: string, separator: string, value: string): void => {
     const earlier = values.get(name);
     values.set(name, earlier === undefined ? value : earlier + separator + value);
   };
-  const client = clientOf(values.get('x-forwarded-for') ?? '', trusted) ?? address;
+  const named = clientOf(values.get('x-forwarded-for') ?? address, trusted);
+  const client = named ?? address;
   const claimedProto = values.get('x-forwarded-proto')?.toLowerCase() ?? proto;
   append('x-forwarded-for', ', ', address);
   append('forwarded', ', ', forwarded);
@@ -60,12 +63,23 @@ export function originOf(
   // Many load balancers pass a client's own X-Real-IP on unchecked, so it is always computed here.
   values.set('x-real-ip', client);
   const lines = [...values].map(([name, value]) => `${name}: ${value}\r\n`).join('');
-  return { address: client, isSecure: claimedProto === 'https', fields: lines };
+  return {
+    address: client,
+    isKnown: named !== undefined,
+    isSecure: claimedProto === 'https',
+    fields: lines,
+  };
 }
 
 /** Returns the last address in an `X-Forwarded-For` list that is no trusted proxy. Earlier entries may be forged. */
-function clientOf(list: string, trusted: TrustedProxies): string | undefined {
-  const hops = list.split(',').map((hop) => hop.trim());
+function clientOf(list: string, trusted: AddressRanges): string | undefined {
+  const hops = list.split(',').map((hop) => withoutPort(hop.trim()));
   const client = hops.findLast((hop) => !trusted.has(hop)) ?? hops[0] ?? '';
   return isIpAddress(client) ? client : undefined;
+}
+
+/** Some load balancers write `192.0.2.1:50000` or `[2001:db8::1]:50000`. */
+function withoutPort(hop: string): string {
+  const parts = /^(?:([\d.]+):\d+|\[(.+)\](?::\d+)?)$/.exec(hop);
+  return parts?.[1] ?? parts?.[2] ?? hop;
 }

@@ -16,7 +16,16 @@ export function proxyRoutes(
   const routes = sets.flatMap((set) => routeOf(set) ?? []);
   if (routes.length === 0 || settings === undefined) return undefined;
   const { httpPort, httpsPort, trustedProxies, accessLog } = settings;
-  return newProxyHttp({ routes, httpPort, httpsPort, trustedProxies, accessLog });
+  const { proxyProtocolFrom, clientConnections } = settings;
+  return newProxyHttp({
+    routes,
+    httpPort,
+    httpsPort,
+    trustedProxies,
+    accessLog,
+    proxyProtocolFrom,
+    clientConnections,
+  });
 }
 
 function routeOf({
@@ -27,7 +36,7 @@ function routeOf({
   canaryShare,
 }: EndpointSet): ProxyRoute | undefined {
   if (route === undefined) return undefined;
-  const { hosts, path, stripPath, h2c, sticky } = route;
+  const { hosts, path, stripPath, h2c, sticky, guards } = route;
   return newProxyRoute({
     serviceId,
     serviceName,
@@ -37,9 +46,17 @@ function routeOf({
     h2c,
     sticky,
     canaryShare,
+    guards,
     tls: route.tls !== RouteTls.off,
-    backends: endpoints.map(({ taskId, address, routePort, canaryPort, specVersion }) =>
-      newProxyBackend({ taskId, address, port: routePort, canaryPort, specVersion }),
+    backends: endpoints.map(
+      ({ taskId, address, routePort, guardedRoutePort, canaryPort, specVersion }) =>
+        newProxyBackend({
+          taskId,
+          address,
+          port: guards === undefined ? routePort : guardedRoutePort,
+          canaryPort,
+          specVersion,
+        }),
     ),
   });
 }

@@ -1,9 +1,9 @@
+import { AddressRanges, isIpAddress } from '../../../common/pure/address-ranges.ts';
 import type { HttpStats, ProxyBackend, ProxyRoute } from '../../../proto/gen/node.ts';
 import { Backend, type CanarySplit } from './backend.ts';
 import { RequestCounts } from './request-counts.ts';
 import { hasPathPrefix, lenientPath } from './request-path.ts';
 import { StickyCookie } from './sticky-cookie.ts';
-import { isIpAddress } from './trusted-proxies.ts';
 import { wildcardOf } from './wildcard.ts';
 
 /** A route with the state that serving it needs. */
@@ -15,6 +15,8 @@ export interface Route {
   readonly lenientPrefix: string;
   readonly backends: readonly Backend[];
   readonly canary: CanarySplit | undefined;
+  /** The only clients that may use the route. Undefined if all may. */
+  readonly allowed: AddressRanges | undefined;
   readonly cookie: StickyCookie | undefined;
   readonly counts: RequestCounts;
 }
@@ -77,6 +79,7 @@ export class RouteTable {
     const counts = this.#counts.get(serviceId) ?? inherited ?? new RequestCounts();
     counts.serviceName = config.serviceName;
     this.#counts.set(serviceId, counts);
+    const allow = config.guards?.allow ?? [];
     const prefix = config.pathPrefix.replace(/\/+$/, '');
     const backendsOf = (targets: readonly ProxyBackend[]): Backend[] =>
       targets.filter(canDial).map((target) => this.#backendOf(target, previous));
@@ -88,6 +91,7 @@ export class RouteTable {
       lenientPrefix: lenientPath(prefix) ?? prefix,
       backends: [...old, ...fresh],
       canary: fresh.length > 0 ? { share: config.canaryShare, fresh } : undefined,
+      allowed: allow.length === 0 ? undefined : new AddressRanges(allow),
       cookie: config.sticky ? new StickyCookie(serviceId) : undefined,
       counts,
     };

@@ -1,12 +1,13 @@
+import { AddressRanges } from '../../../common/pure/address-ranges.ts';
 import type { ProxyHttp } from '../../../proto/gen/node.ts';
 import type { Backend } from './backend.ts';
 import { CertificateTable } from './certificate-table.ts';
 import { originOf, type Origin, type Peer } from './forwarded.ts';
 import { LocalResponse, refusal } from './local-response.ts';
+import { Refusals } from './refusals.ts';
 import type { RequestHead } from './request-head.ts';
 import { hasBadEscape, lenientPath, pathOf, withoutParameters } from './request-path.ts';
 import { RouteTable, type Route } from './route-table.ts';
-import { TrustedProxies } from './trusted-proxies.ts';
 
 /** A request that goes to a task. */
 export interface Forward {
@@ -28,8 +29,9 @@ interface Answer {
 /** Decides for each request whether the proxy answers it, or which service gets it. */
 export class Router {
   readonly certificates: CertificateTable = new CertificateTable();
+  readonly refusals: Refusals = new Refusals();
   #table = new RouteTable([]);
-  #trusted = new TrustedProxies([]);
+  #trusted = new AddressRanges([]);
   /** What follows the host in a redirect to HTTPS. */
   #httpsPortSuffix = '';
 
@@ -37,9 +39,13 @@ export class Router {
     return this.#table;
   }
 
+  get trusted(): AddressRanges {
+    return this.#trusted;
+  }
+
   configure({ routes, trustedProxies, httpsPort }: ProxyHttp): void {
     this.#table = new RouteTable(routes, this.#table);
-    this.#trusted = new TrustedProxies(trustedProxies);
+    this.#trusted = new AddressRanges(trustedProxies);
     this.#httpsPortSuffix = httpsPort === 443 || httpsPort === 0 ? '' : `:${httpsPort}`;
   }
 
@@ -59,10 +65,10 @@ export class Router {
     if (route === undefined) return answer(refusal(404, 'no route for this host and path'));
     const stripped = route.config.stripPath ? route.prefix : '';
     const origin = originOf(request, peer, this.#trusted, stripped);
-    if (route.config.tls && !origin.isSecure && peer.serverName === undefined) {
-      const location = `Location: https://${host}${this.#httpsPortSuffix}${resource}\r\n`;
-      return answer(new LocalResponse(308, '', location), route);
-    }
+    if (route.allowed !== undefined && !(origin.isKnown && route.allowed.has(origin.address)))
+      return answer(this.refusals.refuse('allow'), route);
+    const redirect = this.#redirect(route, request, origin.isSecure, peer);
+    if (redirect !== undefined) return answer(redirect, route);
     if (route.backends.length === 0)
       return answer(refusal(503, 'the service has no healthy task'), route);
     const rest = request.target.slice(stripped.length);
@@ -74,6 +80,23 @@ export class Router {
   currentBackends({ route, request }: Forward): readonly Backend[] {
     const current = this.#table.match(request.host, pathOf(resourceOf(request)), 'prefix');
     return current?.config.serviceId === route.config.serviceId ? current.backends : [];
+  }
+
+  /** Redirects to HTTPS and to the route's main host, in one step. */
+  #redirect(
+    { config: { tls, guards } }: Route,
+    request: RequestHead,
+    isSecure: boolean,
+    peer: Peer,
+  ): LocalResponse | undefined {
+    const { host, authority } = request;
+    const needsTls = tls && !isSecure && peer.serverName === undefined;
+    const isMoved = guards?.redirectFrom.includes(host) === true;
+    if (!needsTls && !isMoved) return undefined;
+    const scheme = tls || isSecure ? 'https' : 'http';
+    const port = needsTls ? this.#httpsPortSuffix : (/:\d+$/.exec(authority)?.[0] ?? '');
+    const url = `${scheme}://${isMoved ? guards.redirectTo : host}${port}${resourceOf(request)}`;
+    return new LocalResponse(308, '', `Location: ${url}\r\n`);
   }
 
   /** True if a lenient server reads `path` as another route's. Servlet containers remove the parameters before they decode, and others after. */

@@ -5,6 +5,7 @@ import type { TrafficMeter } from '../../dataplane/http/traffic-meter.ts';
 import type { DialDeadlines } from '../dial-deadlines.ts';
 import type { AccessLog } from './access-log.ts';
 import type { Backends } from './backends.ts';
+import type { Guards } from './guards.ts';
 import type { Latin1 } from './latin1.ts';
 
 /** Counts the bytes that the proxy relays. */
@@ -19,6 +20,7 @@ export interface ExchangeContext {
   readonly random: Random;
   readonly latin1: Latin1;
   readonly router: Router;
+  readonly guards: Guards;
   readonly backends: Backends;
   readonly deadlines: DialDeadlines;
   readonly accessLog: AccessLog;

@@ -1,13 +1,14 @@
 import type { Connecting } from '../../../common/ports/net.ts';
 import { pickBackend, type Backend } from '../../dataplane/http/backend.ts';
 import { unknownLength } from '../../dataplane/http/header-fields.ts';
-import { refusal, type LocalResponse } from '../../dataplane/http/local-response.ts';
+import { LocalResponse, refusal } from '../../dataplane/http/local-response.ts';
 import type { RequestHead } from '../../dataplane/http/request-head.ts';
 import type { ResponseHead } from '../../dataplane/http/response-head.ts';
 import type { Forward } from '../../dataplane/http/router.ts';
 import type { VersionCounter } from '../../dataplane/http/traffic-meter.ts';
 import type { TimedDial } from '../dial-deadlines.ts';
 import type { ExchangeContext } from './exchange-context.ts';
+import type { Pass } from './guards.ts';
 import { answerLocally, queueLocalResponse } from './local-answer.ts';
 import { isKeptWhole, RequestBody } from './request-body.ts';
 import type { Attempt, AttemptFailure, AttemptOwner, ClientSide, PoolOutcome } from './sides.ts';
@@ -51,10 +52,15 @@ export function openExchange(
   request: RequestHead,
 ): Exchange | undefined {
   const decision = context.router.decide(request, client.peer);
-  if (decision.kind === 'forward' && context.backends.inFlight < maxHttpRequests)
-    return new Exchange(context, client, decision);
-  const response =
-    decision.kind === 'answer' ? decision.response : refusal(503, 'too many requests in flight');
+  let response: LocalResponse;
+  if (decision.kind === 'answer') response = decision.response;
+  else if (context.backends.inFlight >= maxHttpRequests)
+    response = refusal(503, 'too many requests in flight');
+  else {
+    const pass = context.guards.admit(decision, client.peer);
+    if (!(pass instanceof LocalResponse)) return new Exchange(context, client, decision, pass);
+    response = pass;
+  }
   answerLocally(context, client, response, { request, route: decision.route });
   return undefined;
 }
@@ -67,6 +73,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
   readonly #context: ExchangeContext;
   readonly #client: ClientSide;
   readonly #forward: Forward;
+  readonly #pass: Pass | undefined;
   readonly #startMs: number;
   readonly #cookie: string | undefined;
   readonly #idle = new IdleTime();
@@ -90,15 +97,25 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
   #isClientHalfClosed = false;
   #isOver = false;
 
-  constructor(context: ExchangeContext, client: ClientSide, forward: Forward) {
+  constructor(
+    context: ExchangeContext,
+    client: ClientSide,
+    forward: Forward,
+    pass: Pass | undefined,
+  ) {
     const { route, request } = forward;
     this.#context = context;
     this.#client = client;
     this.#forward = forward;
+    this.#pass = pass;
     this.#startMs = context.clock.nowMs();
     this.#cookie = route.cookie?.read(request.fields.passed);
     if (request.bodyLength !== 0) this.#body = new RequestBody();
-    this.#tryOneOf(route.backends, this.#startMs, true);
+    if (pass?.verdict === undefined) this.#tryOneOf(route.backends, this.#startMs, true);
+    else
+      void pass.verdict.then((verdict) => {
+        this.#judged(verdict);
+      });
   }
 
   // ---- Calls from the client's side ----
@@ -106,7 +123,10 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
   requestContent(bytes: Uint8Array): void {
     this.#idle.reset();
     this.#context.traffic.carriedUp(bytes.length);
-    this.#body?.add(bytes, this.#attempt);
+    // What follows an upgrade is no body.
+    const tooLarge = this.#status === 101 ? undefined : this.#pass?.addBody(bytes.length);
+    if (tooLarge === undefined) this.#body?.add(bytes, this.#attempt);
+    else this.fail(tooLarge);
   }
 
   requestEnd(trailers: string): void {
@@ -267,6 +287,16 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     else this.fail(refusal(502, 'the task closed the connection'));
   }
 
+  /** Continues a request that has waited for its password check. */
+  #judged(verdict: LocalResponse | undefined): void {
+    if (this.#isOver) return;
+    const { router, clock } = this.#context;
+    if (verdict !== undefined) this.fail(verdict);
+    else if (this.#tryOneOf(router.currentBackends(this.#forward), clock.nowMs(), true))
+      this.flushRequest();
+    else this.fail(refusal(503, 'the service has no healthy task'));
+  }
+
   /** Starts an attempt. Returns false if no backend is left. */
   #tryOneOf(backends: readonly Backend[], nowMs: number, mayReuse: boolean): boolean {
     const { random, deadlines } = this.#context;
@@ -358,6 +388,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
   /** Releases the backend and logs the request. */
   #end(): void {
     const { backends, accessLog, clock } = this.#context;
+    if (!this.#isOver) this.#pass?.release();
     this.#isOver = true;
     if (this.#connecting !== undefined) {
       this.#connecting.cancel();

@@ -16,10 +16,16 @@ import type { BoundSocket } from '../port-listener.ts';
 import { AccessLog } from './access-log.ts';
 import { Backends } from './backends.ts';
 import type { ExchangeContext, Traffic } from './exchange-context.ts';
+import { Guards } from './guards.ts';
 import { HttpListeners, type HttpListenersParts } from './http-listeners.ts';
 import { Http1ClientConnection } from './http1-client-connection.ts';
 import { Http1Pool } from './http1-pool.ts';
-import type { ClientConnection, ConnectionHost, HttpPlatform } from './platform.ts';
+import type {
+  ClientConnection,
+  ConnectionHost,
+  HttpPlatform,
+  ServedConnection,
+} from './platform.ts';
 import { PrefaceSniffer } from './preface-sniffer.ts';
 import { Sweeper } from './sweeper.ts';
 import { maxHttpConnections } from '../limits.ts';
@@ -55,6 +61,7 @@ export class HttpProxy implements ConnectionHost {
       ...parts,
       listen: (port, host) => this.#listen(port, host),
     });
+    const router = new Router();
     this.context = {
       clock,
       random,
@@ -64,7 +71,8 @@ export class HttpProxy implements ConnectionHost {
       meter: new TrafficMeter(() => {
         this.#trafficChanged.notify();
       }),
-      router: new Router(),
+      router,
+      guards: new Guards(router, platform.passwords, clock),
       backends: new Backends({
         newPool: (target, protocol) =>
           protocol === 'h2c'
@@ -92,8 +100,9 @@ export class HttpProxy implements ConnectionHost {
 
   /** Replaces the routes. The next request on any connection uses the new ones, and requests in flight continue. */
   setRoutes(http: ProxyHttp = newProxyHttp()): void {
-    const { router, backends, accessLog } = this.context;
+    const { router, guards, backends, accessLog } = this.context;
     router.configure(http);
+    guards.clients.configure(http);
     backends.replace(router.table.backends());
     accessLog.isEnabled = http.accessLog;
   }
@@ -135,8 +144,8 @@ export class HttpProxy implements ConnectionHost {
     if (this.#connections.size === 0) this.#parts.onIdle();
   }
 
-  serveHttp1(stream: ByteStream, peer: Peer): void {
-    new Http1ClientConnection(this, stream, peer);
+  serveHttp1(stream: ByteStream, peer: Peer): ServedConnection {
+    return new Http1ClientConnection(this, stream, peer);
   }
 
   certificateFor(serverName: string): ProxyCertificate | undefined {

@@ -15,13 +15,13 @@ import type { ResponseHead } from '../../dataplane/http/response-head.ts';
 import { openExchange, type Exchange } from './exchange.ts';
 import { answerLocally } from './local-answer.ts';
 import { MessageWriter } from './message-writer.ts';
-import type { ClientConnection, ConnectionHost } from './platform.ts';
+import type { ConnectionHost, ServedConnection } from './platform.ts';
 import type { ClientSide } from './sides.ts';
 import { IdleTime } from './sweeper.ts';
 import { httpHeadMs, httpKeepAliveMs, httpStallMs } from '../limits.ts';
 
 /** Serves HTTP/1.1 on one client's connection. Pipelined requests are read one at a time, each after the response to the previous one. */
-export class Http1ClientConnection implements ClientConnection, ClientSide, ByteSink, BodySink {
+export class Http1ClientConnection implements ServedConnection, ClientSide, ByteSink, BodySink {
   readonly peer: Peer;
   readonly #host: ConnectionHost;
   readonly #stream: ByteStream;
@@ -63,6 +63,11 @@ export class Http1ClientConnection implements ClientConnection, ClientSide, Byte
   destroy(): void {
     this.#exchange?.clientLeft();
     this.abort();
+  }
+
+  idleMs(nowMs: number): number | undefined {
+    const isIdle = this.#hasServed && this.#exchange === undefined && !this.#heads.hasBegun;
+    return isIdle && !this.#writer.isBlocked ? this.#idle.at(nowMs) : undefined;
   }
 
   sweep(nowMs: number): void {

@@ -2,6 +2,7 @@ import type { Address, ByteStream } from '../../../common/ports/net.ts';
 import type { ProxyBackend, ProxyCertificate } from '../../../proto/gen/node.ts';
 import type { Peer } from '../../dataplane/http/forwarded.ts';
 import type { BoundSocket } from '../port-listener.ts';
+import type { Passwords } from './basic-auth.ts';
 import type { ExchangeContext } from './exchange-context.ts';
 import type { Latin1 } from './latin1.ts';
 import type { BackendPool } from './sides.ts';
@@ -15,6 +16,12 @@ export interface ClientConnection extends Swept {
   destroy(): void;
 }
 
+/** A connection whose protocol is known. */
+export interface ServedConnection extends ClientConnection {
+  /** Returns how long the connection has been waiting for another request; undefined while it is in use or before its first request. */
+  idleMs(nowMs: number): number | undefined;
+}
+
 /** What a client's connection needs from the HTTP proxy. */
 export interface ConnectionHost {
   readonly context: ExchangeContext;
@@ -22,7 +29,7 @@ export interface ConnectionHost {
   opened(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
   /** Serves HTTP/1.1 on a stream that has not been started. */
-  serveHttp1(stream: ByteStream, peer: Peer): void;
+  serveHttp1(stream: ByteStream, peer: Peer): ServedConnection;
   /** Returns the certificate for a lower-case TLS server name, or undefined to refuse the handshake. */
   certificateFor(serverName: string): ProxyCertificate | undefined;
 }
@@ -30,6 +37,7 @@ export interface ConnectionHost {
 /** The parts of the HTTP proxy that need Node: TLS, HTTP/2, fast text conversion and the access log's file. */
 export interface HttpPlatform {
   readonly latin1: Latin1;
+  readonly passwords: Passwords;
   /** Listens for HTTPS and hands the connections to `host`. It fails like `Net.listen`. */
   listenTls(address: Address & { kind: 'tcp' }, host: ConnectionHost): Promise<BoundSocket>;
   /** Serves HTTP/2 on a stream that has not been started. */

@@ -1,6 +1,7 @@
 import type { Address, ByteSink, ByteStream } from '../../../common/ports/net.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
 import type { Peer } from '../../dataplane/http/forwarded.ts';
+import { readProxyHeader } from '../../dataplane/proxy-header.ts';
 import type { ClientConnection, ConnectionHost, HttpPlatform } from './platform.ts';
 import { IdleTime } from './sweeper.ts';
 import { httpHeadMs } from '../limits.ts';
@@ -10,24 +11,29 @@ const prefaceStart = [0x50, 0x52, 0x49, 0x20];
 
 /**
  * Reads the first bytes of a plain connection to tell HTTP/2 with prior knowledge, which gRPC uses, from HTTP/1.1. It then hands itself to the
- * right server as a stream that begins with those bytes.
+ * right server as a stream that begins with those bytes. Before that, it reads a load balancer's PROXY protocol header and counts the connection for its client.
  */
 export class PrefaceSniffer implements ClientConnection, ByteStream {
-  readonly peer: Peer;
+  peer: Peer;
   readonly #host: ConnectionHost;
   readonly #platform: HttpPlatform;
   readonly #stream: ByteStream;
   readonly #idle = new IdleTime();
   #first: Uint8Array | undefined;
   #sink: ByteSink | undefined;
+  #awaitsHeader: boolean;
+  /** Defined while the connection counts for its client. */
+  #disconnect: (() => void) | undefined;
 
   constructor(host: ConnectionHost, platform: HttpPlatform, stream: ByteStream, peer: Peer) {
     this.peer = peer;
     this.#host = host;
     this.#platform = platform;
     this.#stream = stream;
+    this.#awaitsHeader = host.context.guards.clients.sendsProxyHeader(peer.address);
     stream.start(new SnifferSink(this));
     host.opened(this);
+    if (!this.#awaitsHeader) this.#connect();
   }
 
   get remote(): Address {
@@ -46,6 +52,11 @@ export class PrefaceSniffer implements ClientConnection, ByteStream {
   /** Takes bytes that arrive while the protocol is unknown. */
   sniff(chunk: Uint8Array): void {
     const first = this.#first === undefined ? chunk : concatBytes([this.#first, chunk]);
+    if (this.#awaitsHeader) {
+      this.#readHeader(first);
+      return;
+    }
+    if (this.#disconnect === undefined) return;
     const isHttp2 = prefaceStart.every((byte, index) => (first[index] ?? byte) === byte);
     this.#first = first;
     if (isHttp2 && first.length < prefaceStart.length) return;
@@ -59,6 +70,12 @@ export class PrefaceSniffer implements ClientConnection, ByteStream {
   /** Stops counting as a connection of its own. */
   release(): void {
     this.#host.closed(this);
+  }
+
+  /** Called when the stream has closed. */
+  disconnected(): void {
+    this.#disconnect?.();
+    this.#disconnect = undefined;
   }
 
   sweep(nowMs: number): void {
@@ -92,6 +109,26 @@ export class PrefaceSniffer implements ClientConnection, ByteStream {
   destroy(): void {
     this.#stream.destroy();
   }
+
+  #readHeader(bytes: Uint8Array): void {
+    const header = readProxyHeader(bytes);
+    this.#first = header === 'incomplete' ? bytes : undefined;
+    if (header === 'incomplete') return;
+    this.#awaitsHeader = false;
+    if (header === 'invalid') {
+      this.#host.context.router.refusals.count('proxy-protocol');
+      this.destroy();
+      return;
+    }
+    this.peer = { ...this.peer, address: header.address ?? this.peer.address };
+    this.#connect();
+    if (bytes.length > header.length) this.sniff(bytes.subarray(header.length));
+  }
+
+  #connect(): void {
+    this.#disconnect = this.#host.context.guards.clients.connect(this.peer.address);
+    if (this.#disconnect === undefined) this.destroy();
+  }
 }
 
 /** Passes a stream's events to the sniffer until a server has taken over, and to that server afterwards. */
@@ -118,6 +155,7 @@ class SnifferSink implements ByteSink {
 
   closed(error: Error | undefined): void {
     const { sink } = this.#sniffer;
+    this.#sniffer.disconnected();
     if (sink === undefined) this.#sniffer.release();
     else sink.closed(error);
   }

@@ -48,8 +48,8 @@ describe('a project', () => {
     expect([model.name, directory]).toEqual(['shop', '/shop']);
   });
 
-  test('keeps a secret that only a route names', () => {
-    const text = `${web}    x-shoal: { route: { tls: 'secret:cert' } }\nsecrets: { cert: { file: a }, idle: { file: b } }`;
+  test.each(['tls', 'auth'])('keeps a secret that only route.%s names', (key) => {
+    const text = `${web}    x-shoal: { route: { ${key}: 'secret:cert' } }\nsecrets: { cert: { file: a }, idle: { file: b } }`;
     expect(Object.keys(load({ files: { 'compose.yaml': text } }).model.secrets)).toEqual(['cert']);
   });
 

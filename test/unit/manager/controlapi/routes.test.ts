@@ -314,3 +314,63 @@ test('an inspection sums the counts of the nodes, and names those with a problem
   });
   await expect(routes.inspect(context, 'db')).rejects.toMatchObject({ code: 'notFound' });
 });
+
+describe('guards', () => {
+  const guarded = (labels, fields?) => labelled('shop', { host: 'shop.test', ...labels }, fields);
+
+  test('and their settings need cluster level 3', async () => {
+    const { create, configure } = start();
+    await expect(create(guarded({ 'max-body': '1m' }))).rejects.toThrow(
+      'shoal.http.max-body needs',
+    );
+    await expect(configure({ proxyProtocolFrom: ['10.0.0.1'] })).rejects.toThrow(
+      'upgrade all managers',
+    );
+    await expect(start(3).configure({ proxyProtocolFrom: ['lb'] })).rejects.toThrow('sender "lb"');
+  });
+
+  test('claim the hosts that redirect', async () => {
+    const { create } = start(3);
+    await create(guarded({ 'redirect-from': 'old.test' }));
+    await expect(create(labelled('a', { host: 'old.test' }))).rejects.toThrow(
+      'service shop already',
+    );
+    await expect(
+      create(labelled('b', { host: 'b.test', 'redirect-from': 'shop.test' })),
+    ).rejects.toThrow('label shoal.http.redirect-from: service shop already');
+  });
+
+  test('need a secret with users, and keep it from being removed', async () => {
+    const { api, create, update } = start(3);
+    for (const [name, text] of Object.entries({ users: 'ann:hunter2', bad: 'hunter2' })) {
+      const data = new TextEncoder().encode(text);
+      await api.files.secret.create(context, { spec: specs.newSecretSpec({ name }), data });
+    }
+    await expect(create(guarded({ auth: 'secret:none' }))).rejects.toThrow('secret none not found');
+    await expect(create(guarded({ auth: 'secret:bad' }))).rejects.toThrow(
+      /but line 1 is not user:password$/,
+    );
+    await create(guarded({ auth: 'secret:users' }));
+    await expect(api.files.secret.remove(context, 'users')).rejects.toThrow('shop');
+    await update(shop);
+    await api.files.secret.remove(context, 'users');
+  });
+
+  test('name a published port that bypasses them, and a node that cannot enforce them', async () => {
+    const { api, fixture, create, update } = start(3);
+    const description = objects.newNodeDescription({
+      hostname: 'old',
+      capabilities: [Capability.labels],
+    });
+    fixture.node('n9', { status: objects.newNodeStatus({ description }) });
+    await create(shop);
+    expect(await update(guarded({ allow: '10.0.0.1' }, published(8080)))).toContainEqual(
+      expect.stringContaining('the published ports stay open'),
+    );
+    const [route] = await api.routes.list(context);
+    expect(route.Guards).toEqual(['allow=10.0.0.1']);
+    expect(route.Problems).toContainEqual(
+      expect.stringContaining('node old cannot enforce guards'),
+    );
+  });
+});

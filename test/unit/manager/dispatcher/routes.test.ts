@@ -63,6 +63,19 @@ test('a route leads to the healthy tasks, each on the port of its own spec', asy
   expect(old.endpoints.messages.flatMap(({ put }) => put)).toMatchObject([{ serviceId: 'web' }]);
 });
 
+test('a guarded route has no port in the field that an older node reads', async () => {
+  await change(
+    createOp({
+      kind: 'cluster',
+      value: objects.newCluster({ id: 'c', lifecycle: objects.newClusterLifecycle({ level: 3 }) }),
+    }),
+  );
+  const node = await connect('one');
+  const guards = specs.newRouteGuards({ allow: ['10.0.0.1'] });
+  await change(putValue('shop', { kind: 'serviceSpec', value: shop({ guards }) }));
+  expect(node.set().endpoints).toMatchObject([{ routePort: 0, guardedRoutePort: 80 }]);
+});
+
 test.each([
   ['while the route stays', []],
   ['after the route is removed', [{ ...shop(), route: undefined }]],

@@ -522,20 +522,26 @@ describe('history and removal', () => {
     expect([rig.view.rows(Table.stacks), rig.names('releaseParts')]).toEqual([[], []]);
   });
 
-  it("serves a route with the project's own secret, and keeps that for a rollback", async () => {
-    const rig = new ReleasesRig();
-    const route = { host: 'shop.example.com', port: 80, tls: 'secret:key' };
-    const deploy = (content) => rig.deploy({ web: { 'x-shoal': { route } } }, secrets(content));
-    const served = () => {
-      const { tlsSecretId } = rig.named('web').current.spec.route;
-      return Buffer.from(rig.view.row(Table.secrets, tlsSecretId).content.data).toString();
-    };
-    await deploy('one');
-    await deploy('two');
-    expect([served(), rig.started]).toEqual(['two', ['web web:1']]);
-    await rig.rollBack();
-    expect(served()).toBe('one');
-  });
+  it.each([
+    ['tls', (route) => route.tlsSecretId],
+    ['auth', (route) => route.guards.authSecretId],
+  ])(
+    "gives a route's %s the project's own secret, and keeps that for a rollback",
+    async (key, idOf) => {
+      const rig = new ReleasesRig();
+      const route = { host: 'shop.example.com', port: 80, [key]: 'secret:key' };
+      const deploy = (content) => rig.deploy({ web: { 'x-shoal': { route } } }, secrets(content));
+      const served = () => {
+        const id = idOf(rig.named('web').current.spec.route);
+        return Buffer.from(rig.view.row(Table.secrets, id).content.data).toString();
+      };
+      await deploy('ann:one');
+      await deploy('ann:two');
+      expect([served(), rig.started]).toEqual(['ann:two', ['web web:1']]);
+      await rig.rollBack();
+      expect(served()).toBe('ann:one');
+    },
+  );
 
   it('prunes no more services than one change set holds', async () => {
     const rig = new ReleasesRig();

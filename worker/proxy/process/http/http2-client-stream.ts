@@ -1,3 +1,4 @@
+import type { HeldUploads } from './held-uploads.ts';
 import type { ServerHttp2Stream } from 'node:http2';
 import type { Peer } from '../../../dataplane/http/forwarded.ts';
 import { unknownLength } from '../../../dataplane/http/header-fields.ts';
@@ -14,24 +15,38 @@ import { httpStallMs } from '../../limits.ts';
 /** Size up to which the refusal of an upload is sent in one piece. */
 const maxHeldRefusalBytes = 16_384;
 
+/** What the streams of one connection share. */
+export interface StreamScope {
+  readonly context: ExchangeContext;
+  readonly peer: Peer;
+  /** The key under which the client's limits count. A trusted proxy has none. */
+  readonly client: string | undefined;
+  readonly uploads: HeldUploads;
+}
+
 /** One request of a client over HTTP/2. */
 export class Http2ClientStream implements ClientSide {
   readonly peer: Peer;
+  readonly #scope: StreamScope;
   readonly #stream: ServerHttp2Stream;
   /** The time since the exchange ended. */
   readonly #idle = new IdleTime();
   #exchange: Exchange | undefined;
+  #isPaused = false;
   /** True when the request declares a length. */
   readonly #isUpload: boolean = false;
   /** A refusal that waits for its end. When curl sees its head, it cuts its upload short, and the stream is reset before the rest can follow. */
   #held: { readonly head: ResponseHead; readonly body: Uint8Array[] } | undefined;
 
+  /** @param isAdmitted false if the client has too many requests in flight. */
   constructor(
-    context: ExchangeContext,
+    scope: StreamScope,
     stream: ServerHttp2Stream,
-    peer: Peer,
     raw: readonly string[],
+    isAdmitted: boolean,
   ) {
+    const { context, peer } = scope;
+    this.#scope = scope;
     this.peer = peer;
     this.#stream = stream;
     const request = http2Request(raw, !stream.endAfterHeaders);
@@ -40,7 +55,9 @@ export class Http2ClientStream implements ClientSide {
       return;
     }
     this.#isUpload = request.bodyLength > 0;
-    this.#exchange = openExchange(context, this, request);
+    if (isAdmitted) this.#exchange = openExchange(context, this, request);
+    else
+      answerLocally(context, this, context.router.refusals.refuse('client-requests'), { request });
     if (this.#exchange === undefined) return;
     const onGone = (): void => {
       this.destroy();
@@ -55,6 +72,16 @@ export class Http2ClientStream implements ClientSide {
     stream.on('drain', () => this.#exchange?.clientDrained());
     if (request.bodyLength !== 0) this.#readBody(request.bodyLength);
     this.#exchange.flushRequest();
+  }
+
+  /** The request body that has arrived and is not passed on yet. */
+  get heldBytes(): number {
+    return this.#stream.readableLength;
+  }
+
+  /** Refuses the request to free `heldBytes`. */
+  shed(): void {
+    this.#exchange?.fail(this.#scope.context.router.refusals.refuse('client-memory'));
   }
 
   destroy(): void {
@@ -88,7 +115,7 @@ export class Http2ClientStream implements ClientSide {
   finish(trailers: string): void {
     const stream = this.#stream;
     this.#exchange = undefined;
-    stream.resume();
+    this.resume();
     const held = this.#held;
     if (held !== undefined) this.#sendHead(held.head, trailers !== '');
     if (!this.#isOpen() || stream.writableEnded) return;
@@ -100,14 +127,19 @@ export class Http2ClientStream implements ClientSide {
   }
 
   pause(): void {
+    const { client, uploads } = this.#scope;
+    this.#isPaused = true;
     this.#stream.pause();
+    if (client !== undefined) uploads.add(client, this);
   }
 
   resume(): void {
+    this.#unpause();
     this.#stream.resume();
   }
 
   abort(): void {
+    this.#unpause();
     this.#exchange = undefined;
     // Without an error, Node would reset the stream with NO_ERROR, which reads like a complete response.
     if (!this.#stream.destroyed) this.#stream.destroy(new Error('the response was aborted'));
@@ -129,6 +161,12 @@ export class Http2ClientStream implements ClientSide {
     } catch (error) {
       stream.destroy(error as Error);
     }
+  }
+
+  #unpause(): void {
+    const { client, uploads } = this.#scope;
+    if (this.#isPaused && client !== undefined) uploads.delete(client, this);
+    this.#isPaused = false;
   }
 
   #isOpen(): boolean {

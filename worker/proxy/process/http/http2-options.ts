@@ -6,7 +6,10 @@ export const maxHttp2Streams = 100;
 
 /** Bytes that a client may send on one stream before the proxy has passed them on. An upload moves at most this much in each round trip. */
 export const clientWindowBytes = 1_048_576;
-/** The same for a task. It is smaller because a task is near, and because any client can fill it just by not reading. */
+/** Uploads on one connection beyond which all its streams get `narrowWindowBytes`, so that a client with many is slowed down and not refused. */
+export const maxWideUploads = 16;
+export const narrowWindowBytes = 131_072;
+/** The window for a task. It is smaller because a task is near, and because any client can fill it just by not reading. */
 export const taskWindowBytes = 131_072;
 /** Memory of one HTTP/2 connection beyond which it takes no new stream. */
 const maxHttp2SessionBytes = 32_000_000;

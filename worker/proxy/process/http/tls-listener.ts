@@ -1,4 +1,8 @@
+import type { HeldUploads } from './held-uploads.ts';
+import { IdleTlsLimit } from './idle-tls.ts';
+import { TlsClients } from './tls-clients.ts';
 import { once } from 'node:events';
+import { createServer } from 'node:net';
 import type { SecureContext, TLSSocket } from 'node:tls';
 import {
   keepAliveMs,
@@ -9,7 +13,7 @@ import {
 } from '../../../../common/platform/net.ts';
 import type { Log } from '../../../../common/ports/log.ts';
 import type { Address } from '../../../../common/ports/net.ts';
-import type { ConnectionHost } from '../../http/platform.ts';
+import type { ConnectionHost, ServedConnection } from '../../http/platform.ts';
 import type { BoundSocket } from '../../port-listener.ts';
 import { Http2ClientConnection } from './http2-client-connection.ts';
 import { alpnProtocols, SecureContexts } from './secure-contexts.ts';
@@ -24,6 +28,7 @@ import { httpHeadMs, maxHttpConnections } from '../../limits.ts';
 export async function listenTls(
   address: Address & { kind: 'tcp' },
   host: ConnectionHost,
+  uploads: HeldUploads,
   log: Log,
 ): Promise<BoundSocket> {
   const contexts = new SecureContexts(log);
@@ -31,22 +36,27 @@ export async function listenTls(
     const certificate = host.certificateFor(name.toLowerCase());
     return certificate === undefined ? undefined : contexts.of(certificate);
   };
-  const server = process.getBuiltinModule('node:tls').createServer({
+  const tlsServer = process.getBuiltinModule('node:tls').createServer({
     ALPNProtocols: alpnProtocols,
     SNICallback: (name, done) => {
       done(null, contextFor(name));
     },
     handshakeTimeout: httpHeadMs,
-    noDelay: true,
-    keepAlive: true,
-    keepAliveInitialDelay: keepAliveMs,
+  });
+  const clients = new TlsClients(host.context, (socket) => tlsServer.emit('connection', socket));
+  const idle = new IdleTlsLimit(host.context);
+  const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
+  const server = createServer(options, (socket) => {
+    clients.accept(socket);
   });
   // This also bounds the connections that are still in their handshake.
   server.maxConnections = maxHttpConnections;
-  server.on('secureConnection', (socket) => {
-    serve(socket, address.port, host);
+  tlsServer.on('secureConnection', (socket) => {
+    const from = { address: clients.addressOf(socket), port: address.port };
+    if (from.address === '') socket.destroy();
+    else idle.add(serve(socket, from, host, uploads), socket);
   });
-  server.on('tlsClientError', (_error, socket) => socket.destroy());
+  tlsServer.on('tlsClientError', (_error, socket) => socket.destroy());
   const only = address.host === '' ? {} : { host: address.host };
   server.listen({ ...only, port: address.port, backlog: listenBacklog });
   try {
@@ -63,17 +73,18 @@ export async function listenTls(
   };
 }
 
-function serve(socket: TLSSocket, port: number, host: ConnectionHost): void {
-  const remote = tcpAddress({ address: socket.remoteAddress?.split('%')[0] });
+function serve(
+  socket: TLSSocket,
+  { address, port }: { readonly address: string; readonly port: number },
+  host: ConnectionHost,
+  uploads: HeldUploads,
+): ServedConnection {
   const serverName = typeof socket.servername === 'string' ? socket.servername.toLowerCase() : '';
-  const peer = { address: remote.host, port, serverName };
+  const peer = { address, port, serverName };
   // Each renegotiation would cost the proxy a handshake.
   socket.disableRenegotiation();
   socket.on('error', () => socket.destroy());
-  if (socket.alpnProtocol === 'h2') {
-    new Http2ClientConnection(host, socket, peer);
-    return;
-  }
+  if (socket.alpnProtocol === 'h2') return new Http2ClientConnection(host, socket, peer, uploads);
   socket.allowHalfOpen = true;
-  host.serveHttp1(new SocketStream(socket, remote), peer);
+  return host.serveHttp1(new SocketStream(socket, tcpAddress({ address })), peer);
 }

@@ -266,7 +266,7 @@ describe('a request', () => {
     const challenges = [
       newProxyChallenge({ host: 'web.test', token: 'tok', keyAuthorization: 'tok.key' }),
     ];
-    stage.proxy.certificates.replace(newProxyCertificates({ challenges }));
+    stage.proxy.setCertificates(newProxyCertificates({ challenges }));
     const folder = 'GET /.well-known/acme-challenge';
     const paths = ['/tok', '/tok/', '/', '/x/../tok', '/..%2f..%2fetc'];
     const client = await stage.send(

@@ -1,5 +1,5 @@
-import { parseIpv4 } from '../../../common/pure/ipv4.ts';
-import { parseIpv6 } from '../../../common/pure/ipv6.ts';
+import { parseIpv4 } from './ipv4.ts';
+import { parseIpv6 } from './ipv6.ts';
 
 interface Range {
   /** The address as 16-bit words: two for IPv4, eight for IPv6. */
@@ -7,8 +7,8 @@ interface Range {
   readonly prefix: number;
 }
 
-/** The clients whose forwarding headers the proxy believes. */
-export class TrustedProxies {
+/** A list of IPv4 and IPv6 addresses and CIDR ranges. */
+export class AddressRanges {
   readonly #ranges: readonly Range[];
 
   /** @param ranges IP addresses or CIDR ranges. A malformed one matches nothing. */
@@ -18,7 +18,7 @@ export class TrustedProxies {
 
   has(address: string): boolean {
     if (this.#ranges.length === 0) return false;
-    const words = wordsOf(address);
+    const words = clientWords(address);
     return words !== undefined && this.#ranges.some((range) => contains(range, words));
   }
 }
@@ -26,6 +26,23 @@ export class TrustedProxies {
 /** True for an IPv4 or IPv6 address. */
 export function isIpAddress(text: string): boolean {
   return wordsOf(text) !== undefined;
+}
+
+/** True for an IP address or a CIDR range. */
+export function isAddressRange(text: string): boolean {
+  return parseRange(text) !== undefined;
+}
+
+/** Names the client that an address belongs to: an IPv4 address, or an IPv6 /64, because one subscriber gets all of that. */
+export function clientKey(address: string): string {
+  return (clientWords(address) ?? []).slice(0, 4).join(':');
+}
+
+/** Reads an IPv4-mapped IPv6 address as the IPv4 address. */
+function clientWords(address: string): readonly number[] | undefined {
+  const words = wordsOf(address);
+  const isMapped = words?.[5] === 0xffff && words.slice(0, 5).every((word) => word === 0);
+  return isMapped ? words.slice(6) : words;
 }
 
 function parseRange(text: string): Range | undefined {

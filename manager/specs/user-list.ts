@@ -1,0 +1,49 @@
+import { isShoalError } from '../../common/pure/errors.ts';
+import { maxBcryptCost, passwordFormat } from '../../common/pure/password-format.ts';
+import { decodeText } from '../../common/pure/text.ts';
+import { encodeUtf8 } from '../../common/pure/utf8.ts';
+import { newRouteUser, type RouteUser } from '../../proto/gen/specs.ts';
+
+const maxUserListBytes = 65_536;
+/** Length of a line. The proxy reads no longer credentials. */
+const maxLineBytes = 512;
+
+/**
+ * Reads the secret of `shoal.http.auth`: lines of `user:hash` as `htpasswd` writes them, or of `user:password`. Returns the reason instead if it
+ * is no such list. The reason quotes nothing of the secret.
+ */
+export function parseUserList(data: Uint8Array): RouteUser[] | string {
+  if (data.length > maxUserListBytes) return `it is larger than ${maxUserListBytes} bytes`;
+  let text: string;
+  try {
+    text = decodeText(data);
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    return error.message;
+  }
+  const users = new Map<string, RouteUser>();
+  for (const [index, line] of text.split('\n').entries()) {
+    if (/^\s*(?:#|$)/.test(line)) continue;
+    const user = parseLine(line);
+    if (typeof user === 'string') return `line ${index + 1} ${user}`;
+    if (users.has(user.name)) return `line ${index + 1} repeats a user`;
+    users.set(user.name, user);
+  }
+  return users.size === 0 ? 'it has no user' : [...users.values()];
+}
+
+function parseLine(line: string): RouteUser | string {
+  if (encodeUtf8(line).length > maxLineBytes) return `is longer than ${maxLineBytes} bytes`;
+  const colon = line.indexOf(':');
+  const [name, rest] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
+  if (colon < 0 || name === '' || rest === '') return 'is not user:password';
+  // A comment may follow a hash, but a colon in a password belongs to it.
+  const password = passwordFormat(rest) === 'unknown' ? (rest.split(':')[0] ?? '') : rest;
+  const format = passwordFormat(password);
+  if (format === 'unknown' && password.startsWith('$$'))
+    return 'has doubled dollar signs: a secret needs no escapes';
+  if (format === 'unknown') return 'has a damaged or unsupported hash: make it with "htpasswd -B"';
+  if (format === 'bcrypt' && Number(password.slice(4, 6)) > maxBcryptCost)
+    return `has a bcrypt cost above ${maxBcryptCost}`;
+  return newRouteUser({ name, password });
+}

@@ -1,0 +1,78 @@
+import { describe, expect, it } from 'vitest';
+import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { parseRouteLabels } from '../../../../manager/specs/route-labels.ts';
+import { parseUserList } from '../../../../manager/specs/user-list.ts';
+import { newRouteGuards } from '../../../../proto/gen/specs.ts';
+
+function parse(labels: Record<string, string>) {
+  const entries = Object.entries({ host: '*.shop.test,shop.test', ...labels });
+  return parseRouteLabels(new Map(entries.map(([name, value]) => [`shoal.http.${name}`, value])));
+}
+
+describe('the guard labels', () => {
+  it('ignore case, spaces and a carriage return', () => {
+    const route = parse({
+      allow: '\uFEFF10.0.0.0/8, 2001:DB8::1\r',
+      auth: 'Secret: Users\r',
+      'rate-limit': '5 / 10M\r',
+      'connection-limit': ' 20\r',
+      'max-body': '1.5M\r',
+      'redirect-from': 'Old.test.\r',
+    });
+    expect(route?.hosts).toEqual(['*.shop.test', 'shop.test', 'old.test']);
+    expect(route?.guards).toEqual(
+      newRouteGuards({
+        allow: ['10.0.0.0/8', '2001:DB8::1'],
+        authSecret: 'Users',
+        rateRequests: 5,
+        ratePeriodMs: 600_000,
+        connections: 20,
+        maxBodyBytes: 1_572_864,
+        redirectFrom: ['old.test'],
+        redirectTo: 'shop.test',
+      }),
+    );
+  });
+
+  it.each(
+    Object.entries({
+      allow: ['', ',', '10.0.0.0/33', 'office'],
+      auth: ['', 'secret:', 'users'],
+      'rate-limit': ['', '100', '0/s', '1/0s', '1/25h', '1/d'],
+      'connection-limit': ['', '0', '1.5', '50001'],
+      'max-body': ['', '0', '-1', 'big'],
+      'redirect-from': ['', 'shop.test', '*.old.test', 'http://old.test'],
+    }).flatMap(([name, values]) => values.map((value) => [name, value])),
+  )('refuse %s=%s', (name, value) => {
+    expect(() => parse({ [name]: value })).toThrow(`for label shoal.http.${name}:`);
+  });
+
+  it('do not repeat a password that was put into the label', () => {
+    expect(() => parse({ auth: 'ann:hunter2' })).toThrow(/^(?!.*hunter2)/);
+  });
+});
+
+describe('a list of users', () => {
+  const md5 = '$apr1$r31.abcd$m/.azUA5ZOhcyHAF.LP4C/';
+
+  it('reads as people save it', () => {
+    const text = `\uFEFF# staff\r\nann:${md5}:Ann Lee\r\n\r\n bob : a:b c \r\n`;
+    expect(parseUserList(encodeUtf8(text))).toEqual([
+      { name: 'ann', password: md5 },
+      { name: 'bob', password: 'a:b c' },
+    ]);
+  });
+
+  it.each([
+    ['# nobody', 'it has no user'],
+    ['a:b\nhunter2', 'line 2 is not user:password'],
+    ['ann:', 'line 1 is not user:password'],
+    ['a:b\na:c', 'line 2 repeats a user'],
+    [`a:${md5.slice(0, -1)}`, 'line 1 has a damaged or unsupported hash'],
+    ['a:$6$salt$hash', 'line 1 has a damaged or unsupported hash'],
+    [`a:${md5.split('$').join('$$')}`, 'line 1 has doubled dollar signs'],
+    [`a:$2y$15$${'a'.repeat(53)}`, 'line 1 has a bcrypt cost above 14'],
+  ])('refuses %j', (text, reason) => {
+    expect(parseUserList(encodeUtf8(text))).toContain(reason);
+  });
+});

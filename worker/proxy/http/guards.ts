@@ -1,0 +1,81 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import { clientKey } from '../../../common/pure/address-ranges.ts';
+import { newRouteGuards } from '../../../proto/gen/specs.ts';
+import type { Peer } from '../../dataplane/http/forwarded.ts';
+import { LocalResponse } from '../../dataplane/http/local-response.ts';
+import { RateLimiter } from '../../dataplane/http/rate-limiter.ts';
+import type { Refusals } from '../../dataplane/http/refusals.ts';
+import type { Forward, Router } from '../../dataplane/http/router.ts';
+import { Tally } from '../../dataplane/http/tally.ts';
+import { BasicAuth, type Passwords, type Verdict } from './basic-auth.ts';
+import { ClientLimits } from './client-limits.ts';
+
+const noGuards = newRouteGuards();
+
+/** What remains to be enforced on a request that the guards have not refused. */
+export interface Pass {
+  /** The result of a password check. No task may get the request before it. */
+  readonly verdict: Promise<Verdict> | undefined;
+  /** Counts body bytes. Returns the refusal once there are too many. */
+  addBody(bytes: number): Verdict;
+  /** Called once, when the request has ended. */
+  release(): void;
+}
+
+/** Enforces the guards that have state. The router enforces the allow-list and the redirect. */
+export class Guards {
+  readonly auth: BasicAuth;
+  readonly clients: ClientLimits;
+  readonly #clock: Clock;
+  readonly #refusals: Refusals;
+  readonly #rates = new RateLimiter();
+  readonly #connections = new Tally();
+
+  constructor(router: Router, passwords: Passwords, clock: Clock) {
+    this.auth = new BasicAuth(passwords, router.refusals);
+    this.clients = new ClientLimits(router);
+    this.#clock = clock;
+    this.#refusals = router.refusals;
+  }
+
+  /** Returns undefined for a request that nothing limits. */
+  admit(forward: Forward, peer: Peer): Pass | LocalResponse | undefined {
+    const isRelayed = forward.origin.address !== peer.address;
+    if (forward.route.config.guards === undefined && !isRelayed) return undefined;
+    return this.#admit(forward, isRelayed);
+  }
+
+  #admit({ route, request, origin }: Forward, isRelayed: boolean): Pass | LocalResponse {
+    const refusals = this.#refusals;
+    const { guards = noGuards, serviceId } = route.config;
+    const { rateRequests, ratePeriodMs, connections, authSecretId } = guards;
+    const client = clientKey(origin.address);
+    const key = `${serviceId} ${client}`;
+    if (rateRequests > 0) {
+      const waitMs = this.#rates.take(key, rateRequests, ratePeriodMs, this.#clock.nowMs());
+      if (waitMs > 0) return refusals.refuse('rate-limit', waitMs);
+    }
+    let bodyBytesLeft = guards.maxBodyBytes || Infinity;
+    if (request.bodyLength > bodyBytesLeft) return refusals.refuse('max-body');
+    if (connections > 0 && !this.#connections.take(key, connections))
+      return refusals.refuse('connection-limit');
+    const isCounted = isRelayed && this.clients.beginRequest(client);
+    const release = (): void => {
+      if (connections > 0) this.#connections.release(key);
+      if (isCounted) this.clients.endRequest(client);
+    };
+    let verdict: Verdict | Promise<Verdict>;
+    if (isRelayed && !isCounted) verdict = refusals.refuse('client-requests');
+    else if (guards.authSecret !== '')
+      verdict = this.auth.check(authSecretId, request.fields, client);
+    if (verdict instanceof LocalResponse) {
+      release();
+      return verdict;
+    }
+    const addBody = (bytes: number): Verdict => {
+      bodyBytesLeft -= bytes;
+      return bodyBytesLeft < 0 ? refusals.refuse('max-body') : undefined;
+    };
+    return { verdict, addBody, release };
+  }
+}
