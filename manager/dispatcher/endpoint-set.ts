@@ -48,7 +48,14 @@ function withCanary(set: EndpointSet, { lifecycle }: ServiceRow): EndpointSet {
   const isOld = ({ specVersion }: Endpoint): boolean => specVersion < (lifecycle?.specVersion ?? 0);
   if (canary === undefined || !set.endpoints.some(isOld)) return set;
   const endpoints = set.endpoints.map((one) =>
-    isOld(one) ? one : { ...one, routePort: 0, canaryPort: one.routePort },
+    isOld(one)
+      ? one
+      : {
+          ...one,
+          routePort: 0,
+          guardedRoutePort: 0,
+          canaryPort: one.routePort || one.guardedRoutePort,
+        },
   );
   return { ...set, endpoints, canaryShare: canary.share };
 }
