@@ -127,6 +127,7 @@ export class Components {
       unlockKey: this.unlockKey,
       certificates: this.certificates,
       treeKeeper: this.trees,
+      traffic: { figures: this.#traffic.figures, clock },
       failingRoutes: () => this.#traffic.failingRoutes(),
       proposer: this.proposer,
       logs: this.logs,

@@ -64,7 +64,7 @@ import {
 import { filterServices, findService, removeServiceChange } from './services/service.ts';
 import { admitService, type ServiceRequest } from './services/admission.ts';
 import { MoveControl } from './moves/move-control.ts';
-import { RouteControl } from './routes/route-control.ts';
+import { RouteControl, type TrafficParts } from './routes/route-control.ts';
 import { SecretControl } from './secrets/secret-control.ts';
 import { ViewList } from './row-list.ts';
 import { StackControl, type StackParts } from './stacks/stack-control.ts';
@@ -94,7 +94,7 @@ import { TreeControl } from './trees/tree-control.ts';
 import type { TreeKeeper } from './trees/tree-keeper.ts';
 
 export interface ControlApiParts
-  extends ManagersSeen, DaemonFacts, Pick<StackParts, 'pendingView'> {
+  extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
   /** This manager's node. */
   readonly nodeId?: string;
   readonly proposer: ProposerPort;

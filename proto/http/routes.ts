@@ -43,6 +43,36 @@ export interface RouteCertificate {
 export interface RouteDetails extends RouteSummary {
   readonly URLs: readonly string[];
   readonly Traffic: RouteTraffic;
+  /** Absent before 0.3.0. */
+  readonly Recent?: RecentTraffic | undefined;
+}
+
+/** The requests of a route in the last `WindowSeconds`, as the nodes have reported them to the managers. */
+export interface RecentTraffic {
+  readonly WindowSeconds: number;
+  /** Newest first. */
+  readonly Versions: readonly VersionTraffic[];
+  /** The nodes whose figures are incomplete: the node's release is `old`, it is `silent`, its report is `late`, or its reports are too `recent`. */
+  readonly Gaps: readonly {
+    readonly Node: string;
+    readonly Reason: 'old' | 'silent' | 'late' | 'recent';
+  }[];
+}
+
+/** The requests to the tasks of one spec version. */
+export interface VersionTraffic {
+  /** The service's `Version.Index` that the tasks were made from; 0 for requests that no task was available for. */
+  readonly SpecVersion: number;
+  readonly Requests: number;
+  /** Requests that got a 5xx status, or a response that broke off. */
+  readonly Errors: number;
+  /** Failed connections and attempts that the proxy repeated on another task. */
+  readonly Retried: number;
+  /** The total time until the response headers. */
+  readonly LatencySumMs: number;
+  /** Requests in flight now, without WebSockets. */
+  readonly InFlight: number;
+  readonly WebSockets: number;
 }
 
 /** The requests of a route, summed over the nodes. Each node counts from the start of its proxy process. */

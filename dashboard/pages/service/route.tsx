@@ -1,3 +1,4 @@
+import { RecentTrafficRows } from './recent-traffic.tsx';
 import type { VNode } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 
@@ -40,6 +41,7 @@ export function RouteCard({ serviceId: id }: { readonly serviceId: string }): VN
           }}
         />
       )}
+      {route?.Recent && <RecentTrafficRows recent={route.Recent} />}
     </Card>
   );
 }

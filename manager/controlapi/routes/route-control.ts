@@ -1,4 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
 import type { RouteApi, RouteSettingsChange } from '../../../common/ports/route-api.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
@@ -17,6 +18,8 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { requireCluster } from '../cluster/cluster.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
+import type { TrafficView } from '../../traffic/traffic-view.ts';
+import { recentTraffic } from './recent-traffic.ts';
 import { guardRouteSettings } from './route-ports.ts';
 import { routeSummary, routeUrls, sumTraffic } from './route-views.ts';
 import { findService } from '../services/service.ts';
@@ -32,7 +35,12 @@ interface NodeAnswer {
   readonly problems: readonly string[];
 }
 
-interface RouteParts extends SubmitParts {
+/** The traffic figures of this manager, and the clock that they use. */
+export interface TrafficParts {
+  readonly traffic?: { readonly figures: TrafficView; readonly clock: Clock };
+}
+
+interface RouteParts extends SubmitParts, TrafficParts {
   readonly certificates?: RouteCertificates | undefined;
 }
 
@@ -67,11 +75,15 @@ export class RouteControl implements RouteApi {
     const URLs = routeUrls(route, routeSettingsOf(view));
     const nodes = view.nodes().filter(({ status }) => status.state !== NodeState.nodeDown);
     const answers = await Promise.all(nodes.map((node) => this.#ask(node, row.id, context.signal)));
+    const { traffic } = this.#parts;
     return {
       ...summary,
       Problems: [...summary.Problems, ...answers.flatMap(({ problems }) => problems)],
       URLs,
       Traffic: sumTraffic(answers.flatMap(({ report }) => report ?? [])),
+      Recent:
+        traffic &&
+        recentTraffic(view, traffic.figures, { serviceId: row.id, nowMs: traffic.clock.nowMs() }),
     };
   }
 

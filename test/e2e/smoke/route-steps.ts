@@ -40,6 +40,7 @@ export function routeSteps(cluster: Cluster): void {
   });
   test('shows the routes, and the requests of all nodes', () => checkReports(cluster));
   test('guards a route on every node', () => checkGuards(cluster));
+  test('reports a route that fails as a problem on every manager', () => checkFailing(cluster));
   test('moves to the port of the settings', async () => {
     const [manager, worker] = [cluster.bed.host(1), cluster.bed.host(4)];
     const moved = await manager.shoal('route', 'config', '--http-port', '8088');
@@ -147,4 +148,22 @@ async function checkGuards(cluster: Cluster): Promise<void> {
   }
   await update('--label-rm=shoal.http.auth', '--label-rm=shoal.http.redirect-from');
   await manager.mustDocker('secret', 'rm', 'shop-users');
+}
+
+async function checkFailing(cluster: Cluster): Promise<void> {
+  const { bed } = cluster;
+  const url = `http://${bed.host(4).address}/fail[1-40]`;
+  await runCommand(
+    [...bed.outside, 'curl', '-s', '-m', '5', '-H', 'Host: websocket.test', url],
+    {},
+  );
+  const cause = /route of service websocket fails \d+% of its requests \(40 of 4\d in/;
+  for (const manager of [bed.host(1), bed.host(2), bed.host(3)])
+    await expect.poll(async () => (await manager.shoal('status')).stdout, patiently).toMatch(cause);
+  const { Recent } = await inspectRoute(cluster, 'websocket');
+  const { Version } = JSON.parse((await bed.host(1).api('GET', '/services/websocket')).text);
+  expect(Recent.Versions).toContainEqual(
+    expect.objectContaining({ SpecVersion: Version.Index, Errors: 40, InFlight: 0, WebSockets: 0 }),
+  );
+  expect(Recent.Gaps.filter(({ Reason }) => Reason !== 'recent')).toEqual([]);
 }

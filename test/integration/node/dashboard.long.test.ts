@@ -217,8 +217,11 @@ test("a routed service's page shows its address and follows its requests", async
   const route = await inspect('/shoal/routes/shop');
   const LatencyBuckets = [{ UpperMs: 5, Count: 1000 }];
   const Traffic = { ...route.Traffic, Nodes: 3, Requests: 1000, ServerErrors: 5, LatencyBuckets };
+  const counts = { Requests: 40, Errors: 10, LatencySumMs: 80, InFlight: 0, WebSockets: 1 };
+  const Versions = [{ SpecVersion: 2, Retried: 0, ...counts }];
+  const Recent = { ...route.Recent, Versions, Gaps: [{ Node: 'n2', Reason: 'old' }] };
   await page.route('**/shoal/routes/*', (request) =>
-    request.fulfill({ json: { ...route, Traffic } }),
+    request.fulfill({ json: { ...route, Traffic, Recent } }),
   );
   await follow(page, 'Services');
   await follow(page, 'shop');
@@ -228,6 +231,8 @@ test("a routed service's page shows its address and follows its requests", async
     '1,000 on 3 nodes',
     '5 (0.5%)',
     'p99 within 5 ms',
+    '40 requests · 25% errors · mean 2 ms · 1 WebSocket',
+    'The recent figures lack 1 node.',
   ])
     await card('HTTP route').getByText(text).waitFor();
   Traffic.Requests = 2000;

@@ -41,6 +41,29 @@ describe('one leadership', () => {
     await bench.stop();
   });
 
+  test('wakes a decider when the traffic of a service changes', async () => {
+    const bench = new LoopBench();
+    bench.rig.service('web', parseServiceSpec(new Map()));
+    const decided: string[] = [];
+    const decider: Decider = {
+      name: 'traffic',
+      derivedIndex: undefined,
+      keysOf: () => [],
+      keysOfTraffic: ({ id }) => [`service/${id}`],
+      allKeys: () => [],
+      decide: (_view, key) => {
+        decided.push(key);
+        return noDecision;
+      },
+    };
+    bench.lead([decider]);
+    await bench.clock.advance(100);
+    bench.trafficChanged(['web', 'removed', 'web']);
+    await bench.clock.advance(0);
+    expect(decided).toEqual(['service/web']);
+    await bench.stop();
+  });
+
   test('decides about what came while the indexes were read', async () => {
     const bench = new LoopBench();
     bench.rig.node('n1');

@@ -6,9 +6,11 @@ import { echoMethod } from '../echo-method.ts';
 
 const port = 8000;
 
-/** A minimal WebSocket server that handles only short text frames, one at a time (RFC 6455). */
+/** A minimal WebSocket server that handles only short text frames, one at a time (RFC 6455). `/fail` gets a 500. */
 function serveWebSocket(): void {
-  const server = createServer((_, response) => response.end('ready\n'));
+  const server = createServer(({ url }, response) => {
+    response.writeHead(url?.startsWith('/fail') === true ? 500 : 200).end('ready\n');
+  });
   server.on('upgrade', (request, socket) => {
     const key = `${request.headers['sec-websocket-key']}258EAFA5-E914-47DA-95CA-C5AB0DC85B11`;
     const accept = createHash('sha1').update(key).digest('base64');
