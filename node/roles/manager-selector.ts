@@ -59,7 +59,7 @@ export class ManagerSelector implements AsyncDisposable {
    */
   async connect(signal: AbortSignal): Promise<RpcChannel> {
     for (;;) {
-      this.reset();
+      this.#disconnect();
       signal.throwIfAborted();
       if (this.#isClosed)
         throw new ShoalError('unavailable', 'this node is disconnecting from its managers');
@@ -87,7 +87,7 @@ export class ManagerSelector implements AsyncDisposable {
         const found = await this.#probeUnlessRefused(this.#addresses(), signal);
         signal.throwIfAborted();
         if (this.#dialed !== silent) return;
-        if (found !== undefined) return this.reset();
+        if (found !== undefined) return this.#disconnect();
         await clock.sleep(jitterBelow(backoffMs(searchBackoff, retries), random), signal);
       }
     } finally {
@@ -114,19 +114,24 @@ export class ManagerSelector implements AsyncDisposable {
     if (this.#dialed === dialed) this.reset();
   }
 
-  /** Closes the channel to a remote manager, which makes the agent reconnect. */
+  /** Closes all channels to remote managers, which makes the agent reconnect with the node's current certificate. */
   reset(): void {
-    this.#round.abort(roundOver);
-    if (this.#dialed !== undefined) this.#dials.close(this.#dialed);
-    this.#dialed = undefined;
+    this.#disconnect();
+    this.#dials.dropAll();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.#isClosed = true;
     this.#changed.notify();
     this.reset();
-    this.#dials.dropAll();
     await this.#dials.closed;
+  }
+
+  /** Closes the session's channel. The next session may use a dial that is under way. */
+  #disconnect(): void {
+    this.#round.abort(roundOver);
+    if (this.#dialed !== undefined) this.#dials.close(this.#dialed);
+    this.#dialed = undefined;
   }
 
   /** Returns the local manager, unless it lags and a remote one is ready. */

@@ -186,6 +186,18 @@ describe('a slow manager', () => {
     expect([dialed, closed]).toEqual([['m2:2377'], []]);
   });
 
+  test('is dialed again after a reset, because the first dial holds the former certificate', async () => {
+    await using to = ways('m2');
+    answers.set('m2:2377', 'is slow');
+    const connecting = to.connect(never);
+    await clock.advance(1000);
+    to.reset();
+    await clock.advance(0);
+    expect([dialed, closed]).toEqual([['m2:2377', 'm2:2377'], ['m2:2377']]);
+    await to[Symbol.asyncDispose]();
+    expect(await codeOf(connecting)).toBe('unavailable');
+  });
+
   test('is left only once another one is ready, whose channel the next session uses', async () => {
     await using to = ways('m2', 'm3');
     answers.set('m3:2377', 'refuses');
