@@ -3,7 +3,7 @@ import type { AddressInfo } from 'node:net';
 import { pipeline } from 'node:stream/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { collectDefaultMetrics } from 'prom-client';
+import { collectDefaultMetrics, Counter } from 'prom-client';
 
 import type { Clock } from '../../common/ports/clock.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
@@ -83,7 +83,15 @@ export class MetricsListener implements AsyncDisposable {
 
   /** Their timer for the event loop's lag fires 100 times a second, which a node that nobody scrapes need not pay for. */
   async #startStandardMetrics(): Promise<void> {
-    collectDefaultMetrics({ register: this.#metrics.registry });
+    const { registry } = this.#metrics;
+    const { user, system } = process.cpuUsage();
+    collectDefaultMetrics({ register: registry });
+    // The library counts CPU time only from now on.
+    const used = { cpu: user + system, cpu_user: user, cpu_system: system };
+    for (const [name, microseconds] of Object.entries(used)) {
+      const counter = registry.getSingleMetric(`process_${name}_seconds_total`);
+      if (counter instanceof Counter) counter.inc(microseconds / 1e6);
+    }
     // The lag has no value until that timer has fired twice.
     for (let sample = 0; sample < 3; sample += 1) await sleep(lagSampleMs);
   }

@@ -21,6 +21,18 @@ test('a scrape that fails gets 500, and the next one works', async () => {
   expect(await (await fetch(url)).text()).toContain('\nsample 7\n');
 });
 
+test('the CPU counters include the time before the first scrape', async () => {
+  await using listener = new MetricsListener(new NodeClock(), []);
+  const url = `http://127.0.0.1:${await listener.listen('127.0.0.1', 0)}/metrics`;
+  const { user, system } = process.cpuUsage();
+  const text = await (await fetch(url)).text();
+  const before = { cpu: user + system, cpu_user: user, cpu_system: system };
+  for (const [name, microseconds] of Object.entries(before)) {
+    const seconds = new RegExp(`^process_${name}_seconds_total (.+)$`, 'm').exec(text)?.[1];
+    expect(Number(seconds)).toBeGreaterThanOrEqual(microseconds / 1e6);
+  }
+});
+
 test('a long scrape lets other work run, and concurrent requests share it', async () => {
   const metrics = new PrometheusMetrics();
   const spec = { name: 'many_total', help: 'Many.', type: 'counter', labels: ['id'] } as const;
