@@ -116,7 +116,7 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
       ...(overall === before.overall ? [] : [overall]),
       ...added.lines,
       ...rollback.lines,
-      ...(news === '' || news === before.news ? [] : [news]),
+      ...(news === '' || news === before.news || rollback.lines.length > 0 ? [] : [news]),
       ...stability.lines,
     ],
     slots,

@@ -77,7 +77,8 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
     (task) => task.rowVersion > watch.sinceRevision && isFresh(task) && hasCrashed(task),
   );
   const dead = ended.filter((task) => isTerminal(task) && !completed.includes(task));
-  if (dead.length > 0)
+  // A canary that its traffic has failed is stopped, so its ending is not the cause.
+  if (dead.length > 0 && !(isPaused(service.lifecycle) && service.lifecycle?.traffic?.fault))
     return failed(`${stale.length > 0 ? 'a new' : 'its'} task ${endingOf(dead)}`, dead);
   if (isPaused(service.lifecycle)) return paused(service, crashes, tasks.filter(isFresh));
   if (isCrashLoop(crashes))
@@ -104,9 +105,11 @@ function paused(
   fresh: readonly TaskRow[],
 ): Condition {
   const { fault = '', tally } = service.lifecycle?.traffic ?? {};
-  if (fault !== '') return failed([fault, tallyText(tally)].filter(Boolean).join('; '), fresh);
   const why = crashes.length > 0 ? `a new task ${endingOf(crashes)}` : 'its update is paused';
-  return failed(why, crashes);
+  const message = [fault || why, tally?.served || tally?.failed ? tallyText(tally) : '']
+    .filter(Boolean)
+    .join('; ');
+  return failed(message, fault === '' ? crashes : fresh);
 }
 
 /** The slot of a global service also ends with its node, which leaves a task that was shut down. */

@@ -21,7 +21,7 @@ export interface CanaryPlan {
   readonly wakeAtMs: number | undefined;
 }
 
-/** Starts the canary, notes when it runs, and promotes it when its time and `extraMs` are over or no old task is left to compare it with. */
+/** Starts the canary, notes when it runs, and promotes it when its time and `extraMs` are over. It is skipped if no old task runs. */
 export function planCanary(
   { view, status, slots }: CanaryWork,
   { canary, extraMs }: { readonly canary: Canary; readonly extraMs: number },
@@ -29,7 +29,7 @@ export function planCanary(
 ): CanaryPlan {
   const rest = { status, steps: [], wakeAtMs: undefined };
   const over = { ...rest, status: promoted(status, now.clusterMs) };
-  if (!slots.some(hasOldTask)) return over;
+  if (canary.sinceMs === 0 && !slots.some(hasOldTask)) return over;
   const usable = slots.filter(({ name }) => !status.failedSlots.includes(name));
   const tasks = usable.flatMap(({ fresh }) => fresh.filter((task) => isNew(task, status)));
   if (tasks.length === 0) {

@@ -97,6 +97,7 @@ export class TrafficJudge {
       const offset = less(this.#count(Infinity), this.#count(windowMs));
       traffic = { ...traffic, term, offset: { ...offset, isIncomplete: true } };
     }
+    if (hasOldTask && traffic.lastOld !== undefined) traffic = { ...traffic, lastOld: undefined };
     if (!hasOldTask && traffic.lastOld === undefined && isJudged(status)) {
       const lastOld = worstOf(windowsMs.map((windowMs) => this.#sides(status, windowMs).old));
       traffic = { ...traffic, lastOld: newErrorSample(lastOld) };

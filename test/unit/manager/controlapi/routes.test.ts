@@ -254,6 +254,17 @@ test.each([1, 2])(
   },
 );
 
+test('rollout labels need level 3, and have no effect if an older release stored them', async () => {
+  const { fixture, create, update } = start(2);
+  const labels = new Map([...shop.labels, ['shoal.update.canary', '5%:2m']]);
+  await expect(create({ ...shop, labels })).rejects.toThrow('shoal.update.canary needs a newer');
+  const old = spec('old', { labels: new Map([['shoal.update.canary', 'soon']]) });
+  fixture.service('old', { spec: old });
+  expect(await update(old)).toEqual([
+    expect.stringContaining('label shoal.update.canary was stored by an older version'),
+  ]);
+});
+
 describe('the settings', () => {
   test('change one at a time, and survive an update of the swarm', async () => {
     const { api, fixture, view, configure } = start();

@@ -1,10 +1,15 @@
 // Updates and releases that are judged by their traffic, and canaries, with the real API, deciders, traffic table and balancing.
+import { conditionOf } from '../../../../manager/releases/condition.ts';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { endpointSetOf } from '../../../../manager/dispatcher/endpoint-set.ts';
 import { TrafficTable } from '../../../../manager/traffic/traffic-table.ts';
 import { TaskState, UpdateState } from '../../../../proto/gen/objects.ts';
-import { newRouteSettings, UpdateFailureAction } from '../../../../proto/gen/specs.ts';
+import {
+  newRouteSettings,
+  NodeAvailability,
+  UpdateFailureAction,
+} from '../../../../proto/gen/specs.ts';
 import { pickBackend } from '../../../../worker/dataplane/http/backend.ts';
 import { proxyRoutes } from '../../../../worker/dataplane/http/proxy-routes.ts';
 import { RouteTable } from '../../../../worker/dataplane/http/route-table.ts';
@@ -258,6 +263,19 @@ describe('a release', () => {
     expect(await rig.status(Release)).toMatchObject({ State: 'succeeded' });
   });
 
+  test('with a canary that fails names the errors, also once the canary has stopped', async () => {
+    const rig = await Rig.start(2, canary('5%:2m'));
+    expect(await rig.release(project('web:v3-e100', 2, canary('5%:2m')))).toMatchObject({
+      State: 'rolled-back',
+      Failure: { Cause: expect.stringContaining('the new tasks failed') },
+    });
+    expect(rig.running()).toEqual(['web web:e0', 'web web:e0']);
+    await rig.roll('web:e100', { failureAction: UpdateFailureAction.updatePause });
+    rig.end();
+    const { message } = conditionOf(rig.view, rig.web, { sinceRevision: 0, nowMs: 0 });
+    expect(message).toMatch(/^the new tasks failed /);
+  });
+
   test('outlasts its timeout while a canary waits', async () => {
     const rig = await Rig.start(2, {}, { perSecond: 2 });
     const { Number, ...status } = await rig.release(
@@ -330,6 +348,32 @@ describe('a canary', () => {
     rig.end();
     expect(rig.running()).toEqual(Array(3).fill('web web:v3-e0'));
     await expect(rig.api.promoteService(context, 'shop_web')).rejects.toThrow('has no canary');
+  });
+
+  test('that waits for the user is not promoted by the loss of the old tasks', async () => {
+    const rig = await Rig.start(1, canary('5%:manual'));
+    await rig.roll('web:v2-e0');
+    rig.report(rig.view.task(rig.route.backends[0].target.taskId), TaskState.failed);
+    rig.load(60);
+    expect(rig.lifecycle.message).toContain('until "shoal service promote"');
+    expect(rig.seen.failed).toBe(0);
+    const { id, current } = rig.web;
+    await rig.api.updateService(context, id, current.version, current.spec, { rollback: true });
+    rig.end();
+    expect(rig.running()).toEqual(['web web:e0']);
+  });
+
+  test('survives the drain of either node', async () => {
+    for (const node of ['n1', 'n2']) {
+      const rig = await Rig.start(4, canary('5%:manual'));
+      await rig.roll('web:v2-e0');
+      rig.nodeSpec(node, { availability: NodeAvailability.drain });
+      rig.run(120_000);
+      const old = rig.running().filter((one) => one === 'web web:e0');
+      expect(rig.running()).toEqual([...old, 'web web:v2-e0']);
+      // The canary keeps its slot, so the old task beside it is not replaced.
+      expect(old.length).toBeGreaterThanOrEqual(3);
+    }
   });
 
   test('keeps sticky clients on their version, takes no retries, and is hidden from old nodes', async () => {
