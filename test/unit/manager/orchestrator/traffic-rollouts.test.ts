@@ -290,6 +290,15 @@ describe('a release', () => {
 });
 
 describe('a canary', () => {
+  test('gets only its share on a guarded route too', async () => {
+    const rig = await Rig.start(1, { ...canary('5%:2m'), 'shoal.http.max-body': '1m' });
+    await rig.roll('web:v2-e0');
+    rig.load(30);
+    const { backends, canary: split } = rig.route;
+    expect(backends.map((one) => rig.imageOf(one))).toEqual(['web:e0', 'web:v2-e0']);
+    expect(split.fresh).toEqual(backends.slice(1));
+  });
+
   test.each([1, 8])('beside %i replicas gets its share for its time', async (replicas) => {
     const rig = await Rig.start(replicas, canary('5%:2m'));
     await rig.roll('web:v2-e0');
