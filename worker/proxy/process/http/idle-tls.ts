@@ -3,12 +3,12 @@ import type { ExchangeContext } from '../../http/exchange-context.ts';
 import type { ServedConnection } from '../../http/platform.ts';
 import { httpSweepMs } from '../../http/sweeper.ts';
 
-/** Idle TLS connections that the proxy keeps. Node takes about 55 kB for each. */
+/** Idle TLS connections that the proxy keeps. Node takes about 55 kB for each. One with HTTP/2 takes more, and counts twice. */
 export const maxIdleTlsConnections = 2_500;
 /** New connections between two checks, so that a burst does not outrun the timer. */
 export const idleTlsSlack = 100;
 
-/** Closes the longest-idle TLS connections beyond `maxIdleTlsConnections`. It does nothing for a request, and has no timer below the limit. */
+/** Closes the longest-idle TLS connections beyond `maxIdleTlsConnections`. It does nothing for a request, and has no timer while the limit is out of reach. */
 export class IdleTlsLimit {
   readonly #context: ExchangeContext;
   readonly #sockets = new Map<ServedConnection, TLSSocket>();
@@ -22,7 +22,7 @@ export class IdleTlsLimit {
   add(connection: ServedConnection, socket: TLSSocket): void {
     this.#sockets.set(connection, socket);
     socket.on('close', () => this.#sockets.delete(connection));
-    if (this.#sockets.size <= maxIdleTlsConnections) return;
+    if (2 * this.#sockets.size <= maxIdleTlsConnections) return;
     this.#added += 1;
     if (this.#timer === undefined || this.#added >= idleTlsSlack) this.#trim();
   }
@@ -31,7 +31,7 @@ export class IdleTlsLimit {
     clearTimeout(this.#timer);
     this.#timer = undefined;
     this.#added = 0;
-    if (this.#sockets.size <= maxIdleTlsConnections) return;
+    if (2 * this.#sockets.size <= maxIdleTlsConnections) return;
     this.#timer = setTimeout(() => {
       this.#trim();
     }, httpSweepMs).unref();
@@ -41,8 +41,13 @@ export class IdleTlsLimit {
       const idleMs = connection.idleMs(nowMs);
       if (idleMs !== undefined) idle.push({ connection, socket, idleMs });
     }
-    idle.sort((left, right) => right.idleMs - left.idleMs);
-    for (const { connection, socket } of idle.slice(0, -maxIdleTlsConnections)) {
+    // Among equally idle connections, the newest come first and stay.
+    idle.reverse();
+    idle.sort((left, right) => left.idleMs - right.idleMs);
+    let weight = 0;
+    for (const { connection, socket } of idle) {
+      weight += socket.alpnProtocol === 'h2' ? 2 : 1;
+      if (weight <= maxIdleTlsConnections) continue;
       this.#sockets.delete(connection);
       this.#context.router.refusals.count('idle-tls');
       // The socket sends what it still holds, but does not wait for the client to close.
