@@ -123,7 +123,11 @@ export class BridgeReconciler {
     for (const bridge of listed) {
       const { id } = bridge.network;
       const isOwn = bridge.owner === this.#parts.nodeId || this.#inTopology(id) !== undefined;
-      if (missing.delete(id) || isOwn || bridge.owner === '') this.#known.set(id, bridge);
+      const isKnown = missing.delete(id);
+      if (!isKnown && !isOwn && bridge.owner !== '') continue;
+      this.#known.set(id, bridge);
+      // The engine's response to the creation of this bridge was lost.
+      if (!isKnown && this.#isListed) this.#parts.created(false);
     }
     for (const id of missing.keys()) this.#known.delete(id);
     for (const id of this.#usedAtMs.keys()) if (!this.#isRecent(id)) this.#usedAtMs.delete(id);

@@ -535,20 +535,20 @@ export class NodeNetworks implements NetworkSink {
   async #reconcile(signal: AbortSignal): Promise<boolean> {
     const wasListed = this.#bridgeReconciler.isListed;
     let failure: ShoalError | undefined;
-    const noteFailure = (error: unknown): false => {
+    const noteFailure = (error: unknown): true => {
       if (!isShoalError(error) || signal.aborted) throw error;
-      // The executor reports a lost engine, and calls `forget` when it is back.
+      // The executor reports a lost engine. It does not notice one broken call, so the pass is still repeated.
       if (error.code !== 'engineUnavailable') failure = error;
-      return false;
+      return true;
     };
-    const isSpared = await this.#bridgeReconciler.reconcile(signal).catch(noteFailure);
+    const isUnfinished = await this.#bridgeReconciler.reconcile(signal).catch(noteFailure);
     if (this.#isCapable && (this.#isSyncDue || wasListed !== this.#bridgeReconciler.isListed)) {
       this.#isSyncDue = false;
       await this.#kernel.sync(signal).catch(noteFailure);
     }
     this.#encryption.requestPass();
     this.#noteFailure(failure);
-    return failure === undefined && !isSpared;
+    return failure === undefined && !isUnfinished;
   }
 
   #noteFailure(error: ShoalError | undefined): void {

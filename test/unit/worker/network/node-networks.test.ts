@@ -1,7 +1,8 @@
 // The node's data plane over the fake engine and the model of the kernel.
-import { describe, expect, it, onTestFinished } from 'vitest';
+import { describe, expect, it, onTestFinished, vi } from 'vitest';
 import type { Command } from '../../../../common/ports/commands.ts';
 import { noMetrics } from '../../../../common/ports/metrics.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { sweepNode } from '../../../../node/daemon/sweep.ts';
@@ -277,6 +278,20 @@ describe('published ports', () => {
     expect(kernel.portBackends('udp', 8000)).toEqual(both);
     await run(networks.setBoundPorts(new Set([portKey('tcp', 8000)]), signal));
     expect(kernel.portBackends('udp', 8000)).toBeUndefined();
+    expect(kernel.portBackends('tcp', 8000)).toEqual(both);
+  });
+
+  it.each(['request', 'response'])('work soon after the engine lost a %s', async (lost) => {
+    const { engine, kernel, clock, run, startDaemon } = makeHost();
+    const { apply, networks } = await startDaemon();
+    const create = engine.createNetwork.bind(engine);
+    vi.spyOn(engine, 'createNetwork').mockImplementationOnce(async (body, inner) => {
+      if (lost === 'response') await create(body, inner);
+      throw new ShoalError('engineUnavailable', 'the connection to the engine broke');
+    });
+    await apply({ ...state, put: [site] });
+    await run(networks.setBoundPorts(bound, signal));
+    await clock.advance(settleMs);
     expect(kernel.portBackends('tcp', 8000)).toEqual(both);
   });
 
