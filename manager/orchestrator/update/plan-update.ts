@@ -260,7 +260,9 @@ function giveUp(
     return { ...nothing, status: pausedStatus(status, cause), steps: pausedSteps(work) };
   }
   const rollback = automaticRollback(service, { status, cause }, now.clusterMs);
-  return { ...nothing, status: rollback, rollbackTo: target, more: true };
+  // The rollback ends the canary's weight, so the same change set must stop it.
+  const steps = openCanary(status) === undefined ? [] : withdrawSteps(work);
+  return { ...nothing, status: rollback, rollbackTo: target, steps, more: true };
 }
 
 /** A paused update keeps its new tasks, except for a canary. */

@@ -139,7 +139,13 @@ export class TrafficJudge {
     const { completeSinceMs = Infinity } = this.#read(Infinity);
     const hasGap = completeSinceMs > this.#now.nowMs - this.#elapsedMs(traffic) + 1;
     const offset = traffic.offset ?? newRequestTally();
-    return { ...less(this.#count(Infinity), offset), isIncomplete: hasGap || offset.isIncomplete };
+    const { served, failed } = less(this.#count(Infinity), offset);
+    // A new leader may know of fewer requests than the update has already reported.
+    return newRequestTally({
+      served: Math.max(served, traffic.tally?.served ?? 0),
+      failed: Math.max(failed, traffic.tally?.failed ?? 0),
+      isIncomplete: hasGap || offset.isIncomplete,
+    });
   }
 
   #elapsedMs({ startedAtMs }: UpdateTraffic): number {

@@ -157,7 +157,7 @@ interface Scope {
 
 /**
  * Turns the plan into change sets. The start of an update is written before its first step;
- * completion or pause is written atomically with the last step.
+ * completion, pause or rollback is written atomically with the last step.
  */
 function draftsOf(scope: Scope, plan: UpdatePlan, now: DecideTime): readonly Draft[] {
   const { service } = scope;
@@ -166,7 +166,7 @@ function draftsOf(scope: Scope, plan: UpdatePlan, now: DecideTime): readonly Dra
   const work = inChunks(steps, draft);
   const status = statusDraft(service, plan);
   if (status === undefined) return work;
-  if (isInProgress(plan.status)) return [status, ...work];
+  if (isInProgress(plan.status) && plan.rollbackTo === undefined) return [status, ...work];
   const [last, ...more] = work;
   // If the steps need several change sets, write the final status only after all of them are
   // applied.

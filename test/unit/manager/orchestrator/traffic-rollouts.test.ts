@@ -330,6 +330,27 @@ describe('a canary', () => {
     expect(rig.running()).toEqual(Array(3).fill('web web:v3-e0'));
   });
 
+  test('that is rolled back never gets a full share, and a new leader keeps its counts', async () => {
+    const rig = await Rig.start(3, canary('5%:2m'));
+    await rig.roll('web:e100');
+    const apply = rig.apply.bind(rig);
+    const routed = new Set();
+    rig.apply = (sets) => {
+      for (const set of sets) {
+        apply([set]);
+        const { backends, canary: split } = rig.route;
+        for (const one of backends) if (!split?.fresh.includes(one)) routed.add(rig.imageOf(one));
+        if (set.reason.startsWith('update rolled back')) {
+          rig.traffic = new TrafficTable();
+          rig.newLeader();
+        }
+      }
+    };
+    rig.end();
+    expect([...routed]).toEqual(['web:e0']);
+    expect(rig.lifecycle.traffic.tally).toMatchObject(rig.seen);
+  });
+
   test('that exits late fails the update', async () => {
     const rig = await Rig.start(2, canary('5%:2m'));
     await rig.roll('web:v2-e0');
