@@ -1,6 +1,9 @@
 import { setImmediate as nextTurn } from 'node:timers/promises';
 import { expect, test } from 'vitest';
-import { HandshakeQueue, handshakesPerTurn } from '../../../../../common/platform/grpc/handshake-queue.ts';
+import {
+  HandshakeQueue,
+  handshakesPerTurn,
+} from '../../../../../common/platform/grpc/handshake-queue.ts';
 
 test('handshakes start in order, a few in each turn, and not for closed connections', async () => {
   const queue = new HandshakeQueue();
