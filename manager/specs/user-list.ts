@@ -38,11 +38,13 @@ function parseLine(line: string): RouteUser | string {
   const [name, rest] = [line.slice(0, colon).trim(), line.slice(colon + 1).trim()];
   if (colon < 0 || name === '' || rest === '') return 'is not user:password';
   // A comment may follow a hash, but a colon in a password belongs to it.
-  const password = passwordFormat(rest) === 'unknown' ? (rest.split(':')[0] ?? '') : rest;
+  const [first = ''] = rest.split(':');
+  const password = passwordFormat(first) === 'plain' ? rest : first;
   const format = passwordFormat(password);
   if (format === 'unknown' && password.startsWith('$$'))
     return 'has doubled dollar signs: a secret needs no escapes';
-  if (format === 'unknown') return 'has a damaged or unsupported hash: make it with "htpasswd -B"';
+  if (format === 'unknown')
+    return 'has a damaged or unsupported hash, or a password that looks like one: make the line with "htpasswd -B"';
   if (format === 'bcrypt' && Number(password.slice(4, 6)) > maxBcryptCost)
     return `has a bcrypt cost above ${maxBcryptCost}`;
   return newRouteUser({ name, password });

@@ -63,6 +63,31 @@ describe('a list of users', () => {
     ]);
   });
 
+  it.each(['rqXexS6ZhobKB', 'rqXexS6ZhobK', 'pa$$word!', '!secret', '*x*', 'a'.repeat(32)])(
+    'takes %j as a password',
+    (password) => {
+      expect(parseUserList(encodeUtf8(`a:${password}`))).toEqual([{ name: 'a', password }]);
+    },
+  );
+
+  it.each([
+    ['DES', 'rqXexS6ZhobKA'],
+    ['DES with a comment', 'rqXexS6ZhobKA:Ann Lee'],
+    ['extended DES', '_J9..CCCCXBrJUJV154M'],
+    ['htdigest', `staff:${'0a'.repeat(16)}`],
+    ['Sun MD5', '$md5,rounds=5000$GUBv0xjJ$$mSwgIswdjlTY0YxV7HBVm0'],
+    ['Dovecot', `{SHA256.HEX}${'0a'.repeat(32)}`],
+    ['Django', 'pbkdf2_sha256$600000$salt$aGFzaA=='],
+    ['bcrypt in base64', btoa(`$2a$14$${'a'.repeat(53)}`)],
+    ['a hash in quotes', `"${md5}"`],
+    ['a hash in the third field', `x:${md5}`],
+    ['a locked hash', `!${md5}`],
+    ['a locked account', '!'],
+    ['a locked account with a comment', '*:Ann Lee'],
+  ])('does not take %s as a password', (_, stored) => {
+    expect(parseUserList(encodeUtf8(`a:${stored}`))).toContain('line 1 has a damaged or unsupp');
+  });
+
   it.each([
     ['# nobody', 'it has no user'],
     ['a:b\nhunter2', 'line 2 is not user:password'],
