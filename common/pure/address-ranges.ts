@@ -41,8 +41,11 @@ export function clientKey(address: string): string {
 /** Reads an IPv4-mapped IPv6 address as the IPv4 address. */
 function clientWords(address: string): readonly number[] | undefined {
   const words = wordsOf(address);
-  const isMapped = words?.[5] === 0xffff && words.slice(0, 5).every((word) => word === 0);
-  return isMapped ? words.slice(6) : words;
+  return words !== undefined && isMapped(words) ? words.slice(6) : words;
+}
+
+function isMapped(words: readonly number[]): boolean {
+  return words[5] === 0xffff && words.slice(0, 5).every((word) => word === 0);
 }
 
 function parseRange(text: string): Range | undefined {
@@ -50,7 +53,10 @@ function parseRange(text: string): Range | undefined {
   const words = wordsOf(parts?.[1] ?? '');
   if (words === undefined) return undefined;
   const prefix = Number(parts?.[2] ?? words.length * 16);
-  return prefix <= words.length * 16 ? { words, prefix } : undefined;
+  if (prefix > words.length * 16) return undefined;
+  return prefix >= 96 && isMapped(words)
+    ? { words: words.slice(6), prefix: prefix - 96 }
+    : { words, prefix };
 }
 
 function contains({ words, prefix }: Range, address: readonly number[]): boolean {

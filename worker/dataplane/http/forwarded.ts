@@ -14,7 +14,7 @@ export interface Peer {
 /** Where a request came from, taking the word of trusted proxies. */
 export interface Origin {
   readonly address: string;
-  /** False when a trusted proxy has named the client with something other than an address. `address` is then that proxy's. */
+  /** False when a trusted proxy has relayed the request without the client's address in `X-Forwarded-For`. `address` is then that proxy's. */
   readonly isKnown: boolean;
   /** True when the original client used HTTPS. */
   readonly isSecure: boolean;
@@ -49,7 +49,7 @@ export function originOf(
     const earlier = values.get(name);
     values.set(name, earlier === undefined ? value : earlier + separator + value);
   };
-  const named = clientOf(values.get('x-forwarded-for') ?? address, trusted);
+  const named = clientOf(values.get('x-forwarded-for') ?? '', trusted);
   const client = named ?? address;
   const claimedProto = values.get('x-forwarded-proto')?.toLowerCase() ?? proto;
   append('x-forwarded-for', ', ', address);

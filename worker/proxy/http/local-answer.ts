@@ -1,3 +1,4 @@
+import { originOf } from '../../dataplane/http/forwarded.ts';
 import { reasonPhrase, type LocalResponse } from '../../dataplane/http/local-response.ts';
 import type { RequestHead } from '../../dataplane/http/request-head.ts';
 import type { Route } from '../../dataplane/http/route-table.ts';
@@ -26,7 +27,9 @@ export function answerLocally(
   if (context.accessLog.isEnabled) {
     const service = route?.config.serviceName;
     const entry = { request, status, bytes, durationMs: 0, service, task: undefined };
-    context.accessLog.add({ client: client.peer.address, ...entry });
+    const { peer } = client;
+    const { address } = request ? originOf(request, peer, context.router.trusted, '') : peer;
+    context.accessLog.add({ client: address, ...entry });
   }
   client.finish('');
 }

@@ -60,6 +60,26 @@ describe('the allow-list', () => {
       expect(await each(stage, from(client))).toEqual([status]);
     },
   );
+
+  it('does not take a relayed request without X-Forwarded-For for one of the trusted proxy', async () => {
+    await using stage = await guarded({ allow: ['192.168.0.9'] }, trusted);
+    const relayed = ['X-Real-IP: 10.2.0.1', 'Forwarded: for=10.2.0.1'];
+    const requests = [head(), ...relayed.map((line) => head('GET /', line))];
+    expect(await each(stage, ...requests)).toEqual([200, 403, 403]);
+  });
+
+  it('reads an IPv4-mapped range as the IPv4 range', async () => {
+    const settings = { trustedProxies: ['::ffff:192.168.0.9'] };
+    await using stage = await guarded({ allow: ['::ffff:10.1.0.0/112'] }, settings);
+    const clients = ['10.1.0.1', '::ffff:10.1.0.1', '10.2.0.1'];
+    expect(await each(stage, ...clients.map(from))).toEqual([200, 200, 403]);
+  });
+});
+
+it('logs the refused client, not the trusted proxy that relays it', async () => {
+  await using stage = await guarded({ allow: ['10.1.0.1'] }, { ...trusted, accessLog: true });
+  await each(stage, from('10.2.0.1'));
+  expect(JSON.parse(stage.accessLog[0] ?? '')).toMatchObject({ client: '10.2.0.1', status: 403 });
 });
 
 it('lets an ACME challenge pass every guard', async () => {
