@@ -1,6 +1,6 @@
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { concatBytes } from '../../common/pure/bytes.ts';
+import { concatBytes, equalBytes } from '../../common/pure/bytes.ts';
 import { crc32 } from '../../common/pure/crc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import {
@@ -8,6 +8,7 @@ import {
   encodeProxyEndpoints,
   type ProxyEndpoints,
 } from '../../proto/gen/node.ts';
+import { encodeRouteGuards, newRouteGuards } from '../../proto/gen/specs.ts';
 
 /**
  * The endpoints file starts with "SHPE" and the format version (32 bits each, little endian),
@@ -56,7 +57,7 @@ export class EndpointsFile {
 
   /**
    * Replaces the file atomically. A failure is only logged: the next proxy then starts with older
-   * endpoints or waits for the daemon.
+   * endpoints or waits for the daemon. Older endpoints that lack a guard are removed.
    */
   async save(endpoints: ProxyEndpoints): Promise<void> {
     const next = `${this.#path}.new`;
@@ -69,6 +70,7 @@ export class EndpointsFile {
     } catch (error) {
       if (!isShoalError(error)) throw error;
       this.#log.at('warn', 'endpoint snapshot cannot be written', { error });
+      if (lacksGuards(await this.load(), endpoints)) await this.remove();
     }
   }
 
@@ -80,6 +82,15 @@ export class EndpointsFile {
       this.#log.at('warn', 'endpoint snapshot cannot be removed', { error });
     }
   }
+}
+
+/** True if `old` has a route without the guards that it has in `current`. */
+function lacksGuards(old: ProxyEndpoints | undefined, current: ProxyEndpoints): boolean {
+  const wanted = new Map(current.http?.routes.map(({ serviceId, guards }) => [serviceId, guards]));
+  return (old?.http?.routes ?? []).some(({ serviceId, guards = newRouteGuards() }) => {
+    const now = wanted.get(serviceId);
+    return now !== undefined && !equalBytes(encodeRouteGuards(now), encodeRouteGuards(guards));
+  });
 }
 
 function encode(endpoints: ProxyEndpoints): Uint8Array {

@@ -2,7 +2,8 @@
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
-import { newProxyEndpoints } from '../../../../proto/gen/node.ts';
+import { newProxyEndpoints, newProxyHttp, newProxyRoute } from '../../../../proto/gen/node.ts';
+import { newRouteGuards } from '../../../../proto/gen/specs.ts';
 import { EndpointsFile } from '../../../../worker/proxy/endpoints-file.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
@@ -62,5 +63,21 @@ describe('EndpointsFile', () => {
     expect(log.lines.map(({ message }) => message)).toEqual([
       'endpoint snapshot cannot be written',
     ]);
+  });
+
+  it.each([
+    [undefined, undefined],
+    [['10.0.0.0/8'], undefined],
+    [['10.0.0.1'], 1],
+  ])('keeps the old one only if it has the same guards: %j', async (before, kept) => {
+    const { disk, file } = await newFile();
+    const routed = (version, allow) => {
+      const route = newProxyRoute({ serviceId: 'web', guards: allow && newRouteGuards({ allow }) });
+      return newProxyEndpoints({ version, http: newProxyHttp({ routes: [route] }) });
+    };
+    await file.save(routed(1, before));
+    disk.failOn({ operation: 'write', nth: 1 });
+    await file.save(routed(2, ['10.0.0.1']));
+    expect((await file.load())?.version).toBe(kept);
   });
 });
