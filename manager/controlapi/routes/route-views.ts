@@ -13,6 +13,7 @@ import { tlsLabelValue } from '../../specs/route-labels.ts';
 import { routeOwner, routeSettingsOf } from '../../specs/routes.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { dormantLabelWarning } from '../services/labels.ts';
 
 export function routeSummary(
   view: StoreView,
@@ -46,6 +47,7 @@ export function routeSummary(
     Problems: [
       ...taken,
       ...(isIdle ? ['no healthy task: requests get 503'] : []),
+      ...(route.guards ? [] : guardLabelsOf(row.current.spec.labels).map(dormantLabelWarning)),
       ...guardProblems(view, route),
       ...certificateProblems(Certificates),
     ],

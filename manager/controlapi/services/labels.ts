@@ -49,9 +49,12 @@ export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   if (spec.route !== undefined && spec.route.guards === undefined)
     names.push(...guardLabelsOf(spec.labels));
   return [...names, ...rollout, ...(isRouteDormant ? [RouteLabel.host] : [])].map(
-    (name) =>
-      `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`,
+    dormantLabelWarning,
   );
+}
+
+export function dormantLabelWarning(name: string): string {
+  return `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`;
 }
 
 /**

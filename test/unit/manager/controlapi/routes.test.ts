@@ -340,6 +340,15 @@ describe('guards', () => {
     await expect(start(3).configure({ proxyProtocolFrom: ['lb'] })).rejects.toThrow('sender "lb"');
   });
 
+  test('are a problem of the route if an older release stored them', async () => {
+    const { api, fixture } = start(3);
+    const route = specs.newHttpRoute({ hosts: ['shop.test'], port: 80 });
+    fixture.service('shop', { spec: guarded({ allow: '10.0.0.1' }, { route }) });
+    expect((await api.routes.list(context))[0].Problems).toContainEqual(
+      expect.stringContaining('label shoal.http.allow was stored by an older version'),
+    );
+  });
+
   test('claim the hosts that redirect', async () => {
     const { create } = start(3);
     await create(guarded({ 'redirect-from': 'old.test' }));
