@@ -26,7 +26,8 @@ async function build(name: string, version = packageVersion()): Promise<string> 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'shoal-packages-'));
   const files = `build/shoal.1 cli/shoal package.json LICENSE runtime/node runtime/LICENSE docs/README.md
-    deploy/systemd/shoal.service deploy/systemd/shoal.default deploy/examples/a/compose.yaml deploy/examples/a/.env`;
+    deploy/systemd/shoal.service deploy/systemd/shoal.default deploy/systemd/shoal.sysctl
+    deploy/examples/a/compose.yaml deploy/examples/a/.env`;
   for (const file of files.split(/\s+/)) {
     await mkdir(dirname(join(directory, 'npm', file)), { recursive: true });
     await writeFile(join(directory, 'npm', file), `${file}\n`);

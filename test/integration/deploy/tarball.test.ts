@@ -39,6 +39,7 @@ test('the tarball holds the built programs, which load without any other package
     'build/manager/consensus/thread/main.js',
     'build/node/daemon/main.js',
     'build/shoal.1',
+    'build/worker/proxy/process/http/password-thread/main.js',
     'build/worker/proxy/process/main.js',
     'cli/shoal',
     'deploy/examples/visits/compose.yaml',
