@@ -146,5 +146,5 @@ function completeSpec(
   const pinned = withPushedImage(view, withBehaviours(view, shipping, current));
   const routed = withRoute(view, withHostOptions(pinned, current), current);
   const scaled = withScaling(view, withVolumeSettings(view, routed, row), current);
-  return withRollout(view, scaled, current);
+  return withRollout(view, scaled, row);
 }

@@ -7,6 +7,7 @@ import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 import { promoted } from '../../orchestrator/update/canary.ts';
 import { openCanary } from '../../specs/open-canary.ts';
 import { parseRolloutLabels } from '../../specs/rollout-labels.ts';
+import { isSameVersion } from '../../specs/same-container.ts';
 import { putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -17,13 +18,11 @@ import { checkLabelLevel } from '../validate/labels.ts';
  * Sets a spec's rollout settings from its `shoal.update.*` labels. Labels that an older release stored stay without effect until one changes.
  *
  * @param spec has its route and its volume settings
- * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
+ * @throws ShoalError `invalidSpec {field}`, `levelTooLow`, `failedPrecondition`
  */
-export function withRollout(
-  view: StoreView,
-  spec: ServiceSpec,
-  current?: ServiceSpec,
-): ServiceSpec {
+export function withRollout(view: StoreView, spec: ServiceSpec, row?: ServiceRow): ServiceSpec {
+  if (row !== undefined) checkOpenCanary(row, spec);
+  const current = row?.current.spec;
   const names = Object.values(RolloutLabel);
   const isSame = names.every((name) => spec.labels.get(name) === current?.labels.get(name));
   const rollout = isSame ? current?.rollout : parseRolloutLabels(spec.labels);
@@ -38,6 +37,15 @@ export function withRollout(
       `label ${name} cannot be used with ${obstacle}, because the canary runs beside an old task`,
     );
   return { ...spec, rollout };
+}
+
+/** A spec that needs no new tasks leaves the canary running beside its old task, whatever the labels now say. */
+function checkOpenCanary({ current, lifecycle }: ServiceRow, spec: ServiceSpec): void {
+  if (openCanary(lifecycle) !== undefined && isExclusive(spec) && isSameVersion(current.spec, spec))
+    throw new ShoalError(
+      'failedPrecondition',
+      `service ${spec.name} cannot have an exclusive volume while its canary runs beside an old task: first promote it or roll back`,
+    );
 }
 
 function obstacleToCanary(spec: ServiceSpec): string | undefined {

@@ -62,9 +62,10 @@ function isOutdated({ job, current }: ServiceRow, { spec }: SpecRevisionRow): bo
   return job === undefined && !isSameVersion(spec, current.spec);
 }
 
-/** True while the update is paused or waits for its canary. */
-function isStopped({ lifecycle }: ServiceRow): boolean {
-  return lifecycle?.updateState === UpdateState.paused || openCanary(lifecycle) !== undefined;
+/** True while the update is paused or waits for its canary, also before the update decider has written its first status. */
+function isStopped({ lifecycle, current }: ServiceRow): boolean {
+  if (lifecycle === undefined) return (current.spec.rollout?.canaryShare ?? 0) > 0;
+  return lifecycle.updateState === UpdateState.paused || openCanary(lifecycle) !== undefined;
 }
 
 /** The store's cluster time may lag. A task then keeps its spec a little longer, and the update replaces it. */

@@ -1,5 +1,8 @@
 // Updates and releases that are judged by their traffic, and canaries, with the real API, deciders, traffic table and balancing.
+import { clusterSamples } from '../../../../manager/metrics/cluster-samples.ts';
 import { conditionOf } from '../../../../manager/releases/condition.ts';
+import { withReplicas } from '../../../../manager/store/replicas.ts';
+import { volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { endpointSetOf } from '../../../../manager/dispatcher/endpoint-set.ts';
@@ -378,6 +381,48 @@ describe('a canary', () => {
     rig.end();
     expect(rig.running()).toEqual(Array(3).fill('web web:v3-e0'));
     await expect(rig.api.promoteService(context, 'shop_web')).rejects.toThrow('has no canary');
+  });
+
+  test('stays alone when its own update adds replicas', async () => {
+    const rig = await Rig.start(2, canary('5%:manual'));
+    await rig.change((spec) => ({
+      ...withReplicas(spec, 4),
+      task: { ...spec.task, container: { ...spec.task.container, image: 'web:e100' } },
+    }));
+    expect(rig.running()).toEqual([...Array(4).fill('web web:e0'), 'web web:e100']);
+    rig.end();
+    expect(rig.running()).toEqual(Array(4).fill('web web:e0'));
+  });
+
+  test('keeps its volume from becoming exclusive while it runs beside an old task', async () => {
+    const rig = await Rig.start(1, { ...canary('5%:manual'), 'shoal.volumes': 'shared' });
+    const { task } = volumeSpec('web', { image: 'web:e0' });
+    await rig.change((spec) => ({ ...spec, task }));
+    await rig.api.promoteService(context, 'shop_web');
+    rig.end();
+    await rig.roll('web:v2-e0');
+    expect(rig.running()).toEqual(['web web:e0', 'web web:v2-e0']);
+    const toExclusive = (spec) => {
+      const labels = new Map(spec.labels).set('shoal.volumes', 'exclusive');
+      labels.delete('shoal.update.canary');
+      return { ...spec, labels };
+    };
+    await expect(rig.change(toExclusive)).rejects.toThrow('first promote it or roll back');
+    await rig.api.promoteService(context, 'shop_web');
+    await rig.change(toExclusive);
+    expect(rig.running()).toEqual(['web web:v2-e0']);
+  });
+
+  test('is in the metrics with its share, and then with its requests', async () => {
+    const rig = await Rig.start(2, canary('5%:2m'));
+    const samples = () =>
+      [...clusterSamples(rig.view)]
+        .filter(({ spec }) => /canary|update_requests/.test(spec.name))
+        .map(({ spec, labels, value }) => [labels.outcome ?? spec.name, value]);
+    await rig.roll('web:e100');
+    expect(samples()).toEqual([['shoal_service_canary_ratio', 0.05]]);
+    rig.end();
+    expect(samples()).toEqual(Object.entries(rig.seen));
   });
 
   test('that waits for the user is not promoted by the loss of the old tasks', async () => {
