@@ -1,4 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { ScaleLabel } from '../../../common/pure/labels.ts';
 import { newVolumeSettings, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { homeName } from '../../homes/copies.ts';
 import {
@@ -72,7 +73,9 @@ function decidesDefault(spec: ServiceSpec, current: ServiceSpec | undefined): bo
 function defaultPolicyOf(spec: ServiceSpec): VolumePolicy {
   const mode = spec.mode?.mode;
   if (mode?.kind === 'global' || mode?.kind === 'globalJob') return VolumePolicy.volumesPerNode;
-  const isSeveral = mode?.kind === 'replicated' && mode.value.replicas > 1;
+  // The count of an autoscaled service is that of the moment, so it does not show that its data may be split.
+  const isSeveral =
+    mode?.kind === 'replicated' && mode.value.replicas > 1 && !spec.labels.has(ScaleLabel.max);
   return isSeveral && !localMountsOf(spec).some(({ isOfSlot }) => isOfSlot)
     ? VolumePolicy.volumesPerNode
     : VolumePolicy.volumesExclusive;

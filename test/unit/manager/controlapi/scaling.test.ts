@@ -1,4 +1,6 @@
 // The `shoal.scale.*` labels in the control API, and what updates and deploys do to the autoscaler's count.
+import { isExclusive } from '../../../../manager/homes/mounts.ts';
+import { clusterSamples } from '../../../../manager/metrics/cluster-samples.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';
@@ -65,6 +67,17 @@ describe('labels', () => {
     rig.create('one', { labels: labelsOf({ ...byCpu, max: '1' }) });
   });
 
+  test('make a first volume exclusive, whatever the count is at that moment', () => {
+    const rig = new HomesRig();
+    rig.create('web', options(byCpu));
+    scaleTo(rig, rig.serviceNamed('web'), 6);
+    expect(() => rig.change('web', { labels: labelsOf(byCpu), replicas: 6 })).toThrow(
+      'is exclusive: set the label shoal.volumes',
+    );
+    rig.create('one', { labels: labelsOf({ ...byCpu, max: '1' }), replicas: 2 });
+    expect(isExclusive(rig.serviceNamed('one').current.spec)).toBe(true);
+  });
+
   test('need the cluster level', () => {
     const { view, fixture } = new DeciderRig();
     const value = newCluster({
@@ -104,6 +117,18 @@ describe('the count', () => {
     expect(replicasOf(row())).toBe(6);
     rig.change('web', options({}, { replicas: 3 }));
     expect(replicasOf(row())).toBe(3);
+  });
+
+  test('is in the metrics with its bounds', () => {
+    const rig = new HomesRig();
+    rig.create('web', options(byCpu));
+    scaleTo(rig, rig.serviceNamed('web'), 6);
+    const values = [...clusterSamples(rig.view)].map(({ spec, value }) => [spec.name, value]);
+    expect(Object.fromEntries(values)).toMatchObject({
+      shoal_service_replicas_desired: 6,
+      shoal_service_replicas_min: 1,
+      shoal_service_replicas_max: 9,
+    });
   });
 
   test('survives a snapshot', () => {
