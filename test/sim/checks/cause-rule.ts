@@ -2,6 +2,7 @@ import { equalBytes } from '../../../common/pure/bytes.ts';
 import { nodeMatcher } from '../../../manager/specs/constraint.ts';
 import type { StoreEvent } from '../../../manager/store/events.ts';
 import { isActiveRun } from '../../../manager/store/job.ts';
+import { replicasOf } from '../../../manager/store/replicas.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
 import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
@@ -88,11 +89,10 @@ function mayStay(task: TaskRow, node: NodeRow | undefined): boolean {
  * True if a replicated service has more slots than replicas. A slot whose task has ended
  * permanently still counts.
  */
-function hasSurplus({ current }: ServiceRow, tasks: readonly TaskRow[]): boolean {
-  const mode = current.spec.mode?.mode;
+function hasSurplus(service: ServiceRow, tasks: readonly TaskRow[]): boolean {
   const kept = tasks.filter(({ desiredState }) => desiredState < TaskState.remove);
   const slots = new Set(kept.map(({ slot }) => slot));
-  return mode?.kind === 'replicated' && slots.size > mode.value.replicas;
+  return slots.size > (replicasOf(service) ?? Infinity);
 }
 
 /** True if two specs run the same task. Replicas, labels and update settings do not matter. */

@@ -5,6 +5,7 @@ import { isRebalancing } from '../../../manager/orchestrator/rebalance/movable.t
 import { isInProgress } from '../../../manager/orchestrator/slot/update-state.ts';
 import { isPaused } from '../../../manager/orchestrator/update/update-status.ts';
 import { nodeMatcher } from '../../../manager/specs/constraint.ts';
+import { replicasOf } from '../../../manager/store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../../manager/store/rows.ts';
 import { isPlaced, isTerminal, taskError } from '../../../manager/store/task-state.ts';
 import type { StoreView } from '../../../manager/store/view.ts';
@@ -147,7 +148,7 @@ function unsettledSlots(view: StoreView, service: ServiceRow): string[] {
     return [`L2: slot ${early[0]} of ${name} ended though its policy asks for another task`];
   }
   if (mode?.mode?.kind === 'global') return unsettledNodesOf(view, service, slots);
-  const replicas = mode?.mode?.kind === 'replicated' ? mode.mode.value.replicas : 0;
+  const replicas = replicasOf(service) ?? 0;
   if (held.length === replicas) return [];
   return [`L2: ${name} has ${held.length} of ${replicas} slots`];
 }

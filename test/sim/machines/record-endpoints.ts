@@ -10,8 +10,8 @@ export function recordEndpoints(
 ): PublishedPorts {
   let newest = 0;
   return {
-    apply: async (version, sets, signal) => {
-      const answer = await ports.apply(version, sets, signal);
+    apply: async (version, sets, signal, http) => {
+      const answer = await ports.apply(version, sets, signal, http);
       if (version >= newest) {
         newest = version;
         const endpoints = sets.flatMap((set) => set.endpoints);
