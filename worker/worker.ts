@@ -68,6 +68,7 @@ const capabilities = [
   Capability.compose,
   Capability.traffic,
   Capability.routeGuards,
+  Capability.heldRequests,
 ];
 
 export interface WorkerParts extends VolumePorts {

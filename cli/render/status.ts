@@ -87,7 +87,7 @@ function renderServices({ services, nodes, tasks }: StatusView): string {
     sortServices(services).map((service) => [
       service.name,
       service.mode,
-      replicasText(service),
+      service.isAsleep ? 'asleep' : replicasText(service),
       imageText(service, running.get(service.id) ?? []),
       portsText(service.ports),
     ]),

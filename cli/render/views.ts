@@ -21,6 +21,8 @@ export interface ServiceView {
   readonly image: string;
   /** The spec's replica count; `undefined` for a mode that has none. */
   readonly replicas: number | undefined;
+  /** True while the service is scaled to zero until a request comes. */
+  readonly isAsleep?: true;
   /** Maximum number of tasks per node; 0 means unlimited. */
   readonly maxPerNode: number;
   readonly ports: readonly PortView[];
@@ -112,6 +114,7 @@ export function readService(value: Json): ServiceView {
     mode,
     image: textAt(template, 'ContainerSpec', 'Image'),
     replicas: readReplicas(value, mode),
+    ...(at(value, 'Autoscaling', 'Asleep') === true && { isAsleep: true }),
     maxPerNode: numberAt(template, 'Placement', 'MaxReplicas') ?? 0,
     ports: listAt(value, 'Endpoint', 'Ports').map(readPort),
     status: readServiceStatus(value),

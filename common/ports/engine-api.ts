@@ -42,6 +42,8 @@ export interface EngineApi {
    * once). Resolves when it has exited. Succeeds if it is not running.
    */
   stopContainer(container: string, graceSeconds: number, signal: AbortSignal): Promise<void>;
+  /** Runs the container's health check once, beside the engine's own checks. Returns undefined if it has none, or it takes over about 2 s. */
+  runHealthCheck(container: string, signal: AbortSignal): Promise<boolean | undefined>;
   /** Sends `signalName` (`SIGKILL`, ...); `conflict` when the container does not run. */
   killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void>;
   removeContainer(

@@ -49,6 +49,8 @@ export const Capability = {
   traffic: 'traffic',
   /** The node enforces the guards of HTTP routes and reads the PROXY protocol. No task needs it: any other node answers 503 for a guarded route. */
   routeGuards: 'route-guards',
+  /** The node holds the requests for a sleeping service. No service sleeps while a node that serves routes lacks it. */
+  heldRequests: 'held-requests',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

@@ -92,7 +92,11 @@ const groups = {
     feature: 'autoscaling',
     hasParser: true,
     labels: {
-      min: { name: 'shoal.scale.min', values: 'a number of replicas, at least 1', default: '1' },
+      min: {
+        name: 'shoal.scale.min',
+        values: 'a number of replicas, or 0 to sleep when idle',
+        default: '1',
+      },
       max: { name: 'shoal.scale.max', values: 'a number of replicas, at least 1' },
       requests: { name: 'shoal.scale.requests', values: 'a number of requests in flight, above 0' },
       rate: { name: 'shoal.scale.rate', values: 'a number of requests per second, above 0' },
@@ -102,6 +106,7 @@ const groups = {
         values: 'a duration from 1s to 24h',
         default: '60s',
       },
+      idle: { name: 'shoal.scale.idle', values: 'a duration from 1s to 24h', default: '15m' },
     },
   },
   rollouts: {

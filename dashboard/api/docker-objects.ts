@@ -43,6 +43,7 @@ export interface Autoscaling {
   readonly Rate?: number;
   readonly CPUPercent?: number;
   readonly DownAfterSeconds: number;
+  readonly IdleSeconds?: number;
   readonly Reason?: string;
 }
 

@@ -56,6 +56,7 @@ export function serviceHealth(service: ShownService): Health {
   if (isJob(service)) return runs[LastRun ?? ''] ?? { tone: 'idle', label: 'Scheduled' };
   const rollout = rolloutHealth(service);
   if (rollout !== undefined) return rollout;
+  if (service.IsAsleep === true) return { tone: 'good', label: 'Asleep' };
   if (Running < Desired) return { tone: 'busy', label: 'Starting' };
   if (Running > Desired) return { tone: 'busy', label: 'Stopping' };
   return Desired === 0 ? { tone: 'idle', label: 'Stopped' } : { tone: 'good', label: 'Healthy' };

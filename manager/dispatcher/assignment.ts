@@ -46,6 +46,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     reportsImageVolumes: isDeployed,
     rotatesLogs: rotation === 'all' || (isDeployed && rotation !== 'none'),
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
+    checksEarly: spec.scaling?.min === 0,
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],
     operatorVolumes: spec.operatorVolumes,

@@ -37,6 +37,7 @@ export function endpointSetOf(
     addressedPorts: ports.filter(({ addresses }) => addresses.length > 0),
     route,
     endpoints: ingress === undefined ? [] : endpointsOf(view, service, ingress),
+    holdsRequests: service.current.spec.scaling?.min === 0,
     balancing: balancingOf(service.current.spec.labels),
   });
   return withCanary(set, service);

@@ -22,7 +22,7 @@ import {
   tasksMounting,
   volumeRow,
 } from '../homes/users.ts';
-import { replicasOf } from '../store/replicas.ts';
+import { isAsleep, replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isLive, isPlaced, isUnplaced, taskError } from '../store/task-state.ts';
@@ -138,7 +138,7 @@ function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
 /** A single replica that fails over onto another copy, although no label asked for that. */
 function unprotected(view: StoreView, service: ServiceRow): readonly VolumeProblem[] {
   const { spec } = service.current;
-  if (replicasOf(service) !== 1) return [];
+  if (replicasOf(service) !== 1 && !isAsleep(service)) return [];
   if (labelledPolicy(spec) !== undefined || policyOf(spec) !== VolumePolicy.volumesPerNode)
     return [];
   const use = slotUsesOf(view, service)[0]?.uses.find(({ isReadOnly }) => !isReadOnly);

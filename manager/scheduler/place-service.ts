@@ -158,7 +158,18 @@ class PlacedOn implements Nodes {
   inOrder(specVersion: number): Iterable<NodeScore> {
     const { service, index, clusterMs } = this.#scope;
     const failing = index.failures.nodesOf({ id: service.id, specVersion }, clusterMs);
-    return avoidedLast(this.#byLoad(), failing);
+    return avoidedLast(this.#lastNodeFirst(), failing);
+  }
+
+  /** Ranks the node that ran a sleeping service as the emptiest, until it has a task of the service again. */
+  *#lastNodeFirst(): Generator<NodeScore, undefined> {
+    const { service } = this.#scope;
+    const nodeId = service.current.spec.scaling?.min === 0 ? service.scale?.lastNodeId : undefined;
+    const last = nodeId ? this.scoreOf(nodeId) : undefined;
+    if (last?.serviceTasks !== 0) return yield* this.#byLoad();
+    yield { ...last, totalTasks: -1 };
+    for (const score of this.#byLoad()) if (score.row.id !== nodeId) yield score;
+    return undefined;
   }
 
   /** Yields nodes in the index's order, re-sorting those that received tasks in this decision. */

@@ -5,8 +5,8 @@ import { newScaleSettings, type ScaleSettings } from '../../proto/gen/specs.ts';
 
 type Labels = ReadonlyMap<string, string>;
 
-const downAfterMsMin = 1_000;
-const downAfterMsMax = 24 * 3_600_000;
+const durationMsMin = 1_000;
+const durationMsMax = 24 * 3_600_000;
 
 /**
  * Parses a service's `shoal.scale.*` labels. Returns undefined without any. The control API stores the result as `ServiceSpec.scaling`,
@@ -17,26 +17,30 @@ const downAfterMsMax = 24 * 3_600_000;
 export function parseScaleLabels(labels: Labels): ScaleSettings | undefined {
   const given = Object.values(ScaleLabel).find((name) => labels.has(name));
   if (given === undefined) return undefined;
-  const { min, max, requests, rate, cpu } = ScaleLabel;
+  const { min, max, requests, rate, cpu, downAfter, idle } = ScaleLabel;
   if (!labels.has(max)) throw labelError(`label ${given} needs ${max}, the most replicas to run`);
+  const least = count(labels, min, 0);
   const settings = newScaleSettings({
-    min: count(labels, min),
-    max: count(labels, max),
+    min: least,
+    max: count(labels, max, 1),
     requests: target(labels, requests, ''),
     rate: target(labels, rate, '/s'),
     cpu: target(labels, cpu, '%'),
-    downAfterMs: downAfterMs(labels),
+    downAfterMs: durationOf(labels, downAfter),
+    idleMs: least === 0 ? durationOf(labels, idle) : 0,
   });
   if (settings.min > settings.max)
     throw labelError(`label ${min}=${settings.min} is above ${max}=${settings.max}`);
-  if (![requests, rate, cpu].some((name) => labels.has(name)))
+  if (labels.has(idle)) durationOf(labels, idle);
+  const onlySleeps = least === 0 && settings.max === 1;
+  if (!onlySleeps && ![requests, rate, cpu].some((name) => labels.has(name)))
     throw labelError(`label ${max} needs a target per replica: ${requests}, ${rate} or ${cpu}`);
   return settings;
 }
 
-function count(labels: Labels, name: string): number {
+function count(labels: Labels, name: string, least: number): number {
   const word = labelWord(labels, name) ?? '';
-  if (!/^\d+$/.test(word) || Number(word) < 1) refuse(labels, name);
+  if (!/^\d+$/.test(word) || Number(word) < least) refuse(labels, name);
   if (Number(word) > limits.serviceReplicas)
     refuse(labels, name, `must be at most ${limits.serviceReplicas}`);
   return Number(word);
@@ -53,10 +57,9 @@ function target(labels: Labels, name: string, unit: string): number {
   return Number(digits);
 }
 
-function downAfterMs(labels: Labels): number {
-  const durationMs = (parseDuration(labelWord(labels, ScaleLabel.downAfter) ?? '') ?? 0) / 1e6;
-  if (durationMs < downAfterMsMin || durationMs > downAfterMsMax)
-    refuse(labels, ScaleLabel.downAfter);
+function durationOf(labels: Labels, name: string): number {
+  const durationMs = (parseDuration(labelWord(labels, name) ?? '') ?? 0) / 1e6;
+  if (durationMs < durationMsMin || durationMs > durationMsMax) refuse(labels, name);
   return Math.round(durationMs);
 }
 

@@ -11,8 +11,14 @@ export function replicasUnder(spec: ServiceSpec, row: ServiceRow | undefined): n
   const mode = spec.mode?.mode;
   if (mode?.kind !== 'replicated') return undefined;
   if (spec.scaling === undefined) return mode.value.replicas;
+  if (spec === row?.current.spec && isAsleep(row)) return 0;
   const { min, max } = spec.scaling;
-  return Math.min(max, Math.max(min, row?.scale?.replicas ?? mode.value.replicas));
+  return Math.min(max, Math.max(1, min, row?.scale?.replicas ?? mode.value.replicas));
+}
+
+/** True while a service is scaled to zero for lack of requests. A new spec wakes it, so that a deploy sees the new version start. */
+export function isAsleep({ current, scale }: ServiceRow): boolean {
+  return scale?.replicas === 0 && scale.sleptVersion === current.version;
 }
 
 export function replicasOf(row: ServiceRow): number | undefined {

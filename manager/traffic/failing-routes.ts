@@ -23,6 +23,8 @@ export interface FailingRoute {
   readonly forMs: number;
   readonly windowMs: number;
   readonly figures: TrafficFigures;
+  /** True when the errors are requests that waited in vain for a service that scales to zero. */
+  readonly isUnready?: true;
 }
 
 interface Verdict {
@@ -49,12 +51,23 @@ export class FailingRoutes {
 
   list(view: StoreView, nowMs: number): FailingRoute[] {
     this.prune(view);
-    return [...this.#verdicts.keys()].flatMap((id) => this.#judge(view, id, nowMs) ?? []);
+    return [...this.#verdicts.keys()].flatMap(
+      (id) => this.#judge(view, id, nowMs) ?? this.#unready(view, id, nowMs) ?? [],
+    );
   }
 
   prune(view: StoreView): void {
     for (const id of this.#verdicts.keys())
       if (view.service(id)?.current.spec.route === undefined) this.#verdicts.delete(id);
+  }
+
+  #unready(view: StoreView, serviceId: ServiceId, nowMs: number): FailingRoute | undefined {
+    if (view.service(serviceId)?.current.spec.scaling?.min !== 0) return undefined;
+    const windowMs = trafficWindowMsMax;
+    const { byVersion } = this.#traffic.read(view, { serviceId, nowMs, windowMs });
+    const figures = byVersion.get(noTaskVersion);
+    if (figures === undefined || figures.errors === 0) return undefined;
+    return { serviceId, forMs: 0, windowMs, figures, isUnready: true };
   }
 
   #judge(view: StoreView, serviceId: ServiceId, nowMs: number): FailingRoute | undefined {

@@ -979,6 +979,8 @@ export interface Assignment {
   readonly volumesToSeed: readonly string[];
   /** The node limits the size of the container's log, unless the spec or the engine has a log setting. */
   readonly rotatesLogs: boolean;
+  /** Requests may be waiting for the task, so the node runs its health check at once instead of after the first interval. */
+  readonly checksEarly: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1006,6 +1008,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     reportsImageVolumes: fields.reportsImageVolumes ?? false,
     volumesToSeed: fields.volumesToSeed ?? noItems,
     rotatesLogs: fields.rotatesLogs ?? false,
+    checksEarly: fields.checksEarly ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1071,10 +1074,11 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   if (value.reportsImageVolumes) writer.bool(184, value.reportsImageVolumes);
   for (const item of value.volumesToSeed) writer.string(242, item);
   if (value.rotatesLogs) writer.bool(384, value.rotatesLogs);
+  if (value.checksEarly) writer.bool(800, value.checksEarly);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1098,6 +1102,7 @@ export function readAssignment(reader: Reader): Assignment {
     reportsImageVolumes: false,
     volumesToSeed: noItems,
     rotatesLogs: false,
+    checksEarly: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1183,6 +1188,9 @@ export function readAssignment(reader: Reader): Assignment {
         break;
       case 384:
         value.rotatesLogs = reader.bool('rotatesLogs');
+        break;
+      case 800:
+        value.checksEarly = reader.bool('checksEarly');
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
@@ -1897,6 +1905,8 @@ export interface EndpointSet {
   readonly addressedPorts: readonly PortConfig[];
   /** The share of the route's requests for the endpoints with a `canary_port`, together. */
   readonly canaryShare: number;
+  /** The service scales to zero, so its route's requests wait for a task. */
+  readonly holdsRequests: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1915,6 +1925,7 @@ export function newEndpointSet(fields: Partial<EndpointSet> = {}): EndpointSet {
     route: fields.route,
     addressedPorts: fields.addressedPorts ?? noItems,
     canaryShare: fields.canaryShare ?? 0,
+    holdsRequests: fields.holdsRequests ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1971,10 +1982,11 @@ export function writeEndpointSet(writer: Writer, value: EndpointSet): void {
     writer.finish(mark);
   }
   if (!Object.is(value.canaryShare, 0)) writer.double(721, value.canaryShare);
+  if (value.holdsRequests) writer.bool(800, value.holdsRequests);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 90];
+const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 90, 100];
 
 export function readEndpointSet(reader: Reader): EndpointSet {
   const value: Draft<EndpointSet> = {
@@ -1989,6 +2001,7 @@ export function readEndpointSet(reader: Reader): EndpointSet {
     route: undefined,
     addressedPorts: noItems,
     canaryShare: 0,
+    holdsRequests: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2047,6 +2060,9 @@ export function readEndpointSet(reader: Reader): EndpointSet {
       }
       case 721:
         value.canaryShare = reader.double('canaryShare');
+        break;
+      case 800:
+        value.holdsRequests = reader.bool('holdsRequests');
         break;
       default:
         unknown = reader.skip(tag, endpointSetFields, unknown);

@@ -1116,6 +1116,8 @@ export interface ProxyRoute {
   readonly guards: RouteGuards | undefined;
   /** The share of the requests for the backends with a `canary_port`, together. */
   readonly canaryShare: number;
+  /** When true, a request that no task takes waits for one instead of failing. */
+  readonly holdsRequests: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1134,6 +1136,7 @@ export function newProxyRoute(fields: Partial<ProxyRoute> = {}): ProxyRoute {
     backends: fields.backends ?? noItems,
     guards: fields.guards,
     canaryShare: fields.canaryShare ?? 0,
+    holdsRequests: fields.holdsRequests ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1170,10 +1173,11 @@ export function writeProxyRoute(writer: Writer, value: ProxyRoute): void {
     writer.finish(mark);
   }
   if (!Object.is(value.canaryShare, 0)) writer.double(721, value.canaryShare);
+  if (value.holdsRequests) writer.bool(800, value.holdsRequests);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85, 90];
+const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85, 90, 100];
 
 export function readProxyRoute(reader: Reader): ProxyRoute {
   const value: Draft<ProxyRoute> = {
@@ -1188,6 +1192,7 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
     backends: noItems,
     guards: undefined,
     canaryShare: 0,
+    holdsRequests: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1231,6 +1236,9 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
       }
       case 721:
         value.canaryShare = reader.double('canaryShare');
+        break;
+      case 800:
+        value.holdsRequests = reader.bool('holdsRequests');
         break;
       default:
         unknown = reader.skip(tag, proxyRouteFields, unknown);

@@ -5002,6 +5002,10 @@ export interface ServiceScale {
   /** Cluster time since which the load asks for more than the maximum, and the figure that did; otherwise 0 and empty. */
   readonly limitedSinceMs: number;
   readonly limitedBy: string;
+  /** With 0 replicas, the version of the spec that fell asleep. A newer one wakes the service. */
+  readonly sleptVersion: number;
+  /** The node that ran the service when it last fell asleep, and so has its image. */
+  readonly lastNodeId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5014,6 +5018,8 @@ export function newServiceScale(fields: Partial<ServiceScale> = {}): ServiceScal
     reason: fields.reason ?? '',
     limitedSinceMs: fields.limitedSinceMs ?? 0,
     limitedBy: fields.limitedBy ?? '',
+    sleptVersion: fields.sleptVersion ?? 0,
+    lastNodeId: fields.lastNodeId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5036,10 +5042,12 @@ export function writeServiceScale(writer: Writer, value: ServiceScale): void {
   if (value.reason !== '') writer.string(26, value.reason);
   if (value.limitedSinceMs !== 0) writer.uint64(32, value.limitedSinceMs, 'ServiceScale.limitedSinceMs');
   if (value.limitedBy !== '') writer.string(42, value.limitedBy);
+  if (value.sleptVersion !== 0) writer.uint64(800, value.sleptVersion, 'ServiceScale.sleptVersion');
+  if (value.lastNodeId !== '') writer.string(810, value.lastNodeId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceScaleFields: readonly number[] = [1, 2, 3, 4, 5];
+const serviceScaleFields: readonly number[] = [1, 2, 3, 4, 5, 100, 101];
 
 export function readServiceScale(reader: Reader): ServiceScale {
   const value: Draft<ServiceScale> = {
@@ -5048,6 +5056,8 @@ export function readServiceScale(reader: Reader): ServiceScale {
     reason: '',
     limitedSinceMs: 0,
     limitedBy: '',
+    sleptVersion: 0,
+    lastNodeId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5067,6 +5077,12 @@ export function readServiceScale(reader: Reader): ServiceScale {
         break;
       case 42:
         value.limitedBy = reader.string('limitedBy');
+        break;
+      case 800:
+        value.sleptVersion = reader.uint64('sleptVersion');
+        break;
+      case 810:
+        value.lastNodeId = reader.string('lastNodeId');
         break;
       default:
         unknown = reader.skip(tag, serviceScaleFields, unknown);

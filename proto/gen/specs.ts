@@ -1358,6 +1358,8 @@ export interface ScaleSettings {
   readonly rate: number;
   readonly cpu: number;
   readonly downAfterMs: number;
+  /** With a `min` of 0, the time without requests after which the service stops. */
+  readonly idleMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1371,6 +1373,7 @@ export function newScaleSettings(fields: Partial<ScaleSettings> = {}): ScaleSett
     rate: fields.rate ?? 0,
     cpu: fields.cpu ?? 0,
     downAfterMs: fields.downAfterMs ?? 0,
+    idleMs: fields.idleMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1394,10 +1397,11 @@ export function writeScaleSettings(writer: Writer, value: ScaleSettings): void {
   if (!Object.is(value.rate, 0)) writer.double(33, value.rate);
   if (!Object.is(value.cpu, 0)) writer.double(41, value.cpu);
   if (value.downAfterMs !== 0) writer.uint64(48, value.downAfterMs, 'ScaleSettings.downAfterMs');
+  if (value.idleMs !== 0) writer.uint64(800, value.idleMs, 'ScaleSettings.idleMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const scaleSettingsFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const scaleSettingsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 100];
 
 export function readScaleSettings(reader: Reader): ScaleSettings {
   const value: Draft<ScaleSettings> = {
@@ -1407,6 +1411,7 @@ export function readScaleSettings(reader: Reader): ScaleSettings {
     rate: 0,
     cpu: 0,
     downAfterMs: 0,
+    idleMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1429,6 +1434,9 @@ export function readScaleSettings(reader: Reader): ScaleSettings {
         break;
       case 48:
         value.downAfterMs = reader.uint64('downAfterMs');
+        break;
+      case 800:
+        value.idleMs = reader.uint64('idleMs');
         break;
       default:
         unknown = reader.skip(tag, scaleSettingsFields, unknown);

@@ -52,6 +52,8 @@ export interface ServiceSummary {
   readonly Update?: { readonly State: string; readonly Message: string } | undefined;
   /** True while the update waits for its canary to be promoted. */
   readonly HasCanary?: boolean | undefined;
+  /** True while the service is scaled to zero until a request comes. */
+  readonly IsAsleep?: boolean | undefined;
   /** The state of a job's newest run. */
   readonly LastRun?: 'active' | 'complete' | 'failed' | 'replaced' | undefined;
   /** While tasks are missing or a job has failed: the newest error in a slot without a running task. */

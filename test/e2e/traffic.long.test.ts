@@ -4,6 +4,7 @@ import { describe } from 'vitest';
 import { autoscaleSteps } from './traffic/autoscale-steps.ts';
 import { trafficCluster } from './traffic/cluster.ts';
 import { rolloutSteps } from './traffic/rollout-steps.ts';
+import { sleepSteps } from './traffic/sleep-steps.ts';
 
 const cluster = trafficCluster();
 
@@ -12,4 +13,7 @@ describe('autoscaling', { timeout: 240_000 }, () => {
 });
 describe('rollouts', { timeout: 240_000 }, () => {
   rolloutSteps(cluster);
+});
+describe('scale to zero', { timeout: 240_000 }, () => {
+  sleepSteps(cluster);
 });

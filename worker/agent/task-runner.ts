@@ -12,6 +12,7 @@ import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
 import { ConnectionDrain, type DrainProbes } from './connection-drain.ts';
+import { EarlyChecks } from './early-checks.ts';
 import { HealthNotes } from './health-notes.ts';
 import { stepTask } from '../task/step.ts';
 import type { ActionFailure, StateChange } from '../task/step.ts';
@@ -79,6 +80,7 @@ export class TaskRunner {
   readonly #drain: ConnectionDrain;
   readonly #stopRetry: StopRetry;
   readonly #notes: HealthNotes;
+  readonly #earlyChecks = new EarlyChecks();
   /** The engine's last error message, so that a repeated error is logged only once. */
   #trouble = '';
   /** What the executor has noticed while it prepared the task. It follows every message until the task ends. */
@@ -185,7 +187,7 @@ export class TaskRunner {
   }
 
   async #step(signal: AbortSignal): Promise<void> {
-    const container = await this.#inspect(signal);
+    const container = this.#earlyChecks.apply(await this.#inspect(signal));
     if (this.#isRemoved) return;
     this.#notes.observe(this.#status, container);
     const step = stepTask({
@@ -435,7 +437,12 @@ export class TaskRunner {
   async #watchChecks(signal: AbortSignal): Promise<void> {
     const message = this.#notes.update(this.#status, this.#parts.clock.nowMs());
     if (message !== undefined) this.#setStatus({ ...this.#status, message });
-    await this.#lookAgainSoon(signal, checkPollMs);
+    const { checksEarly, taskId } = this.#assignment;
+    const pauseMs = checksEarly
+      ? await this.#earlyChecks.run(this.#parts.executor, taskId, signal)
+      : undefined;
+    if (pauseMs === 0) this.kick();
+    else await this.#lookAgainSoon(signal, pauseMs ?? checkPollMs);
   }
 
   async #lookAgainSoon(signal: AbortSignal, durationMs = engineRetryMs): Promise<void> {

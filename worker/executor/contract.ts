@@ -81,6 +81,8 @@ export interface Executor {
   start(assignment: Assignment, signal: AbortSignal): Promise<void>;
   /** The task's container, or undefined when there is none. */
   inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined>;
+  /** Runs the container's health check once. Returns undefined without a result. */
+  checkHealth(taskId: string, signal: AbortSignal): Promise<boolean | undefined>;
   /** True when the container, which has exited, was stopped by a shutdown of the engine. Its exit code then says nothing about its work. */
   endedWithEngine(container: ContainerView, signal: AbortSignal): Promise<boolean>;
   /**

@@ -43,6 +43,7 @@ import {
   readPlugin,
   readVersion,
 } from './decode.ts';
+import { runHealthCheck } from './health-check.ts';
 import { ImageStoreClient } from './image-store-client.ts';
 import { jsonLines } from './lines.ts';
 import { containerLogLines } from './log-lines.ts';
@@ -137,6 +138,13 @@ export class EngineClient implements EngineApi, AsyncDisposable {
       accept: [304],
     };
     await this.#request(call, signal);
+  }
+
+  async runHealthCheck(container: string, signal: AbortSignal): Promise<boolean | undefined> {
+    const get = (path: string): Promise<unknown> => this.#get(path, signal);
+    const post = (path: string, body: unknown): Promise<unknown> =>
+      this.#work('POST', path, signal, body);
+    return await runHealthCheck({ get, post }, containerPath(container));
   }
 
   async killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void> {

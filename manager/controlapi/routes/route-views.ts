@@ -30,7 +30,8 @@ export function routeSummary(
     const name = view.service(asId<'service'>(owner))?.current.spec.name ?? owner;
     return `service ${name} has taken ${host}${route.path}`;
   });
-  const isIdle = tasks === 0 && taken.length < route.hosts.length;
+  const holds = row.current.spec.scaling?.min === 0;
+  const isIdle = tasks === 0 && !holds && taken.length < route.hosts.length;
   return {
     ServiceID: row.id,
     Service: row.current.spec.name,

@@ -35,6 +35,7 @@ export function serviceLabelWarnings(spec: ServiceSpec): string[] {
     ...labelWarnings(spec.labels.keys(), containerLabels),
     ...hostlessRouteWarnings(spec),
     ...unguardedPortWarnings(spec),
+    ...sleepWarnings(spec),
   ];
 }
 
@@ -84,6 +85,16 @@ function unguardedPortWarnings({ labels, endpoint }: ServiceSpec): string[] {
     .map(
       (name) => `label ${name} guards only the route: the published ports stay open to everyone`,
     );
+}
+
+function sleepWarnings({ labels, endpoint }: ServiceSpec): string[] {
+  const { min, idle } = ScaleLabel;
+  if (!/^0+$/.test(labels.get(min)?.trim() ?? ''))
+    return labels.has(idle) ? [`label ${idle} has no effect without ${min}=0`] : [];
+  if ((endpoint?.ports.length ?? 0) === 0) return [];
+  return [
+    `with ${min}=0, only the route wakes the service or keeps it awake: the published ports do not`,
+  ];
 }
 
 function dormantOptions(spec: ServiceSpec): Map<string, string> {

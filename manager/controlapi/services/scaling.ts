@@ -42,9 +42,13 @@ export function scalingWarnings(asked: ServiceSpec, spec: ServiceSpec, row?: Ser
   ];
 }
 
-function checkScalable(spec: ServiceSpec, { max, requests, rate }: ScaleSettings): void {
+function checkScalable(spec: ServiceSpec, { min, max, requests, rate }: ScaleSettings): void {
   if (statedReplicas(spec) === undefined)
     throw labelError(`label ${ScaleLabel.max} can only be used with a replicated service`);
+  if (spec.route === undefined && min === 0)
+    throw labelError(
+      `label ${ScaleLabel.min}=0 needs a route whose requests wake the service: set ${RouteLabel.host}`,
+    );
   if (spec.route === undefined && requests + rate > 0) {
     const name = requests > 0 ? ScaleLabel.requests : ScaleLabel.rate;
     throw labelError(

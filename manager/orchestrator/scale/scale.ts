@@ -11,7 +11,7 @@ import {
 import type { StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import { deleteFacetOp, homeOf, putOp } from '../../store/ops.ts';
-import { replicasOf } from '../../store/replicas.ts';
+import { isAsleep, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readScale, readServiceSpec } from '../slot/drafts.ts';
@@ -19,6 +19,7 @@ import { parseKey, serviceKey } from '../slot/keys.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { describeNeed, loadsOf, type LoadSources } from './loads.ts';
 import { judge, type Memory, type Verdict } from './policy.ts';
+import { cannotHold, timeAwake, wakeCause, type SleepScope } from './sleep.ts';
 
 /** How often a service is judged while its windows move on without a report. */
 const judgeEveryMs = 1_000;
@@ -44,7 +45,9 @@ export class ScaleDecider implements Decider {
     this.#sources = sources;
   }
 
-  keysOf(event: StoreEvent): readonly string[] {
+  keysOf(event: StoreEvent, view: StoreView): readonly string[] {
+    if (event.table === Table.nodes && event.after !== undefined && cannotHold(event.after))
+      return view.servicesWithRoutes().flatMap((row) => (isAsleep(row) ? serviceKey(row.id) : []));
     if (event.table !== Table.services) return [];
     const isChange =
       event.kind !== 'update' ||
@@ -61,7 +64,7 @@ export class ScaleDecider implements Decider {
     return keyPages(view.eachService(), (row) => (isScaled(row) ? serviceKey(row.id) : undefined));
   }
 
-  decide(view: StoreView, key: string, { nowMs, clusterMs }: DecideTime, budget: Budget): Decision {
+  decide(view: StoreView, key: string, time: DecideTime, budget: Budget): Decision {
     const scope = parseKey(key);
     const service = scope && view.service(scope.serviceId);
     const [settings, replicas] = [service?.current.spec.scaling, service && replicasOf(service)];
@@ -72,6 +75,26 @@ export class ScaleDecider implements Decider {
       return { ...noDecision, sets: [draftOf(service, off)] };
     }
     budget.spend(1);
+    const { traffic } = this.#sources;
+    const sleep = { ...time, traffic, view, service, idleMs: settings.idleMs };
+    const awake = settings.min === 0 && replicas > 0 ? timeAwake(sleep) : undefined;
+    if (replicas === 0 || (awake !== undefined && awake.restMs <= 0)) {
+      this.#memories.delete(key);
+      const write = awake ? sleepWrite(sleep, replicas, awake.nodeId) : wakeWrite(sleep);
+      return write ? { ...noDecision, sets: [draftOf(service, write)] } : noDecision;
+    }
+    const bounds = { ...settings, min: Math.max(1, settings.min) };
+    const decision = this.#followLoad(view, service, { settings: bounds, replicas }, time);
+    return { ...decision, wakeAtMs: decision.wakeAtMs ?? (awake && time.nowMs + awake.restMs) };
+  }
+
+  #followLoad(
+    view: StoreView,
+    service: ServiceRow,
+    { settings, replicas }: { readonly settings: ScaleSettings; readonly replicas: number },
+    { nowMs, clusterMs }: DecideTime,
+  ): Decision {
+    const key = serviceKey(service.id);
     const loads = loadsOf(this.#sources, view, service, nowMs);
     const isHeld = isInProgress(service.lifecycle);
     const verdict = judge(this.#memories.get(key), { settings, replicas, loads, isHeld, nowMs });
@@ -106,11 +129,40 @@ function countWrite(
   const from = isByLoad ? memory.replicas : scale?.replicas;
   const why = isByLoad
     ? `${replicas < memory.replicas ? 'at most ' : ''}${describeNeed(need)}`
-    : 'the labels set new bounds';
+    : boundsCause(from);
   const change =
     from === undefined ? `starts at ${replicas}` : `from ${from} to ${replicas} (${why})`;
   const reason = `autoscaling ${change}`;
-  return { reason, scale: newServiceScale({ replicas, changedAtMs: clusterMs, reason }) };
+  const lastNodeId = scale?.lastNodeId ?? '';
+  return {
+    reason,
+    scale: newServiceScale({ replicas, changedAtMs: clusterMs, reason, lastNodeId }),
+  };
+}
+
+function boundsCause(from: number | undefined): string {
+  return from === 0 ? 'woken by an update' : 'the labels set new bounds';
+}
+
+function sleepWrite(
+  { service, idleMs, clusterMs }: SleepScope,
+  from: number,
+  lastNodeId: string,
+): ScaleWrite {
+  const idle = idleMs % 60_000 === 0 ? `${idleMs / 60_000} min` : `${idleMs / 1_000} s`;
+  const reason = `autoscaling from ${from} to 0 (asleep after ${idle} without requests)`;
+  const sleptVersion = service.current.version;
+  const scale = newServiceScale({ changedAtMs: clusterMs, reason, sleptVersion, lastNodeId });
+  return { reason, scale };
+}
+
+function wakeWrite(scope: SleepScope): ScaleWrite | undefined {
+  const cause = wakeCause(scope);
+  if (cause === undefined) return undefined;
+  const reason = `autoscaling from 0 to 1 (${cause})`;
+  const lastNodeId = scope.service.scale?.lastNodeId ?? '';
+  const scale = newServiceScale({ replicas: 1, changedAtMs: scope.clusterMs, reason, lastNodeId });
+  return { reason, scale };
 }
 
 /** Records that the load asks for more than `max`, and that it has not done so for `downAfterMs`. */

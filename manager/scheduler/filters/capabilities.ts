@@ -31,6 +31,7 @@ const features: Readonly<Record<Capability, string>> = {
   'file-trees': 'file trees',
   traffic: 'traffic reports',
   'route-guards': 'route guards',
+  'held-requests': 'scale to zero',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */

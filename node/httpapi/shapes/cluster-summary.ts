@@ -16,6 +16,7 @@ import {
   updateStateNames,
 } from './enum-names.ts';
 import { bracketed } from '../../../common/pure/port-addresses.ts';
+import { isShownAsleep } from './service.ts';
 
 export interface SummarySources {
   readonly warnings: readonly string[];
@@ -157,6 +158,7 @@ function writeService(
         ? undefined
         : { State: enumName(updateStateNames, lifecycle.updateState), Message: lifecycle.message },
     HasCanary: openCanary(lifecycle) && true,
+    IsAsleep: isShownAsleep(spec) || undefined,
     LastRun: run && runNames[run.state],
     Error: error,
   };

@@ -68,7 +68,8 @@ export function writeService(
 }
 
 /** `Autoscaling` is not in Docker's API. It appears only with the `shoal.scale.*` labels. */
-function writeAutoscaling({ spec: { scaling }, scale }: ShownService): JsonRecord | undefined {
+function writeAutoscaling({ spec, scale }: ShownService): JsonRecord | undefined {
+  const { scaling } = spec;
   if (scaling === undefined) return undefined;
   return {
     Min: scaling.min,
@@ -77,9 +78,18 @@ function writeAutoscaling({ spec: { scaling }, scale }: ShownService): JsonRecor
     Rate: omit.zero(scaling.rate),
     CPUPercent: omit.zero(scaling.cpu),
     DownAfterSeconds: scaling.downAfterMs / 1000,
+    IdleSeconds: omit.zero(scaling.idleMs / 1000),
+    Asleep: isShownAsleep(spec) || undefined,
     ChangedAt: scale && formatRfc3339(scale.changedAtMs),
     Reason: scale?.reason,
   };
+}
+
+/** A shown spec has the autoscaler's count. */
+export function isShownAsleep({ scaling, mode }: ShownService['spec']): boolean {
+  return (
+    scaling !== undefined && mode?.mode?.kind === 'replicated' && mode.mode.value.replicas === 0
+  );
 }
 
 /** Moves the networks. With a copy in `TaskTemplate`, a client's edit of the other list would be ignored. */

@@ -34,6 +34,7 @@ function routeOf({
   route,
   endpoints,
   canaryShare,
+  holdsRequests,
 }: EndpointSet): ProxyRoute | undefined {
   if (route === undefined) return undefined;
   const { hosts, path, stripPath, h2c, sticky, guards } = route;
@@ -47,6 +48,7 @@ function routeOf({
     sticky,
     canaryShare,
     guards,
+    holdsRequests,
     tls: route.tls !== RouteTls.off,
     backends: endpoints.map(
       ({ taskId, address, routePort, guardedRoutePort, canaryPort, specVersion }) =>

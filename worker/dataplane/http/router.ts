@@ -69,7 +69,7 @@ export class Router {
       return answer(this.refusals.refuse('allow'), route);
     const redirect = this.#redirect(route, request, origin.isSecure, peer);
     if (redirect !== undefined) return answer(redirect, route);
-    if (route.backends.length === 0)
+    if (route.backends.length === 0 && !route.config.holdsRequests)
       return answer(refusal(503, 'the service has no healthy task'), route);
     const rest = request.target.slice(stripped.length);
     const target = rest.startsWith('/') || request.target === '*' ? rest : `/${rest}`;
@@ -77,9 +77,14 @@ export class Router {
   }
 
   /** Returns the backends that a request may be retried on. The table may have changed since the request was routed. */
-  currentBackends({ route, request }: Forward): readonly Backend[] {
+  currentBackends(forward: Forward): readonly Backend[] {
+    return this.currentRoute(forward)?.backends ?? [];
+  }
+
+  /** Returns undefined if the request's host and path no longer lead to its service. */
+  currentRoute({ route, request }: Forward): Route | undefined {
     const current = this.#table.match(request.host, pathOf(resourceOf(request)), 'prefix');
-    return current?.config.serviceId === route.config.serviceId ? current.backends : [];
+    return current?.config.serviceId === route.config.serviceId ? current : undefined;
   }
 
   /** Redirects to HTTPS and to the route's main host, in one step. */

@@ -214,6 +214,12 @@ export class DockerExecutor implements Executor {
     return details === undefined ? undefined : await this.#explained(details, signal);
   }
 
+  async checkHealth(taskId: string, signal: AbortSignal): Promise<boolean | undefined> {
+    const containerId = await this.#find(taskId, signal);
+    if (containerId === undefined) return undefined;
+    return await this.#parts.engine.runHealthCheck(containerId, signal);
+  }
+
   async endedWithEngine(container: ContainerView, signal: AbortSignal): Promise<boolean> {
     const { engine, clock } = this.#parts;
     const backAtMs = this.#isEngineLost ? clock.wallMs() : this.#engineBackAtMs;

@@ -6,6 +6,7 @@ import type { DialDeadlines } from '../dial-deadlines.ts';
 import type { AccessLog } from './access-log.ts';
 import type { Backends } from './backends.ts';
 import type { Guards } from './guards.ts';
+import type { HeldRequests } from './held-requests.ts';
 import type { Latin1 } from './latin1.ts';
 
 /** Counts the bytes that the proxy relays. */
@@ -22,6 +23,7 @@ export interface ExchangeContext {
   readonly router: Router;
   readonly guards: Guards;
   readonly backends: Backends;
+  readonly held: HeldRequests;
   readonly deadlines: DialDeadlines;
   readonly accessLog: AccessLog;
   readonly traffic: Traffic;

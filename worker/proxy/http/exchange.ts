@@ -9,6 +9,7 @@ import type { VersionCounter } from '../../dataplane/http/traffic-meter.ts';
 import type { TimedDial } from '../dial-deadlines.ts';
 import type { ExchangeContext } from './exchange-context.ts';
 import type { Pass } from './guards.ts';
+import { httpHoldMs, notReady, tooManyHeld, type HeldRequest } from './held-requests.ts';
 import { answerLocally, queueLocalResponse } from './local-answer.ts';
 import { isKeptWhole, RequestBody } from './request-body.ts';
 import type { Attempt, AttemptFailure, AttemptOwner, ClientSide, PoolOutcome } from './sides.ts';
@@ -40,6 +41,7 @@ const repeatable: ReadonlySet<string> = new Set([
 /** The status that the counts and the access log record when the client left before the response. */
 const abandonedStatus = 499;
 const grpcContentType = /^content-type:[ \t]*application\/grpc/im;
+const noTask = refusal(503, 'the service has no healthy task');
 const noBackends: readonly Backend[] = [];
 
 /**
@@ -58,8 +60,11 @@ export function openExchange(
     response = refusal(503, 'too many requests in flight');
   else {
     const pass = context.guards.admit(decision, client.peer);
-    if (!(pass instanceof LocalResponse)) return new Exchange(context, client, decision, pass);
-    response = pass;
+    if (pass instanceof LocalResponse) response = pass;
+    else {
+      const exchange = new Exchange(context, client, decision, pass);
+      return exchange.begin() ? exchange : undefined;
+    }
   }
   answerLocally(context, client, response, { request, route: decision.route });
   return undefined;
@@ -69,7 +74,7 @@ export function openExchange(
  * Relays one request and its response between a client and a task, whichever protocol each speaks. It picks the task, retries on another, applies
  * backpressure in both directions and enforces the timeouts. After an upgrade, the two directions are relayed like endless bodies.
  */
-export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
+export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldRequest {
   readonly #context: ExchangeContext;
   readonly #client: ClientSide;
   readonly #forward: Forward;
@@ -91,6 +96,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
   #status = 0;
   #expectedBytes = unknownLength;
   #sentBytes = 0;
+  /** When the request first had to wait for a task. */
+  #heldSinceMs: number | undefined;
+  #isHeld = false;
   #isDialExtended = false;
   #isClientBlocked = false;
   #isClientPaused = false;
@@ -111,11 +119,28 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     this.#startMs = context.clock.nowMs();
     this.#cookie = route.cookie?.read(request.fields.passed);
     if (request.bodyLength !== 0) this.#body = new RequestBody();
-    if (pass?.verdict === undefined) this.#tryOneOf(route.backends, this.#startMs, true);
-    else
-      void pass.verdict.then((verdict) => {
-        this.#judged(verdict);
+  }
+
+  /** Starts the exchange. Returns false if it has already ended. */
+  begin(): boolean {
+    const verdict = this.#pass?.verdict;
+    if (verdict !== undefined)
+      void verdict.then((response) => {
+        this.#judged(response);
       });
+    else if (!this.#tryOneOf(this.#forward.route.backends, this.#startMs, true))
+      this.#holdOrFail(noTask);
+    return !this.#isOver;
+  }
+
+  resume(): boolean {
+    const { router, clock } = this.#context;
+    const route = router.currentRoute(this.#forward);
+    if (route?.backends.length === 0 && route.config.holdsRequests) return true;
+    this.#endHold();
+    this.#tried = noBackends;
+    if (!this.#tryOneOf(route?.backends ?? noBackends, clock.nowMs(), false)) this.fail(noTask);
+    return !this.#isOver;
   }
 
   // ---- Calls from the client's side ----
@@ -182,7 +207,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
       this.clientLeft();
       this.#client.abort();
     }
-    if (idleMs < httpStallMs) return;
+    if (this.#isHeld && this.#hasWaitedOut(nowMs)) this.#refuseHeld(notReady);
+    if (this.#isHeld || this.#isOver || idleMs < httpStallMs) return;
     // A gRPC stream may be silent in both directions before its response headers.
     const { route, request } = this.#forward;
     const isGrpc = route.config.h2c && grpcContentType.test(request.fields.passed);
@@ -201,6 +227,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     this.#endDial();
     this.#send(attempt);
     this.flushRequest();
+    if (this.#heldSinceMs === undefined) return;
+    this.#idle.reset();
+    this.#context.held.release(this.#forward.route.config.serviceId);
   }
 
   connectFailed(): void {
@@ -294,7 +323,45 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     if (verdict !== undefined) this.fail(verdict);
     else if (this.#tryOneOf(router.currentBackends(this.#forward), clock.nowMs(), true))
       this.flushRequest();
-    else this.fail(refusal(503, 'the service has no healthy task'));
+    else this.#holdOrFail(noTask);
+  }
+
+  /** Lets a request that no task takes wait, if its service scales to zero. The managers see it in flight, and start the service. */
+  #holdOrFail(failure: LocalResponse): void {
+    const { router, held, clock } = this.#context;
+    const { route, request } = this.#forward;
+    if (router.currentRoute(this.#forward)?.config.holdsRequests !== true) {
+      this.fail(failure);
+      return;
+    }
+    const nowMs = clock.nowMs();
+    this.#heldSinceMs ??= nowMs;
+    if (this.#counter === undefined) this.#countFor(0, nowMs);
+    if (this.#hasWaitedOut(nowMs)) this.#refuseHeld(notReady);
+    else if (held.add(route.config.serviceId, this, request)) this.#isHeld = true;
+    else this.#refuseHeld(tooManyHeld);
+  }
+
+  #hasWaitedOut(nowMs: number): boolean {
+    return nowMs - (this.#heldSinceMs ?? nowMs) >= httpHoldMs;
+  }
+
+  /** Counts the refusal as a request without a task, and one failed connection for the version that was tried. */
+  #refuseHeld(response: LocalResponse): void {
+    if (this.#tried.length > 0) this.#counter?.retried();
+    this.#countFor(0, this.#context.clock.nowMs());
+    this.fail(response);
+  }
+
+  #endHold(): void {
+    if (this.#isHeld) this.#context.held.delete(this.#forward.route.config.serviceId, this);
+    this.#isHeld = false;
+  }
+
+  #countFor(specVersion: number, nowMs: number): void {
+    this.#counter?.ended(nowMs);
+    this.#counter = this.#context.meter.counter(this.#forward.route.config.serviceId, specVersion);
+    this.#counter.began(nowMs);
   }
 
   /** Starts an attempt. Returns false if no backend is left. */
@@ -311,9 +378,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     });
     if (backend === undefined) return false;
     this.#backend = backend;
-    this.#counter?.ended(nowMs);
-    this.#counter = this.#context.meter.counter(route.config.serviceId, backend.target.specVersion);
-    this.#counter.began(nowMs);
+    this.#countFor(backend.target.specVersion, nowMs);
     const protocol =
       route.config.h2c && request.upgrade.toLowerCase() !== 'websocket' ? 'h2c' : 'http1';
     const pool = this.#context.backends.acquire(backend, protocol);
@@ -345,10 +410,11 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     const left = isSpent ? noBackends : router.currentBackends(this.#forward);
     const failed = this.#counter;
     if (this.#tryOneOf(left, clock.nowMs(), false)) {
-      if (avoidsBackend) failed?.retried();
+      // A task that is waking may not listen yet.
+      if (avoidsBackend && this.#heldSinceMs === undefined) failed?.retried();
       this.#forward.route.counts.retries += 1;
       this.flushRequest();
-    } else this.fail(refusal(502, 'no task of the service answered'));
+    } else this.#holdOrFail(refusal(502, 'no task of the service answered'));
   }
 
   #giveUpOnBackend(reason: string): void {
@@ -390,6 +456,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial {
     const { backends, accessLog, clock } = this.#context;
     if (!this.#isOver) this.#pass?.release();
     this.#isOver = true;
+    this.#endHold();
     if (this.#connecting !== undefined) {
       this.#connecting.cancel();
       this.#endDial();

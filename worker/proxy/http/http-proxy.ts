@@ -17,6 +17,7 @@ import { AccessLog } from './access-log.ts';
 import { Backends } from './backends.ts';
 import type { ExchangeContext, Traffic } from './exchange-context.ts';
 import { Guards } from './guards.ts';
+import { HeldRequests } from './held-requests.ts';
 import { HttpListeners, type HttpListenersParts } from './http-listeners.ts';
 import { Http1ClientConnection } from './http1-client-connection.ts';
 import { Http1Pool } from './http1-pool.ts';
@@ -73,6 +74,7 @@ export class HttpProxy implements ConnectionHost {
       }),
       router,
       guards: new Guards(router, platform.passwords, clock),
+      held: new HeldRequests(clock, group),
       backends: new Backends({
         newPool: (target, protocol) =>
           protocol === 'h2c'
@@ -100,11 +102,12 @@ export class HttpProxy implements ConnectionHost {
 
   /** Replaces the routes. The next request on any connection uses the new ones, and requests in flight continue. */
   setRoutes(http: ProxyHttp = newProxyHttp()): void {
-    const { router, guards, backends, accessLog } = this.context;
+    const { router, guards, backends, held, accessLog } = this.context;
     router.configure(http);
     guards.clients.configure(http);
     backends.replace(router.table.backends());
     accessLog.isEnabled = http.accessLog;
+    held.probe();
   }
 
   /** Listens on the ports that `http` needs. The connections of any other port close after their requests in flight. */

@@ -37,7 +37,10 @@ describe('labels', () => {
 
   test.each([
     [{ ...byCpu, min: '10' }, 'label shoal.scale.min=10 is above shoal.scale.max=9'],
-    [{ ...byCpu, min: '0' }, '"0" for label shoal.scale.min'],
+    [{ ...byCpu, min: '-1' }, '"-1" for label shoal.scale.min'],
+    [{ ...byCpu, min: '0' }, 'label shoal.scale.min=0 needs a route'],
+    [{ min: '0', max: '2' }, 'label shoal.scale.max needs a target'],
+    [{ ...byCpu, min: '0', idle: '15' }, '"15" for label shoal.scale.idle'],
     [{ ...byCpu, max: '2.5' }, '"2.5" for label shoal.scale.max'],
     [{ ...byCpu, max: '99999999' }, 'shoal.scale.max: must be at most'],
     [{ ...byCpu, cpu: '0.5' }, '"0.5" for label shoal.scale.cpu: must be a percentage'],

@@ -1,4 +1,8 @@
 // Autoscaling through the whole control loop on virtual time, from the nodes' traffic reports to the tasks.
+import { Capability } from '../../../../common/pure/capabilities.ts';
+import { routeFindings } from '../../../../manager/problems/routes.ts';
+import { conditionOf } from '../../../../manager/releases/condition.ts';
+import { FailingRoutes } from '../../../../manager/traffic/failing-routes.ts';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { ScaleDecider } from '../../../../manager/orchestrator/scale/scale.ts';
@@ -15,7 +19,7 @@ import {
   TaskState,
   UpdateState,
 } from '../../../../proto/gen/objects.ts';
-import { newClusterSpec } from '../../../../proto/gen/specs.ts';
+import { newClusterSpec, newHttpRoute } from '../../../../proto/gen/specs.ts';
 import { newTrafficReport, newVersionTraffic } from '../../../../proto/gen/traffic.ts';
 import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 import { allDeciders, LoopBench } from '../../../lib/manager/loop-bench.ts';
@@ -52,7 +56,8 @@ class Rig extends LoopBench {
       String(one),
     ]);
     const spec = parseServiceSpec(new Map(Object.entries({ replicas: '1', ...this.words })));
-    return { ...spec, scaling: parseScaleLabels(new Map(labels)) };
+    const route = settings.min === 0 ? newHttpRoute() : undefined;
+    return { ...spec, route, scaling: parseScaleLabels(new Map(labels)) };
   }
 
   elect() {
@@ -84,7 +89,10 @@ class Rig extends LoopBench {
       const counts = { requests: (value * stepMs) / 1000, busyMs: value * stepMs, inFlight: value };
       const one = newVersionTraffic({ serviceId: 'web', specVersion: 1, ...counts });
       for (const [index, nodeId] of this.reporters.entries()) {
-        const report = newTrafficReport({ more: true, versions: index === 0 ? [one] : [] });
+        const report = newTrafficReport({
+          more: true,
+          versions: index === 0 && value > 0 ? [one] : [],
+        });
         const origin = { nodeId, source: this };
         this.trafficChanged(this.traffic.record(origin, report, this.clock.nowMs()));
       }
@@ -266,5 +274,101 @@ describe('limits', () => {
     bench.rig.nowMs = bench.clock.nowMs();
     const decider = new ScaleDecider({ traffic: bench.traffic });
     expect(bench.rig.ask(decider, 'service/web')).toMatchObject({ sets: [], wakeInMs: undefined });
+  });
+});
+
+describe('scale to zero', () => {
+  const nap = { min: 0, max: 1, idle: '30s' };
+  const older = { description: { capabilities: [Capability.labels, Capability.traffic] } };
+  const live = (bench) => bench.rig.tasks('web').filter(isLive);
+
+  test('sleeps after the idle time, without a problem or a timer, and wakes on its last node', async () => {
+    const bench = await Rig.start(nap);
+    await bench.load(1, 1);
+    await bench.load(29, 0);
+    const [{ nodeId }] = live(bench);
+    await bench.load(3, 0);
+    expect([bench.counts, live(bench), bench.problems()]).toEqual([[1, 0], [], []]);
+    const decider = new ScaleDecider({ traffic: new TrafficTable() });
+    expect(bench.rig.ask(decider, 'service/web')).toMatchObject({ sets: [], wakeInMs: undefined });
+    const words = { replicas: '1', constraints: `node.id==${nodeId}` };
+    bench.rig.service('other', parseServiceSpec(new Map(Object.entries(words))));
+    await bench.load(100, 0);
+    expect(bench.rig.tasks('other')).toMatchObject([{ nodeId }]);
+    await bench.load(0.5, 1);
+    expect(live(bench)).toMatchObject([{ nodeId }]);
+    expect(bench.reasons.slice(1)).toEqual([
+      'autoscaling from 1 to 0 (asleep after 30 s without requests)',
+      'autoscaling from 0 to 1 (woken by a request)',
+    ]);
+  });
+
+  test('follows a target while awake, and reaches zero only by the idle time', async () => {
+    const bench = await Rig.start({ ...nap, max: 4, requests: 10, idle: '5m', 'down-after': '5s' });
+    await bench.load(5, 40);
+    await bench.load(290, 0);
+    expect([Math.max(...bench.counts), Math.min(...bench.counts)]).toEqual([4, 1]);
+    await bench.load(15, 0);
+    expect(bench.counts.at(-1)).toBe(0);
+  });
+
+  test('stays awake while one node has requests and the other claims none, or one is silent', async () => {
+    const bench = await Rig.start(nap);
+    await bench.load(100, (second) => (second % 20 === 0 ? 1 : 0));
+    bench.reporters = ['n1'];
+    await bench.load(100, 0);
+    bench.reporters = ['n1', 'n2'];
+    await bench.load(28, 0);
+    expect(bench.counts).toEqual([1]);
+    await bench.load(5, 0);
+    expect(bench.counts).toEqual([1, 0]);
+  });
+
+  test('wakes and stays awake for a node that cannot hold requests', async () => {
+    const bench = await Rig.start(nap);
+    await bench.load(40, 0);
+    bench.rig.node('n3', older);
+    bench.reporters.push('n3');
+    await bench.load(1, 0);
+    expect(bench.counts).toEqual([1, 0, 1]);
+    await bench.load(100, 0);
+    expect(bench.counts).toEqual([1, 0, 1]);
+  });
+
+  test('an update wakes it, and a task that does not start keeps it awake', async () => {
+    const bench = await Rig.start(nap);
+    await bench.load(40, 0);
+    bench.words.constraints = 'node.id==none';
+    bench.rig.update('web', bench.specOf(nap));
+    await bench.load(150, 0);
+    expect(bench.counts).toEqual([1, 0, 1]);
+    expect(bench.problems()).toEqual([expect.stringMatching(/^service-down/)]);
+  });
+
+  test('a sleeping service is ready for a release, and healthy for its dependents', async () => {
+    const bench = await Rig.start(nap);
+    await bench.load(40, 0);
+    const watch = { sinceRevision: 0, nowMs: bench.clock.wallMs() };
+    expect(conditionOf(bench.rig.view, bench.row, watch).state).toBe('ready');
+    const labels = new Map([['shoal.depends-on', 'web:healthy']]);
+    bench.rig.service('other', { ...parseServiceSpec(new Map([['replicas', '1']])), labels });
+    await bench.load(1, 0);
+    expect(bench.rig.tasks('other').filter(isPlaced)).toHaveLength(1);
+  });
+
+  test('requests that waited in vain are a problem for a minute', async () => {
+    const { rig, traffic, clock } = await Rig.start(nap);
+    const failing = new FailingRoutes(traffic);
+    const versions = [newVersionTraffic({ serviceId: 'web', requests: 3, errors: 3 })];
+    traffic.record({ nodeId: 'n1', source: {} }, newTrafficReport({ versions }), clock.nowMs());
+    failing.note(rig.view, 'web', clock.nowMs());
+    const causes = (laterMs) => {
+      const failingRoutes = failing.list(rig.view, clock.nowMs() + laterMs);
+      return routeFindings({ view: rig.view, nowMs: 0, failingRoutes }).map(({ cause }) => cause);
+    };
+    expect([causes(1_000), causes(61_000)]).toEqual([
+      ['service web was not ready for 3 waiting requests in the last minute'],
+      [],
+    ]);
   });
 });

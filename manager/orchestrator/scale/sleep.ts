@@ -1,0 +1,60 @@
+/** When a service with `shoal.scale.min=0` stops, and when it starts again. */
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { NodeState, TaskState } from '../../../proto/gen/objects.ts';
+import type { DecideTime } from '../../store/decider.ts';
+import type { NodeRow, ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { TrafficView } from '../../traffic/traffic-view.ts';
+import { isInProgress } from '../slot/update-state.ts';
+import { burstWindowMs } from './policy.ts';
+
+export interface SleepScope extends DecideTime {
+  readonly traffic: TrafficView;
+  readonly view: StoreView;
+  readonly service: ServiceRow;
+  readonly idleMs: number;
+}
+
+/** True for a node that serves routes, and would answer 503 for a sleeping service. */
+export function cannotHold({ status }: NodeRow): boolean {
+  const capabilities = status.description?.capabilities ?? [];
+  return (
+    status.state !== NodeState.nodeDown &&
+    capabilities.includes(Capability.labels) &&
+    !capabilities.includes(Capability.heldRequests)
+  );
+}
+
+/** Why a sleeping service must start, if it must. A request that a guard refuses is never in flight. */
+export function wakeCause(scope: SleepScope): string | undefined {
+  const { traffic, view, service, idleMs, nowMs } = scope;
+  const query = { serviceId: service.id, nowMs, windowMs: burstWindowMs };
+  const { sum, lastActiveMs = -Infinity } = traffic.read(view, query);
+  if (sum.inFlight + sum.webSockets + sum.meanInFlight > 0 && nowMs - lastActiveMs < idleMs)
+    return 'woken by a request';
+  return view.nodes().some(cannotHold) ? 'a node of an older release cannot wake it' : undefined;
+}
+
+/**
+ * How much longer the service stays awake at least, and the node of its oldest task. Only time counts in which a task ran the current spec and
+ * every node reported, so a service that cannot start stays awake, and remains a problem.
+ */
+export function timeAwake(scope: SleepScope): { readonly restMs: number; readonly nodeId: string } {
+  const { traffic, view, service, idleMs, nowMs, clusterMs } = scope;
+  const query = { serviceId: service.id, nowMs, windowMs: burstWindowMs };
+  const { completeSinceMs = nowMs, lastActiveMs = -Infinity } = traffic.read(view, query);
+  const [oldest] = view
+    .tasksOfService(service.id)
+    .filter(
+      ({ reportedState, desiredState }) =>
+        reportedState === TaskState.running && desiredState === TaskState.running,
+    )
+    .toSorted((left, right) => left.runningSinceMs - right.runningSinceMs);
+  if (oldest === undefined || isInProgress(service.lifecycle) || view.nodes().some(cannotHold))
+    return { restMs: idleMs, nodeId: '' };
+  const quietMs = Math.min(
+    nowMs - Math.max(completeSinceMs, lastActiveMs),
+    clusterMs - Math.max(oldest.runningSinceMs, service.current.writtenAtMs),
+  );
+  return { restMs: idleMs - quietMs, nodeId: oldest.nodeId };
+}

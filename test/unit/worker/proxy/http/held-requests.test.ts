@@ -1,0 +1,82 @@
+// Requests for a service that scales to zero.
+import { expect, it } from 'vitest';
+import { newProxyCertificates } from '../../../../../proto/gen/node.ts';
+import { newRouteGuards } from '../../../../../proto/gen/specs.ts';
+import { httpHoldMs, maxHeldRequests } from '../../../../../worker/proxy/http/held-requests.ts';
+import { head, never, route, Stage, statuses } from './stage.ts';
+
+const holding = (tasks, fields = {}) => [route(tasks, { holdsRequests: true, ...fields })];
+const post = `${head('POST /', 'Content-Length: 5')}order`;
+const versions = async (stage) => (await stage.proxy.nextTraffic(false, never)).versions;
+
+/** Only task 1 listens. */
+async function start(tasks = [], fields = {}): Promise<Stage> {
+  const stage = await Stage.start(1);
+  await stage.route(holding(tasks, fields), { clientConnections: 10_000 });
+  await stage.proxy.nextTraffic(true, never);
+  return stage;
+}
+
+it('reports waiting requests, and serves them with their bodies once a task listens', async () => {
+  await using stage = await start();
+  const clients = [await stage.send(head()), await stage.send(post.slice(0, -2))];
+  await stage.say(clients[1], 'er');
+  expect(await versions(stage)).toMatchObject([{ specVersion: 0, inFlight: 2 }]);
+  await stage.route(holding([2]));
+  await stage.clock.advance(10_000);
+  expect(clients.map(statuses)).toEqual([[], []]);
+  await stage.route(holding([1]));
+  await stage.clock.advance(3_000);
+  expect(clients.map(statuses)).toEqual([[200], [200]]);
+  expect(stage.arrivals.find(({ text }) => text.startsWith('POST')).peer.text).toMatch(/order$/);
+  expect(await versions(stage)).toMatchObject([{ errors: 0, retried: 0, inFlight: 0 }]);
+});
+
+it('holds a request whose task has just stopped', async () => {
+  await using stage = await start([2]);
+  const client = await stage.send(post);
+  await stage.clock.advance(3_000);
+  await stage.route(holding([]));
+  await stage.clock.advance(3_000);
+  await stage.route(holding([1]));
+  expect(statuses(client)).toEqual([200]);
+});
+
+it.each([[[]], [[2]]])('answers 503 with Retry-After in time, with the tasks %j', async (tasks) => {
+  await using stage = await start(tasks);
+  const client = await stage.send(head());
+  await stage.clock.advance(httpHoldMs - 1_000);
+  expect(client.text).toBe('');
+  await stage.clock.advance(5_000);
+  expect(client.text).toMatch(/^HTTP\/1.1 503 .*Retry-After: 5\r\n.*did not become ready/s);
+  expect(await versions(stage)).toMatchObject([{ specVersion: 0, errors: 1, inFlight: 0 }]);
+});
+
+it.each([
+  ['number', head(), maxHeldRequests],
+  ['bytes', head('POST /', 'Content-Length: 9000000'), 511],
+])('bounds the waiting requests in %s', async (_name, text, most) => {
+  await using stage = await start();
+  const clients = [];
+  for (let count = 0; count <= most; count += 1) clients.push(await stage.send(text));
+  expect(clients.flatMap(statuses)).toEqual([503]);
+  expect(clients.at(-1).text).toMatch(/Retry-After: 5\r\n.*too many requests wait/s);
+});
+
+it('fails the waiting requests when the service no longer scales to zero', async () => {
+  await using stage = await start();
+  const clients = [await stage.send(head()), await stage.send(head())];
+  await stage.route([route([])]);
+  expect(clients.map(statuses)).toEqual([[503], [503]]);
+});
+
+it('neither holds nor reports a request with a wrong password', async () => {
+  const guards = newRouteGuards({ authSecret: 'users', authSecretId: 'id' });
+  await using stage = await start([], { guards });
+  const userLists = [{ secretId: 'id', users: [{ name: 'ann', password: 'right' }] }];
+  stage.proxy.setCertificates(newProxyCertificates({ userLists }));
+  const ask = (text) => stage.send(head('GET /', `Authorization: Basic ${btoa(text)}`));
+  expect(statuses(await ask('ann:wrong'))).toEqual([401]);
+  expect(statuses(await ask('ann:right'))).toEqual([]);
+  expect(await versions(stage)).toMatchObject([{ requests: 0, inFlight: 1 }]);
+});

@@ -1,0 +1,114 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { TaskGroup } from '../../../common/run/task-group.ts';
+import { LocalResponse } from '../../dataplane/http/local-response.ts';
+import type { RequestHead } from '../../dataplane/http/request-head.ts';
+
+/** How long a request may wait for a task. */
+export const httpHoldMs = 60_000;
+/** The requests that may wait for one service, and their bytes. The proxy holds `heldServices` times as much. */
+export const maxHeldRequests = 2_000;
+const maxHeldBytes = 67_108_864;
+const heldServices = 4;
+/** The most of a body that reaches the proxy while it does not read from the client: two reads, or the window of an HTTP/2 stream. */
+const http1BodyBytes = 131_072;
+const http2BodyBytes = 1_048_576;
+/** Interval at which one waiting request of each service tries the tasks. */
+const probeMs = 20;
+
+const retryAfter = 'Retry-After: 5\r\n';
+export const notReady: LocalResponse = new LocalResponse(
+  503,
+  'the service did not become ready in time\n',
+  retryAfter,
+);
+export const tooManyHeld: LocalResponse = new LocalResponse(
+  503,
+  'too many requests wait for the service\n',
+  retryAfter,
+);
+
+export interface HeldRequest {
+  /** Tries the service's tasks, if it has any. Returns false if the request has failed instead. */
+  resume(): boolean;
+}
+
+interface Queue {
+  /** The bytes that each request is charged, oldest first. */
+  readonly requests: Map<HeldRequest, number>;
+  bytes: number;
+}
+
+/**
+ * The requests that wait for a service that scales to zero. One of them at a time tries to connect, so that a starting task is not flooded with
+ * attempts, and its success releases the others. The timer runs only while a request waits.
+ */
+export class HeldRequests {
+  readonly #clock: Clock;
+  readonly #group: TaskGroup;
+  readonly #queues = new Map<string, Queue>();
+  #count = 0;
+  #bytes = 0;
+  #isRunning = false;
+
+  constructor(clock: Clock, group: TaskGroup) {
+    this.#clock = clock;
+    this.#group = group;
+  }
+
+  /** Returns false if there is no room for the request. */
+  add(serviceId: string, held: HeldRequest, request: RequestHead): boolean {
+    const queue = this.#queues.get(serviceId) ?? { requests: new Map(), bytes: 0 };
+    const bytes = bytesOf(request);
+    const fits = (count: number, used: number, factor: number): boolean =>
+      count < factor * maxHeldRequests && used + bytes <= factor * maxHeldBytes;
+    if (!fits(queue.requests.size, queue.bytes, 1) || !fits(this.#count, this.#bytes, heldServices))
+      return false;
+    this.#queues.set(serviceId, queue);
+    queue.requests.set(held, bytes);
+    queue.bytes += bytes;
+    this.#count += 1;
+    this.#bytes += bytes;
+    if (!this.#isRunning && !this.#group.signal.aborted) {
+      this.#isRunning = true;
+      this.#group.spawn('held requests', (signal) => this.#run(signal));
+    }
+    return true;
+  }
+
+  delete(serviceId: string, held: HeldRequest): void {
+    const queue = this.#queues.get(serviceId);
+    const bytes = queue?.requests.get(held);
+    if (queue === undefined || bytes === undefined) return;
+    queue.requests.delete(held);
+    queue.bytes -= bytes;
+    this.#count -= 1;
+    this.#bytes -= bytes;
+    if (queue.requests.size === 0) this.#queues.delete(serviceId);
+  }
+
+  /** Resumes all requests of a service, because one of its tasks has accepted a connection. */
+  release(serviceId: string): void {
+    const queue = this.#queues.get(serviceId);
+    if (queue !== undefined) for (const held of Array.from(queue.requests.keys())) held.resume();
+  }
+
+  /** Resumes the first request of each service. */
+  probe(): void {
+    for (const { requests } of this.#queues.values())
+      for (const held of requests.keys()) if (held.resume()) break;
+  }
+
+  async #run(signal: AbortSignal): Promise<void> {
+    while (this.#count > 0) {
+      await this.#clock.sleep(probeMs, signal);
+      this.probe();
+    }
+    this.#isRunning = false;
+  }
+}
+
+function bytesOf({ target, fields, bodyLength, version }: RequestHead): number {
+  const most = version === '2' ? http2BodyBytes : http1BodyBytes;
+  const bodyBytes = bodyLength < 0 ? most : Math.min(bodyLength, most);
+  return target.length + fields.passed.length + bodyBytes;
+}
