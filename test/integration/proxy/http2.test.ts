@@ -41,6 +41,19 @@ beforeAll(async () => {
 afterAll(() => stage[Symbol.asyncDispose]());
 
 describe('an HTTP/2 client and an HTTP/1.1 task', () => {
+  it('meet after an upload has waited for a sleeping service', async () => {
+    await using tasks = await startHttpTasks(1, describeRequest);
+    const holds = { holdsRequests: true };
+    await stage.route([routeTo('web.test', { port: 80, backends: [] }, holds)]);
+    const body = randomBytes(1_000_000).toString('hex');
+    const session = stage.http2();
+    const reply = askHttp2(session, post, body);
+    // The session's streams arrive in order.
+    expect((await askHttp2(session, { ':authority': 'other.test' })).status).toBeGreaterThan(400);
+    await stage.route([routeTo('web.test', tasks, holds)]);
+    expect(JSON.parse((await reply).body).body === body).toBe(true);
+  });
+
   it('exchange bodies, cookies and trailers', async () => {
     await using tasks = await startHttpTasks(1, (incoming, response) => {
       response.setHeader('set-cookie', ['a=1', 'b=2']).setHeader('etag', ['"x"', '"y"']);

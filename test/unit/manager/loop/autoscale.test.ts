@@ -16,10 +16,11 @@ import { TrafficTable } from '../../../../manager/traffic/traffic-table.ts';
 import {
   newCluster,
   newClusterLifecycle,
+  newNetwork,
   TaskState,
   UpdateState,
 } from '../../../../proto/gen/objects.ts';
-import { newClusterSpec, newHttpRoute } from '../../../../proto/gen/specs.ts';
+import { newClusterSpec, newHttpRoute, newNetworkSpec } from '../../../../proto/gen/specs.ts';
 import { newTrafficReport, newVersionTraffic } from '../../../../proto/gen/traffic.ts';
 import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 import { allDeciders, LoopBench } from '../../../lib/manager/loop-bench.ts';
@@ -42,6 +43,12 @@ class Rig extends LoopBench {
     const value = newCluster({ id: 'c', spec: newClusterSpec(), lifecycle });
     bench.rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
     for (const id of bench.reporters) bench.rig.node(id);
+    const ingress = newNetwork({
+      id: 'ingress',
+      spec: newNetworkSpec({ name: 'ingress', ingress: true }),
+    });
+    if (settings.min === 0)
+      bench.rig.fixture.change({ ops: [createOp({ kind: 'network', value: ingress })] });
     bench.words = words;
     bench.rig.service('web', bench.specOf(settings));
     bench.elect();
