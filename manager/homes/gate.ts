@@ -1,5 +1,6 @@
+import { asId } from '../../common/pure/ids.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
-import type { NodeRow, TaskRow } from '../store/rows.ts';
+import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -15,7 +16,14 @@ import {
   transientHold,
   type VolumeHold,
 } from './holds.ts';
-import { boundUses, isBound, needsHome, usesOfTask, type VolumeUse } from './mounts.ts';
+import {
+  boundUses,
+  firstSlotOf,
+  isBound,
+  needsHome,
+  usesOfTask,
+  type VolumeUse,
+} from './mounts.ts';
 import { describeVolume, isHostPath } from './policy.ts';
 import { tasksMounting, volumeRow } from './users.ts';
 
@@ -83,13 +91,25 @@ function lastNodeOf(
   if (written.length === 0 || slot === 0) return undefined;
   const placed = view.tasksOfSlot(serviceId, slot).filter(isPlaced);
   const last = placed.toSorted((left, right) => left.createdAtMs - right.createdAtMs).at(-1);
+  if (last === undefined) return nodeBeforeSleep(view, view.service(serviceId), slot);
   // The start-first update of an earlier release's service never aimed at the copy that is in use.
   const isOld = view.service(serviceId)?.current.spec.volumes === undefined;
-  if (isOld && last !== undefined && isLive(last)) return undefined;
-  const node = last && view.node(last.nodeId);
+  if (isOld && isLive(last)) return undefined;
+  const node = view.node(last.nodeId);
   const hasRun = placed.some((task) => task.nodeId === node?.id && task.runningSinceMs > 0);
   const hasData = written.some(({ name }) => copyOn(node, name)?.empty === false);
   return hasRun || hasData ? node : undefined;
+}
+
+/** Scaling to zero removes the tasks, so only the service remembers where its first slot ran. */
+function nodeBeforeSleep(
+  view: StoreView,
+  service: ServiceRow | undefined,
+  slot: number,
+): NodeRow | undefined {
+  if (service?.scale === undefined || slot !== (firstSlotOf(service.current.spec) ?? 1))
+    return undefined;
+  return view.node(asId<'node'>(service.scale.lastNodeId));
 }
 
 /** An operation keeps every task that mounts the volume off its home, whatever the task's policy. */

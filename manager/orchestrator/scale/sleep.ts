@@ -1,6 +1,7 @@
 /** When a service with `shoal.scale.min=0` stops, and when it starts again. */
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { NodeState, TaskState } from '../../../proto/gen/objects.ts';
+import { isSameVersion } from '../../specs/same-container.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -43,14 +44,19 @@ export function timeAwake(scope: SleepScope): { readonly restMs: number; readonl
   const { traffic, view, service, idleMs, nowMs, clusterMs } = scope;
   const query = { serviceId: service.id, nowMs, windowMs: burstWindowMs };
   const { completeSinceMs = nowMs, lastActiveMs = -Infinity } = traffic.read(view, query);
-  const [oldest] = view
+  const running = view
     .tasksOfService(service.id)
     .filter(
       ({ reportedState, desiredState }) =>
         reportedState === TaskState.running && desiredState === TaskState.running,
     )
     .toSorted((left, right) => left.runningSinceMs - right.runningSinceMs);
-  if (oldest === undefined || isInProgress(service.lifecycle) || view.nodes().some(cannotHold))
+  const [oldest] = running;
+  // A paused or held update leaves tasks of the old version, which would not come back.
+  const isUpdating =
+    isInProgress(service.lifecycle) ||
+    running.some(({ revision }) => !isSameVersion(revision.spec, service.current.spec));
+  if (oldest === undefined || isUpdating || view.nodes().some(cannotHold))
     return { restMs: idleMs, nodeId: '' };
   const quietMs = Math.min(
     nowMs - Math.max(completeSinceMs, lastActiveMs),

@@ -11,7 +11,7 @@ import { parseScaleLabels } from '../../../../manager/specs/scale-labels.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import { replicasOf } from '../../../../manager/store/replicas.ts';
-import { isLive, isPlaced } from '../../../../manager/store/task-state.ts';
+import { isLive, isPlaced, isTerminal } from '../../../../manager/store/task-state.ts';
 import { TrafficTable } from '../../../../manager/traffic/traffic-table.ts';
 import {
   newCluster,
@@ -42,7 +42,8 @@ class Rig extends LoopBench {
     const lifecycle = newClusterLifecycle({ level: newestLevel });
     const value = newCluster({ id: 'c', spec: newClusterSpec(), lifecycle });
     bench.rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
-    for (const id of bench.reporters) bench.rig.node(id);
+    const labels = new Map([['zone', 'b']]);
+    for (const id of bench.reporters) bench.rig.node(id, { spec: { labels } });
     const ingress = newNetwork({
       id: 'ingress',
       spec: newNetworkSpec({ name: 'ingress', ingress: true }),
@@ -106,7 +107,7 @@ class Rig extends LoopBench {
       await this.clock.advance(50);
       for (const task of this.rig.tasks('web').filter(isPlaced)) {
         const state = isLive(task) ? TaskState.running : TaskState.shutdown;
-        if (task.reportedState !== state) this.rig.report(task, state);
+        if (task.reportedState < state && !isTerminal(task)) this.rig.report(task, state);
       }
       const replicas = replicasOf(this.row);
       if (replicas !== this.counts.at(-1)) this.history.push({ replicas, at: this.seconds });
@@ -350,6 +351,30 @@ describe('scale to zero', () => {
     await bench.load(150, 0);
     expect(bench.counts).toEqual([1, 0, 1]);
     expect(bench.problems()).toEqual([expect.stringMatching(/^service-down/)]);
+  });
+
+  test('a paused update keeps it awake, because it would wake with the version that failed', async () => {
+    const bench = await Rig.start(nap, { image: 'web:1', order: 'start-first' });
+    bench.words.image = 'web:2';
+    bench.rig.update('web', bench.specOf(nap));
+    await bench.clock.advance(100);
+    const images = () => live(bench).map(({ revision }) => revision.spec.task.container.image);
+    bench.rig.report(live(bench)[images().indexOf('web:2')], TaskState.failed);
+    await bench.load(60, 0);
+    expect(bench.row.lifecycle.updateState).toBe(UpdateState.paused);
+    await bench.load(1, 1);
+    expect([bench.counts, images()]).toEqual([[1], ['web:1']]);
+  });
+
+  test('wakes beside its per-node volume, although a spread preference favours another node', async () => {
+    const bench = await Rig.start(nap, { volumes: 'data', spread: 'node.labels.zone' });
+    const [{ nodeId }] = live(bench);
+    await bench.load(40, 0);
+    bench.rig.node('n3', { spec: { labels: new Map([['zone', 'a']]) } });
+    await bench.load(100, 0);
+    expect(bench.rig.tasks('web')).toEqual([]);
+    await bench.load(1, 1);
+    expect(live(bench)).toMatchObject([{ nodeId }]);
   });
 
   test('a sleeping service is ready for a release, and healthy for its dependents', async () => {
