@@ -2235,6 +2235,8 @@ export interface ProxyStats {
   readonly ports: readonly PortConnections[];
   /** How often each guard or limit has refused a request or closed a connection. */
   readonly refusals: readonly GuardRefusals[];
+  /** The requests that wait for a task of a service that scales to zero. */
+  readonly heldRequests: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2252,6 +2254,7 @@ export function newProxyStats(fields: Partial<ProxyStats> = {}): ProxyStats {
     http: fields.http ?? noItems,
     ports: fields.ports ?? noItems,
     refusals: fields.refusals ?? noItems,
+    heldRequests: fields.heldRequests ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2299,10 +2302,11 @@ export function writeProxyStats(writer: Writer, value: ProxyStats): void {
     writeGuardRefusals(writer, item);
     writer.finish(mark);
   }
+  if (value.heldRequests !== 0) writer.uint32(800, value.heldRequests, 'ProxyStats.heldRequests');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85];
+const proxyStatsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85, 100];
 
 export function readProxyStats(reader: Reader): ProxyStats {
   const value: Draft<ProxyStats> = {
@@ -2316,6 +2320,7 @@ export function readProxyStats(reader: Reader): ProxyStats {
     http: noItems,
     ports: noItems,
     refusals: noItems,
+    heldRequests: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2366,6 +2371,9 @@ export function readProxyStats(reader: Reader): ProxyStats {
         reader.leave(outerEnd);
         break;
       }
+      case 800:
+        value.heldRequests = reader.uint32('heldRequests');
+        break;
       default:
         unknown = reader.skip(tag, proxyStatsFields, unknown);
     }

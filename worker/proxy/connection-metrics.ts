@@ -4,7 +4,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { connectionCountMs, portConnections } from '../dataplane/connection-metric.ts';
 import type { PublishedPorts } from './port.ts';
-import { refusalSample, routeSamples } from './route-metrics.ts';
+import { heldRequests, refusalSample, routeSamples } from './route-metrics.ts';
 
 /** Reports the connections that the proxy process has accepted on published ports, and its HTTP requests. */
 export function proxyConnections(
@@ -19,7 +19,8 @@ export function proxyConnections(
         durationMs: connectionCountMs,
         signal: new AbortController().signal,
       };
-      const { ports, http, refusals } = await withDeadline(deadline, (inner) => proxy.stats(inner));
+      const stats = await withDeadline(deadline, (inner) => proxy.stats(inner));
+      const { ports, http, refusals } = stats;
       const connections = ports.map(({ serviceName, port, protocol, accepted }) => ({
         spec: portConnections,
         labels: { service: serviceName, port: String(port), protocol, path: 'proxy' },
@@ -28,6 +29,7 @@ export function proxyConnections(
       return (function* samples(): Generator<Sample> {
         yield* connections;
         yield* refusals.map(refusalSample);
+        if (http.length > 0) yield { spec: heldRequests, labels: {}, value: stats.heldRequests };
         for (const route of http) yield* routeSamples(route);
       })();
     } catch (error) {

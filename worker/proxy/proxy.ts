@@ -179,6 +179,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
         ports: this.#ports.connections,
         http: this.#http.context.router.table.stats(),
         refusals: this.#http.context.router.refusals.stats(),
+        heldRequests: this.#http.context.held.count,
       }),
     );
   }

@@ -28,6 +28,13 @@ const refusals: CollectedSpec = {
   labels: ['guard'],
 };
 
+export const heldRequests: CollectedSpec = {
+  name: 'shoal_http_held_requests',
+  help: 'HTTP requests that wait on this node for a service that scales to zero.',
+  type: 'gauge',
+  labels: [],
+};
+
 export function refusalSample({ guard, count }: GuardRefusals): Sample {
   return { spec: refusals, labels: { guard }, value: count };
 }

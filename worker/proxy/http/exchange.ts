@@ -9,7 +9,14 @@ import type { VersionCounter } from '../../dataplane/http/traffic-meter.ts';
 import type { TimedDial } from '../dial-deadlines.ts';
 import type { ExchangeContext } from './exchange-context.ts';
 import type { Pass } from './guards.ts';
-import { httpHoldMs, notReady, tooManyHeld, type HeldRequest } from './held-requests.ts';
+import {
+  guardsChanged,
+  hasSameGuards,
+  httpHoldMs,
+  notReady,
+  tooManyHeld,
+  type HeldRequest,
+} from './held-requests.ts';
 import { answerLocally, queueLocalResponse } from './local-answer.ts';
 import { isKeptWhole, RequestBody } from './request-body.ts';
 import type { Attempt, AttemptFailure, AttemptOwner, ClientSide, PoolOutcome } from './sides.ts';
@@ -139,7 +146,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (route?.backends.length === 0 && route.config.holdsRequests) return true;
     this.#endHold();
     this.#tried = noBackends;
-    if (!this.#tryOneOf(route?.backends ?? noBackends, clock.nowMs(), false)) this.fail(noTask);
+    if (route && !hasSameGuards(route.config, this.#forward.route.config)) this.fail(guardsChanged);
+    else if (!this.#tryOneOf(route?.backends ?? noBackends, clock.nowMs(), false))
+      this.fail(noTask);
     return !this.#isOver;
   }
 

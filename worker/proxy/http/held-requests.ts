@@ -1,5 +1,8 @@
 import type { Clock } from '../../../common/ports/clock.ts';
+import { equalBytes } from '../../../common/pure/bytes.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
+import type { ProxyRoute } from '../../../proto/gen/node.ts';
+import { encodeRouteGuards, newRouteGuards } from '../../../proto/gen/specs.ts';
 import { LocalResponse } from '../../dataplane/http/local-response.ts';
 import type { RequestHead } from '../../dataplane/http/request-head.ts';
 
@@ -26,6 +29,17 @@ export const tooManyHeld: LocalResponse = new LocalResponse(
   'too many requests wait for the service\n',
   retryAfter,
 );
+export const guardsChanged: LocalResponse = new LocalResponse(
+  503,
+  'the guards of the route have changed while the request waited\n',
+  retryAfter,
+);
+
+export function hasSameGuards(one: ProxyRoute, other: ProxyRoute): boolean {
+  const bytes = ({ guards }: ProxyRoute): Uint8Array =>
+    encodeRouteGuards(guards ?? newRouteGuards());
+  return one.guards === other.guards || equalBytes(bytes(one), bytes(other));
+}
 
 export interface HeldRequest {
   /** Tries the service's tasks, if it has any. Returns false if the request has failed instead. */
@@ -53,6 +67,10 @@ export class HeldRequests {
   constructor(clock: Clock, group: TaskGroup) {
     this.#clock = clock;
     this.#group = group;
+  }
+
+  get count(): number {
+    return this.#count;
   }
 
   /** Returns false if there is no room for the request. */

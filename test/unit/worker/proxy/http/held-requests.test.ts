@@ -2,6 +2,7 @@
 import { expect, it } from 'vitest';
 import { newProxyCertificates } from '../../../../../proto/gen/node.ts';
 import { newRouteGuards } from '../../../../../proto/gen/specs.ts';
+import { proxyConnections } from '../../../../../worker/proxy/connection-metrics.ts';
 import { httpHoldMs, maxHeldRequests } from '../../../../../worker/proxy/http/held-requests.ts';
 import { head, never, route, Stage, statuses } from './stage.ts';
 
@@ -79,4 +80,29 @@ it('neither holds nor reports a request with a wrong password', async () => {
   expect(statuses(await ask('ann:wrong'))).toEqual([401]);
   expect(statuses(await ask('ann:right'))).toEqual([]);
   expect(await versions(stage)).toMatchObject([{ requests: 0, inFlight: 1 }]);
+});
+
+it.each([
+  [{ allow: ['192.0.2.0/24'] }, 503],
+  [{ authSecret: 'users', authSecretId: 'id' }, 503],
+  [{ maxBodyBytes: 9 }, 200],
+])('passes a waiting request on only under the guards that judged it: %j', async (more, status) => {
+  await using stage = await start([], { guards: newRouteGuards({ maxBodyBytes: 9 }) });
+  const client = await stage.send(post);
+  await stage.route(holding([1], { guards: newRouteGuards({ maxBodyBytes: 9, ...more }) }));
+  expect(statuses(client)).toEqual([status]);
+});
+
+it('has a metric of the waiting requests', async () => {
+  await using stage = await start();
+  const collect = proxyConnections(
+    { stats: () => stage.proxy.stats(never), status: () => ({ running: true }) },
+    stage.clock,
+  );
+  const held = async () =>
+    [...(await collect())].find(({ spec }) => spec.name === 'shoal_http_held_requests').value;
+  await stage.send(head());
+  expect(await held()).toBe(1);
+  await stage.route(holding([1]));
+  expect(await held()).toBe(0);
 });
