@@ -1,5 +1,12 @@
-import { labelError, RouteLabel, ScaleLabel, VolumeLabel } from '../../../common/pure/labels.ts';
+import {
+  BackupLabel,
+  labelError,
+  RouteLabel,
+  ScaleLabel,
+  VolumeLabel,
+} from '../../../common/pure/labels.ts';
 import type { ScaleSettings, ServiceSpec } from '../../../proto/gen/specs.ts';
+import { backupSettingsOf } from '../../homes/backup-labels.ts';
 import { isExclusive, localMountsOf } from '../../homes/mounts.ts';
 import { describeVolume } from '../../homes/policy.ts';
 import { parseScaleLabels } from '../../specs/scale-labels.ts';
@@ -48,6 +55,10 @@ function checkScalable(spec: ServiceSpec, { min, max, requests, rate }: ScaleSet
   if (spec.route === undefined && min === 0)
     throw labelError(
       `label ${ScaleLabel.min}=0 needs a route whose requests wake the service: set ${RouteLabel.host}`,
+    );
+  if (min === 0 && backupSettingsOf(spec)?.mode === 'command')
+    throw labelError(
+      `label ${ScaleLabel.min}=0 cannot be used with ${BackupLabel.command}, which needs a running task: back up with ${BackupLabel.mode}=pause or stop`,
     );
   if (spec.route === undefined && requests + rate > 0) {
     const name = requests > 0 ? ScaleLabel.requests : ScaleLabel.rate;

@@ -35,6 +35,18 @@ describe('labels', () => {
     expect(rig.tasks(rig.serviceNamed('web').id)).toHaveLength(2);
   });
 
+  test('refuse sleep for a service whose backups need a running task', () => {
+    const labels = {
+      ...labelsOf({ min: '0', max: '1' }),
+      'shoal.http.host': 'wiki.example.com',
+      'shoal.http.port': '80',
+      'shoal.backup.command': 'dump',
+    };
+    expect(() => new HomesRig().create('wiki', { labels })).toThrow(
+      'label shoal.scale.min=0 cannot be used with shoal.backup.command',
+    );
+  });
+
   test.each([
     [{ ...byCpu, min: '10' }, 'label shoal.scale.min=10 is above shoal.scale.max=9'],
     [{ ...byCpu, min: '-1' }, '"-1" for label shoal.scale.min'],
