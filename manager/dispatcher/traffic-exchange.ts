@@ -28,7 +28,7 @@ import { batches } from './batches.ts';
 
 /** Reports that one session may send in a second. A node sends at most four. */
 const reportsPerSecondMax = 10;
-/** Reports that wait for a peer manager. Beyond this, its stream ends and starts anew. */
+/** Reports that wait for a peer manager. Beyond this, its stream ends and starts again. */
 const queuedMax = 4_096;
 /** Pause after a message to a peer manager, in which further reports gather. */
 const coalesceMs = 20;

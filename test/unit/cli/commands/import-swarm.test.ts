@@ -177,7 +177,7 @@ test('a continued import does not return to the copy that a move in Shoal has le
   expect(text).toContain('first run "shoal volume move data n2"');
 });
 
-test('a hand-back stops a service whose slots the swarm has swapped, and then starts it anew', async () => {
+test('a hand-back stops a service whose slots the swarm has swapped, and then starts it again', async () => {
   const { world, expectIn } = shop();
   await world.run(['shop']);
   world.afterWrite = () => {

@@ -159,14 +159,14 @@ describe('figures', () => {
   test.each([
     ['its session', (rig) => rig.session.abort(), (rig) => rig.connect(rig.far)],
     ['the link between the managers', (rig) => rig.link.abort(), (rig) => rig.follow()],
-  ])('are incomplete for one window after a node has lost %s', async (_name, cut, mend) => {
+  ])('are incomplete for one window after a node has lost %s', async (_name, cut, restore) => {
     const rig = await Rig.start();
     rig.meter.counter('web', 1).began(rig.clock.nowMs());
     await rig.clock.advance(1000);
     cut(rig);
     await rig.clock.advance(100);
     expect(rig.read(2000).gaps.get('n1')).toBe('silent');
-    mend(rig);
+    restore(rig);
     await rig.clock.advance(1000);
     expect(rig.read(2000).gaps.get('n1')).toBe('recent');
     await rig.clock.advance(1100);

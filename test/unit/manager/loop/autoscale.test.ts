@@ -212,7 +212,7 @@ describe('missing figures', () => {
     expect(bench.counts).toEqual([1, 8]);
   });
 
-  test('a new leader keeps the count, and waits anew', async () => {
+  test('a new leader keeps the count, and waits again', async () => {
     const bench = await Rig.start(web);
     await bench.load(5, 80);
     await bench.load(50, 0);
