@@ -67,7 +67,7 @@ export class BridgeReconciler {
     this.#usedAtMs.set(networkId, this.#parts.clock.nowMs());
   }
 
-  /** Has the bridge created anew as soon as no container uses it. */
+  /** Marks the bridge for replacement as soon as no container uses it. */
   replaceOnceEmpty({ engineId }: Bridge): void {
     this.#outdated.add(engineId);
   }
