@@ -4,31 +4,17 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Page } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, test } from 'vitest';
 
-import { axeViolations, Chromium, follow, submitToken } from '../../lib/peers/browser.ts';
-import { MemberDaemon } from './lib/member-daemon.ts';
+import { axeViolations, follow, submitToken } from '../../lib/peers/browser.ts';
+import { Dashboard, markup } from './lib/dashboard.ts';
+import type { MemberDaemon } from './lib/member-daemon.ts';
 
-const address = '127.0.0.72:24886';
-const flags = { '--api-addr': address };
-const markup = '<img src=x onerror=alert(1)><script>alert(2)</script>"\'&amp;';
+const dashboard = new Dashboard('127.0.0.72');
+const { address, flags, newToken, inspect, card, create, confirm, expectAccessibleAndFitting } =
+  dashboard;
 let daemon: MemberDaemon;
-let browser: Chromium;
 let page: Page;
 
-const newToken = async (role, name) =>
-  (await daemon.ask('POST', '/shoal/tokens', { Name: name, Role: role })).json.Token;
-const inspect = async (path) => (await daemon.ask('GET', path)).json;
-const card = (name) => page.getByRole('region', { name });
 const focused = () => page.evaluate('document.activeElement.textContent');
-
-async function create(Name, task, more = {}) {
-  const TaskTemplate = { ContainerSpec: { Image: 'web:1' }, ...task };
-  const { status, json } = await daemon.ask('POST', '/services/create', {
-    Name,
-    TaskTemplate,
-    ...more,
-  });
-  expect([status, json.message]).toEqual([201, undefined]);
-}
 
 async function tabTo(text) {
   for (let presses = 0; presses < 40 && (await focused()) !== text; presses++)
@@ -36,30 +22,14 @@ async function tabTo(text) {
   expect(await focused()).toBe(text);
 }
 
-async function confirm(verb) {
-  await page.getByRole('button', { name: verb }).click();
-  await page.getByRole('dialog').getByRole('button', { name: verb }).click();
-  await page.getByRole('dialog').waitFor({ state: 'detached' });
-}
-
-async function expectAccessibleAndFitting() {
-  for (const width of [360, 1280]) {
-    await page.setViewportSize({ width, height: 800 });
-    expect(await axeViolations(page)).toEqual([]);
-    const overflowing = `[...document.querySelectorAll('html, .card')].filter((each) => each.scrollWidth > each.clientWidth).length`;
-    expect(await page.evaluate(overflowing)).toBe(0);
-  }
-}
-
 beforeAll(async () => {
-  daemon = await MemberDaemon.start('one', '127.0.0.72:24880', undefined, flags);
+  ({ daemon, page } = await dashboard.start());
   daemon.engine.addImage({ reference: 'web:1', program: { lines: ['listening', markup] } });
   daemon.engine.addImage({ reference: 'once:1', program: { exitAfterMs: 10 } });
   daemon.engine.addImage({
     reference: 'broken:1',
     program: { startError: { statusCode: 400, message: markup } },
   });
-  await daemon.init();
   const Labels = { 'com.docker.stack.namespace': markup, [markup]: markup };
   // If scaling in the dashboard rounded this 64-bit `ForceUpdate`, the running task would be
   // replaced.
@@ -71,20 +41,13 @@ beforeAll(async () => {
     RestartPolicy: { Condition: 'none' },
   });
   await create('once', { ContainerSpec: { Image: 'once:1' } }, { Mode: { ReplicatedJob: {} } });
-  browser = await Chromium.start();
-  page = await browser.open(`https://${address}/`);
 });
 
 afterEach(() => {
-  expect(browser.complaints.splice(0)).toEqual([]);
+  expect(dashboard.browser.complaints.splice(0)).toEqual([]);
 });
 
-afterAll(async () => {
-  await browser?.[Symbol.asyncDispose]();
-  // Leave the swarm, so that the proxy process exits.
-  await daemon.ask('POST', '/swarm/leave?force=1').catch(() => undefined);
-  await daemon[Symbol.asyncDispose]();
-});
+afterAll(() => dashboard[Symbol.asyncDispose]());
 
 test('the login names what is wrong with a token, and accepts a pasted one with spaces', async () => {
   await submitToken(page, 'two wörds');
