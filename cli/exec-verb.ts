@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import type { ExecFlags } from './commands/exec.ts';
 import { collect, type RunBody } from './verbs.ts';
 
-/** Adds `exec`. */
+/** Adds `exec` and `port-forward`. */
 export function addExecVerb(program: Command, run: RunBody): void {
   program
     .command('exec')
@@ -20,5 +20,15 @@ export function addExecVerb(program: Command, run: RunBody): void {
       const { runExec } = await import('./commands/exec.ts');
       const command = words[0] === '--' ? words.slice(1) : words;
       await run((context, signal) => runExec(context, { ...flags, target, command }, signal));
+    });
+  program
+    .command('port-forward')
+    .description("reach a TCP port of a task from this machine's loopback address, until Ctrl-C")
+    .argument('<service>', 'SERVICE for its first running task, SERVICE.SLOT or SERVICE.NODE')
+    .argument('<port>', 'PORT of the task, LOCAL:PORT, or :PORT for a free local port')
+    .action(async (target: string, ports: string) => {
+      const { runPortForward } = await import('./commands/port-forward.ts');
+      const { listenOnLoopback: listen } = await import('./loopback-listener.ts');
+      await run((context, signal) => runPortForward(context, { target, ports, listen }, signal));
     });
 }

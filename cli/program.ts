@@ -65,7 +65,7 @@ const helpGroups: Readonly<Record<string, string>> = {
   'Swarm:':
     'daemon init join join-token unlock unlock-key ca leave backup restore import node cluster',
   'Diagnosis:': 'status doctor ps top explain timeline',
-  'Services:': 'deploy stack service compose job exec rebalance',
+  'Services:': 'deploy stack service compose job exec port-forward rebalance',
   'Resources:': 'network volume route secret config',
   'Images:': 'push image registry',
   'Remote access:': 'token context system',

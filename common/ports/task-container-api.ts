@@ -28,6 +28,12 @@ export interface TaskContainerApi {
    * @throws ShoalError `notFound` if the service has no such task, `invalidArgument` if `ref` is ambiguous
    */
   find(ref: string): TaskContainer | undefined;
+  /**
+   * The running task with the lowest slot, of the service with this name or id.
+   * @returns undefined if there is no such service
+   * @throws ShoalError `conflict` if no task runs
+   */
+  firstRunning(service: string): TaskContainer | undefined;
   ofTask(taskId: string): TaskContainer | undefined;
   /** Adds `text` to the timeline of the service, under the caller's name. */
   recordAccess(context: RequestContext, serviceId: string, text: string): Promise<void>;

@@ -143,6 +143,8 @@ export const limits = {
   /** Interval of a byte stream's pings, and the silence after which the stream fails. */
   streamPingMs: 1000,
   streamSilenceMs: 8000,
+  /** Open connections of one `shoal port-forward`. */
+  forwardedConnections: 100,
 
   // ---- Joining and node addresses ----
 

@@ -1,4 +1,5 @@
 import { ActivationGuard } from '../../common/platform/engine/activation-guard.ts';
+import { taskPortHandler } from '../httpapi/adapter/task-port-handler.ts';
 import { writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
 
@@ -87,6 +88,7 @@ function printHelp(): number {
 }
 
 const version = packageVersion();
+const taskHandlers = [taskContainerHandler, taskPortHandler];
 
 function newProxyClient(
   directory: string,
@@ -164,7 +166,7 @@ async function serve(
     routeCertificates: proxy,
     nets: new GrpcNets(counted),
     callHandlers: doctor.handlers,
-    streamHandlers: [taskContainerHandler({ engine: engineSocket, clock, node: () => node })],
+    streamHandlers: taskHandlers.map((of) => of({ engine: engineSocket, clock, node: () => node })),
     entropy,
     metrics: counted,
     failed: stop.fail.bind(stop),

@@ -19,6 +19,7 @@ import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
 import { moveRoutes } from './routes/moves.ts';
 import { nodeRoutes } from './routes/nodes.ts';
 import { pingRoutes } from './routes/ping.ts';
+import { portForwardRoutes } from './routes/port-forward.ts';
 import { registryRoutes } from './routes/registries.ts';
 import { reportRoutes } from './routes/reports.ts';
 import { rolloutRoutes } from './routes/rollouts.ts';
@@ -60,6 +61,7 @@ export function allRoutes(
     ...attachmentRoutes(parts, engine),
     ...containerViewRoutes(parts, engine),
     ...taskContainerRoutes(parts, engine),
+    ...portForwardRoutes(parts),
     ...eventRoutes(parts, engine),
     ...distributionRoutes(registries),
     ...reportRoutes(parts),

@@ -158,3 +158,81 @@ export function readContainerResponse(reader: Reader): ContainerResponse {
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;
 }
+
+/**
+ * The request of the stream handler `task-port`, which connects to a TCP port of a task's container. The node finds the address itself.
+ * It writes one byte once it is connected, and the stream then carries the connection.
+ */
+export interface PortRequest {
+  readonly taskId: string;
+  readonly containerId: string;
+  readonly port: number;
+  /** The node only checks that something listens, writes the byte and ends the stream. */
+  readonly isCheck: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PortRequest of `fields`, with defaults for the rest. */
+export function newPortRequest(fields: Partial<PortRequest> = {}): PortRequest {
+  const value: PortRequest = {
+    taskId: fields.taskId ?? '',
+    containerId: fields.containerId ?? '',
+    port: fields.port ?? 0,
+    isCheck: fields.isCheck ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePortRequest(value: PortRequest): Uint8Array {
+  const writer = new Writer();
+  writePortRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePortRequest(bytes: Uint8Array): PortRequest {
+  return readPortRequest(new Reader(bytes, 'PortRequest'));
+}
+
+export function writePortRequest(writer: Writer, value: PortRequest): void {
+  if (value.taskId !== '') writer.string(10, value.taskId);
+  if (value.containerId !== '') writer.string(18, value.containerId);
+  if (value.port !== 0) writer.uint32(24, value.port, 'PortRequest.port');
+  if (value.isCheck) writer.bool(32, value.isCheck);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const portRequestFields: readonly number[] = [1, 2, 3, 4];
+
+export function readPortRequest(reader: Reader): PortRequest {
+  const value: Draft<PortRequest> = {
+    taskId: '',
+    containerId: '',
+    port: 0,
+    isCheck: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.taskId = reader.string('taskId');
+        break;
+      case 18:
+        value.containerId = reader.string('containerId');
+        break;
+      case 24:
+        value.port = reader.uint32('port');
+        break;
+      case 32:
+        value.isCheck = reader.bool('isCheck');
+        break;
+      default:
+        unknown = reader.skip(tag, portRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}

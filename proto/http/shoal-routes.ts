@@ -37,6 +37,7 @@ type Route<Response, Input = unknown> = ShoalRoute<Response, Input>;
 type Post<Body, Response> = ShoalRoute<Response, { body: Body }>;
 type OfVolume = { query: { name: string } };
 type OfServices = { query: { services?: string | undefined } };
+type OfPort = { query: { target: string; port: number } };
 type LogsQuery = Partial<
   Record<
     'services' | 'stdout' | 'stderr' | 'follow' | 'since' | 'tail' | 'timestamps' | 'details',
@@ -78,6 +79,11 @@ export const shoalRoutes = {
   'POST /shoal/rebalance': operator as Route<RebalanceReport, OfServices>,
   /** The latest moves of every service. */
   'GET /shoal/rebalance': reader as Route<readonly RebalanceMove[]>,
+
+  /** Checks that something listens on a TCP port of a task. `target` is a service, for its first running task, or a task. */
+  'GET /shoal/port-forward': admin as Route<{ Task: string; Node: string }, OfPort>,
+  /** With `Upgrade: tcp`, carries the connections of `shoal port-forward` to that port, in Shoal's own framing. */
+  'POST /shoal/port-forward': admin as Route<Uint8Array, OfPort>,
 
   /** Lists the jobs. */
   'GET /shoal/jobs': reader as Route<readonly Job[]>,

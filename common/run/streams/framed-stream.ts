@@ -38,14 +38,20 @@ export class FramedStream implements ByteStream {
   /** True once received bytes were dropped. A reader must then not see a clean end. */
   #hasDropped = false;
 
-  /** @param signal closes the stream with its reason */
-  constructor(connection: NodeConnection, clock: Clock, signal: AbortSignal) {
+  /**
+   * @param clock times the pings. Without it neither end may expect any, and the connection must notice a lost peer itself.
+   * @param signal closes the stream with its reason
+   */
+  constructor(connection: NodeConnection, clock: Clock | undefined, signal: AbortSignal) {
     this.#connection = connection;
     const onAbort = (): void => {
       this.close(signal.reason);
     };
     signal.addEventListener('abort', onAbort, { once: true });
-    void Promise.race([this.#receive(), this.#keepAlive(clock)]).catch((error: unknown) => {
+    const loops = [this.#receive()];
+    if (clock === undefined) this.#grantCredit();
+    else loops.push(this.#keepAlive(clock));
+    void Promise.race(loops).catch((error: unknown) => {
       signal.removeEventListener('abort', onAbort);
       this.#stop(error);
       this.#disconnected.abort(error);

@@ -28,6 +28,23 @@ export class TaskContainers implements TaskContainerApi {
     return found ?? findByContainerName(view, ref);
   }
 
+  firstRunning(ref: string): TaskContainer | undefined {
+    const { view } = this.#parts.proposer;
+    const service = serviceNamed(view, ref) ?? view.service(asId<'service'>(ref));
+    if (service === undefined) return undefined;
+    const [first] = view
+      .tasksOfService(service.id)
+      .filter((task) => task.reportedState === TaskState.running && isLive(view, task))
+      .filter((task) => task.desiredState <= TaskState.complete)
+      .toSorted((a, b) => a.slot - b.slot || (a.id < b.id ? -1 : 1));
+    if (first !== undefined) return containerOf(view, first);
+    const { name } = service.current.spec;
+    throw new ShoalError(
+      'conflict',
+      `service ${name} has no running task; "shoal explain ${name}" says why`,
+    );
+  }
+
   ofTask(taskId: string): TaskContainer | undefined {
     const { view } = this.#parts.proposer;
     const task = view.task(asId<'task'>(taskId));

@@ -219,7 +219,7 @@ export class ApiServer implements AsyncDisposable {
       respondRaw(socket, 400, 'the connection cannot be upgraded for this path');
       return;
     }
-    if (startsTaskExec(request) && (await this.#serveUpgrade(request, socket, head, admitted)))
+    if (isServedUpgrade(request) && (await this.#serveUpgrade(request, socket, head, admitted)))
       return;
     passUpgrade(this.#parts.engine, url, request, socket, head);
   }
@@ -274,9 +274,11 @@ export class ApiServer implements AsyncDisposable {
   }
 }
 
-function startsTaskExec({ method, url = '' }: http.IncomingMessage): boolean {
-  const id = /^\/exec\/(\w+)\/start$/.exec(requestTarget(url).path)?.[1];
-  return method === 'POST' && splitExecId(id ?? '') !== undefined;
+/** True for a port forward, and for the start of an exec in a task. */
+function isServedUpgrade({ method, url = '' }: http.IncomingMessage): boolean {
+  const { path } = requestTarget(url);
+  const id = /^\/exec\/(\w+)\/start$/.exec(path)?.[1] ?? '';
+  return method === 'POST' && (path === '/shoal/port-forward' || splitExecId(id) !== undefined);
 }
 
 const internalError = 'internal error; the daemon log has the details';

@@ -1,3 +1,4 @@
+import { piecesOf } from '../../../common/run/streams/join.ts';
 import { once } from 'node:events';
 import type * as http from 'node:http';
 import type { Duplex } from 'node:stream';
@@ -143,9 +144,4 @@ async function spliceExec(stream: ByteStream, upstream: Duplex): Promise<void> {
   if (!stream.signal.aborted) await once(stream.signal, 'abort');
   // The last input may still be on its way to the process.
   setTimeout(() => client.destroy(), apiGoneClientMs).unref();
-}
-
-async function* piecesOf(stream: ByteStream): AsyncGenerator<Uint8Array> {
-  for (let bytes = await stream.read(); bytes !== undefined; bytes = await stream.read())
-    yield bytes;
 }

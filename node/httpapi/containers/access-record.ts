@@ -20,11 +20,20 @@ export interface Access {
  */
 export async function recordAccess(parts: ApiParts, call: Call, access: Access): Promise<void> {
   const text = accessText(access, call.request.query);
-  if (text === undefined) return;
+  if (text !== undefined) await recordAccessText(parts, call, access.container.serviceId, text);
+}
+
+/** Like `recordAccess`, for an access that is not a request to the engine. */
+export async function recordAccessText(
+  parts: ApiParts,
+  call: Call,
+  serviceId: string,
+  text: string,
+): Promise<void> {
   const context = { ...call.context, signal: new AbortController().signal };
   const recorded = parts.control
     .cluster()
-    .containers.recordAccess(context, access.container.serviceId, text)
+    .containers.recordAccess(context, serviceId, text)
     .catch((error: unknown) => {
       const fields = { actor: context.actor, access: text, error };
       parts.log.at('warn', 'an access to a task could not be added to the timeline', fields);

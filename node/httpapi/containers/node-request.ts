@@ -98,7 +98,7 @@ async function* download(
 }
 
 /** Names the task and its node. Docker's texts for `timeout` and `cancelled` would hide the message. */
-function aboutTask(error: unknown, { name, nodeName }: TaskContainer): unknown {
+export function aboutTask(error: unknown, { name, nodeName }: TaskContainer): unknown {
   if (!isShoalError(error)) return error;
   const code = error.code === 'timeout' || error.code === 'cancelled' ? 'unavailable' : error.code;
   return new ShoalError(code, `task ${name} on node ${nodeName}: ${error.message}`, {

@@ -10,12 +10,12 @@ import { containerOperations, isOnExec, type OperationName } from './operations.
 
 type Asked = ContainerRequest & { readonly operation: OperationName };
 
-/** @throws ShoalError unless the container, or the exec's container, belongs to that task on this node */
+/** Returns the engine's description of the container. @throws ShoalError unless the container, or the exec's container, belongs to that task on this node */
 export async function requireOwnTask(
   engine: EngineHttp,
-  asked: Asked & { readonly nodeId: string },
+  asked: Pick<Asked, 'operation' | 'id' | 'taskId'> & { readonly nodeId: string },
   signal: AbortSignal,
-): Promise<void> {
+): Promise<JsonObject> {
   const inspect = async (kind: 'container' | 'exec', id: unknown): Promise<JsonObject> => {
     if (typeof id !== 'string' || !/^[0-9a-f]{64}$/.test(id))
       throw new ShoalError('invalidArgument', `the id of the ${kind} is malformed`);
@@ -30,9 +30,11 @@ export async function requireOwnTask(
   const id = isOnExec(asked.operation)
     ? (await inspect('exec', asked.id))['ContainerID']
     : asked.id;
-  const labels = objectAt(objectAt(await inspect('container', id), 'Config'), 'Labels');
+  const container = await inspect('container', id);
+  const labels = objectAt(objectAt(container, 'Config'), 'Labels');
   if (labels[taskLabels.nodeId] !== asked.nodeId || labels[taskLabels.taskId] !== asked.taskId)
     throw new ShoalError('permissionDenied', 'the container does not belong to this task');
+  return container;
 }
 
 /**

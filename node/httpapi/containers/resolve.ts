@@ -50,7 +50,7 @@ export async function resolveTask(
 
 /** @throws ShoalError that says why the task's node cannot do the operation */
 export function requireReachable(
-  { container }: Resolved,
+  { container }: Pick<Resolved, 'container'>,
   operation: OperationName,
   ref: string,
 ): void {

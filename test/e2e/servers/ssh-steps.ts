@@ -35,6 +35,15 @@ export function sshSteps(servers: SharedServers): void {
       expect(await sh('script -qec "shoal exec -it far_app tty" /dev/null')).toContain('/dev/pts/');
     });
 
+    test("port-forward carries more connections at once than sshd's 10 sessions", async () => {
+      const script = `shoal exec far_app sh -c 'busybox httpd -p 81'
+        timeout --foreground -s INT 60 shoal port-forward far_app 8081:81 >~/forward.log & forward=$!
+        until [ -s ~/forward.log ]; do kill -0 $forward; sleep 0.2; done
+        curl -sS -Z --parallel-immediate 'http://127.0.0.1:8081/text?[1-30]' | grep -c built
+        kill -INT $forward; wait $forward`;
+      expect(await sh(script)).toBe('30');
+    });
+
     test('backup downloads the state', async () => {
       await sh(
         'shoal stack rm far; SHOAL_BACKUP_PASSPHRASE=long-enough-words shoal backup ~/state.age',

@@ -34,16 +34,7 @@ export function taskSteps(cluster: Cluster): void {
     ).toEqual([{ code: 0, stdout: 'x', stderr: '' }, expected, expected]);
   });
 
-  test.for(['docker exec -it web.1 sh', 'shoal exec web'])(
-    '%s is an interactive shell',
-    async (line) => {
-      const script = ['script', '-qec', `stty rows 33 cols 111; exec ${line}`, '/dev/null'];
-      await using shell = new Typed(script, clientEnvironment(cluster.bed.host(1)));
-      await shell.untilSaid('# ');
-      await expect.poll(() => shell.say('stty size\n').stdout, patience).toContain('33 111');
-      expect(await shell.say('exit 5\n').exit()).toBe(5);
-    },
-  );
+  interactiveSteps(cluster);
 
   test('logs, inspect, top, stats and cp find the task, and ps stays local', async () => {
     const lines = {
@@ -76,11 +67,38 @@ export function taskSteps(cluster: Cluster): void {
     const { stdout } = await on(1, 'shoal timeline web');
     for (const text of [
       'exec in web.1: cat',
+      'forward to web.1: port 81',
       'copy to web.1:/',
       'copy from web.1:/f',
       'kill web.1',
     ])
       expect(stdout).toMatch(new RegExp(`user:local +${text}`));
     expect(stdout).not.toContain('exit 7');
+  });
+}
+
+function interactiveSteps(cluster: Cluster): void {
+  test.for(['docker exec -it web.1 sh', 'shoal exec web'])(
+    '%s is an interactive shell',
+    async (line) => {
+      const script = ['script', '-qec', `stty rows 33 cols 111; exec ${line}`, '/dev/null'];
+      await using shell = new Typed(script, clientEnvironment(cluster.bed.host(1)));
+      await shell.untilSaid('# ');
+      await expect.poll(() => shell.say('stty size\n').stdout, patience).toContain('33 111');
+      expect(await shell.say('exit 5\n').exit()).toBe(5);
+    },
+  );
+
+  test('port-forward reaches an unpublished port of the task', async () => {
+    await runLine(
+      cluster.bed.host(1),
+      `docker exec web.1 sh -c 'echo inside >/index.html; busybox httpd -p 81'`,
+    );
+    const command = ['shoal', 'port-forward', 'web', ':81'];
+    await using forward = new Typed(command, clientEnvironment(cluster.bed.host(2)));
+    await forward.untilSaid('of web.1 on n4\n');
+    const address = /127\.0\.0\.1:\d+/.exec(forward.stdout)?.[0] ?? '';
+    expect(await (await fetch(`http://${address}/`)).text()).toBe('inside\n');
+    expect([await forward.kill('SIGINT').exit(), forward.stderr]).toEqual([0, '']);
   });
 }

@@ -37,6 +37,7 @@ test.each([
       'explain',
       'timeline',
       'exec',
+      'port-forward',
       'node',
       'rebalance',
       'cluster',

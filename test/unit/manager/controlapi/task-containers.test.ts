@@ -56,6 +56,20 @@ test('a slot means its running task, else the last one with a container, else th
   expect(find('b'.repeat(12))?.taskId).toBe('crashed');
 });
 
+test('a service means its running task with the lowest slot, on a node that is up', () => {
+  const { containers } = rig.api;
+  task('lost', 1, 'n4', TaskState.running, 'a');
+  task('starting', 2, 'n1', TaskState.starting, 'b');
+  expect(() => containers.firstRunning('web')).toThrow('service web has no running task');
+  task('fourth', 4, 'n1', TaskState.running, 'c');
+  task('third', 3, 'n1', TaskState.running, 'd');
+  expect(['web', 's1', 'web.3'].map((ref) => containers.firstRunning(ref)?.taskId)).toEqual([
+    'third',
+    'third',
+    undefined,
+  ]);
+});
+
 test("a global service's task goes by its node's name or id", () => {
   for (const node of ['n1', 'n2', 'n3']) task(`on${node}`, 0, node, TaskState.running, node);
   expect(['web.one.example.com', 'web.n2'].map((ref) => find(ref)?.taskId)).toEqual([

@@ -1,0 +1,121 @@
+import { once } from 'node:events';
+import { readFile } from 'node:fs/promises';
+import * as net from 'node:net';
+
+import { socketStream } from '../../../common/platform/socket-stream.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { NodeControl } from '../../../common/ports/node-control.ts';
+import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { joinStreams } from '../../../common/run/streams/join.ts';
+import { decodePortRequest, type PortRequest } from '../../../proto/gen/containers.ts';
+import { requireOwnTask } from '../containers/own-task.ts';
+import {
+  type ContainerRun,
+  type Listener,
+  parseListeners,
+  portStreamName,
+  refusal,
+  runOf,
+} from '../containers/task-port.ts';
+import type { EngineHttp } from '../engine-port.ts';
+
+/** Forwarded connections that one node serves. With its log streams they must leave room for exec and images. */
+export const maxNodeForwardedConnections = 112;
+/** Time for one address of a container to accept a connection. */
+const connectMs = 3000;
+/** How long a container may take to read the last bytes of a stream that is closed. */
+const lingerMs = 5000;
+
+export interface TaskPortHandlerParts {
+  readonly engine: EngineHttp;
+  readonly clock: Clock;
+  readonly node: () => Pick<NodeControl, 'facts'>;
+}
+
+/** Connects a manager's stream to a TCP port of one of this node's tasks. */
+export function taskPortHandler(parts: TaskPortHandlerParts): StreamHandler {
+  let openCount = 0;
+  return {
+    name: portStreamName,
+    roles: ['manager'],
+    serve: async (stream, bytes) => {
+      if (openCount >= maxNodeForwardedConnections)
+        throw new ShoalError('tooBusy', 'too many forwarded connections to the node are open');
+      openCount += 1;
+      try {
+        await serve(parts, stream, decodePortRequest(bytes));
+      } finally {
+        openCount -= 1;
+      }
+    },
+  };
+}
+
+async function serve(
+  parts: TaskPortHandlerParts,
+  stream: ByteStream,
+  request: PortRequest,
+): Promise<void> {
+  const { port, isCheck } = request;
+  const { signal } = stream;
+  const run = await inspect(parts, request, signal);
+  if (run.addresses.length === 0)
+    throw new ShoalError('conflict', 'the container has no network address');
+  // A check avoids connecting where it can, because a debugger may accept only one connection.
+  const listeners = isCheck ? await listenersOf(run) : [];
+  if (listeners.some((one) => one.port === port && one.scope === 'any'))
+    return await stream.write(Uint8Array.of(0));
+  using socket = await connect(parts.clock, run, port, signal);
+  // If the container has stopped meanwhile, another may have accepted the connection at its address.
+  if ((await inspect(parts, request, signal)).startedAt !== run.startedAt)
+    throw new ShoalError('conflict', 'the container has restarted');
+  await stream.write(Uint8Array.of(0));
+  if (isCheck) return socket.end();
+  signal.addEventListener('abort', () => setTimeout(() => socket.close(), lingerMs).unref());
+  await joinStreams(stream, socket);
+}
+
+async function inspect(
+  { engine, clock, node }: TaskPortHandlerParts,
+  { taskId, containerId: id }: PortRequest,
+  signal: AbortSignal,
+): Promise<ContainerRun> {
+  const error = (): Error =>
+    new ShoalError('engineUnavailable', 'the Docker Engine does not respond');
+  const deadline = { clock, durationMs: limits.streamOpenMs, signal, error };
+  const asked = { operation: 'inspect', id, taskId, nodeId: node().facts().nodeId } as const;
+  return runOf(await withDeadline(deadline, (inner) => requireOwnTask(engine, asked, inner)));
+}
+
+/** Tries each address, because a program may listen on only one of the container's networks. */
+async function connect(
+  clock: Clock,
+  run: ContainerRun,
+  port: number,
+  signal: AbortSignal,
+): Promise<ByteStream> {
+  let cause = '';
+  for (const host of run.addresses) {
+    const socket = net.connect({ host, port, allowHalfOpen: true, noDelay: true });
+    try {
+      const deadline = { clock, durationMs: connectMs, signal };
+      await withDeadline(deadline, (inner) => once(socket, 'connect', { signal: inner }));
+      return socketStream(socket);
+    } catch (error) {
+      socket.on('error', () => undefined).destroy();
+      signal.throwIfAborted();
+      const { code = '', syscall } = error as NodeJS.ErrnoException;
+      if (cause !== 'ECONNREFUSED') cause = syscall === undefined ? 'no response' : code;
+    }
+  }
+  throw refusal(port, await listenersOf(run), cause);
+}
+
+async function listenersOf({ pid }: ContainerRun): Promise<readonly Listener[]> {
+  const read = (name: string): Promise<string> =>
+    readFile(`/proc/${pid}/net/${name}`, 'latin1').catch(() => '');
+  return parseListeners((await read('tcp')) + (await read('tcp6')));
+}
