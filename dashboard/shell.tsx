@@ -7,16 +7,23 @@ import { useRoute } from './api/use-live.ts';
 import { NotFoundPage, Page } from './components/page.tsx';
 import { Sidebar } from './components/sidebar.tsx';
 import { type Cluster, indexCluster } from './model/cluster.ts';
-import { parseRoute, type Route } from './model/route.ts';
+import { isJob } from './model/health.ts';
+import { nameOf, parseRoute, type Route } from './model/route.ts';
+import { JobPage } from './pages/job/job.tsx';
+import { JobsPage } from './pages/jobs.tsx';
 import { MapPage } from './pages/map.tsx';
 import { NodePage } from './pages/node.tsx';
 import { NodesPage } from './pages/nodes.tsx';
 import { OverviewPage } from './pages/overview.tsx';
+import { RoutesPage } from './pages/routes.tsx';
+import { SecretsPage } from './pages/secrets.tsx';
 import { ServicePage } from './pages/service/service.tsx';
 import { ServicesPage } from './pages/services.tsx';
 import { StackPage } from './pages/stack/stack.tsx';
 import { StacksPage } from './pages/stacks.tsx';
 import { TimelinePage } from './pages/timeline.tsx';
+import { VolumePage } from './pages/volume/volume.tsx';
+import { VolumesPage } from './pages/volumes.tsx';
 
 /** Some problems begin without an event, such as a certificate that is about to expire. */
 const problemsPollMs = 30_000;
@@ -79,5 +86,18 @@ function pageOf({ section, id }: Route, cluster: Cluster): VNode {
     return <ServicePage key={id} cluster={cluster} service={service} />;
   if (section === 'nodes' && id === '') return <NodesPage cluster={cluster} />;
   if (section === 'nodes' && node) return <NodePage key={id} cluster={cluster} node={node} />;
+  return resourcePageOf({ section, id }, cluster);
+}
+
+function resourcePageOf(route: Route, cluster: Cluster): VNode {
+  const { section, id } = route;
+  const [name, service] = [nameOf(route), cluster.serviceById.get(id)];
+  if (section === 'volumes' && id === '') return <VolumesPage cluster={cluster} />;
+  if (section === 'volumes') return <VolumePage key={id} cluster={cluster} name={name} />;
+  if (section === 'jobs' && id === '') return <JobsPage />;
+  if (section === 'jobs' && service && isJob(service))
+    return <JobPage key={id} cluster={cluster} service={service} />;
+  if (section === 'routes') return <RoutesPage key={id} filter={name} />;
+  if (section === 'secrets') return <SecretsPage key={id} cluster={cluster} filter={name} />;
   return <NotFoundPage />;
 }

@@ -10,6 +10,8 @@ interface Amounts {
 interface TaskSpec {
   readonly ContainerSpec?: {
     readonly Mounts?: readonly object[];
+    readonly Secrets?: readonly { readonly SecretName: string }[];
+    readonly Configs?: readonly { readonly ConfigName: string }[];
     readonly Image?: string;
     readonly TTY?: boolean;
   };
@@ -51,6 +53,7 @@ export interface Task extends Versioned {
   readonly ServiceID?: string;
   readonly NodeID?: string;
   readonly Slot?: number;
+  readonly JobIteration?: { readonly Index?: number };
   readonly Spec: TaskSpec;
   readonly DesiredState: string;
   readonly Status: {

@@ -1,3 +1,4 @@
+import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
 import { useSession } from '../api/session.ts';
@@ -13,7 +14,16 @@ interface SidebarProps {
   readonly onLogOut: () => void;
 }
 
-const sections: readonly Section[] = ['overview', 'stacks', 'services', 'nodes', 'map', 'timeline'];
+const mainSections: readonly Section[] = ['overview', 'stacks', 'services', 'nodes'];
+/** A phone shows these after a press on More. */
+const moreSections: readonly Section[] = [
+  'volumes',
+  'jobs',
+  'routes',
+  'secrets',
+  'map',
+  'timeline',
+];
 
 const connections = {
   connecting: { tone: 'idle', label: 'Connecting' },
@@ -36,19 +46,7 @@ export function Sidebar({ section, problems, onSkip, onLogOut }: SidebarProps): 
           {label}
         </span>
       </div>
-      <nav aria-label="Pages">
-        {sections.map((each) => (
-          <a key={each} href={hrefOf(each)} aria-current={each === section ? 'page' : undefined}>
-            <Icon name={each} />
-            {capitalize(each)}
-            {each === 'overview' && problems > 0 && (
-              <span class="counter" title={count(problems, 'problem')}>
-                {problems}
-              </span>
-            )}
-          </a>
-        ))}
-      </nav>
+      <Navigation section={section} problems={problems} />
       <div class="account">
         <div class="who">
           <strong>{name}</strong>
@@ -60,5 +58,41 @@ export function Sidebar({ section, problems, onSkip, onLogOut }: SidebarProps): 
         </button>
       </div>
     </header>
+  );
+}
+
+function Navigation({ section, problems }: Pick<SidebarProps, 'section' | 'problems'>): VNode {
+  const isOpen = useSignal(false);
+  const link = (each: Section): VNode => (
+    <a
+      key={each}
+      href={hrefOf(each)}
+      class={moreSections.includes(each) ? 'extra' : ''}
+      aria-current={each === section ? 'page' : undefined}
+      onClick={() => (isOpen.value = false)}
+    >
+      <Icon name={each} />
+      {capitalize(each)}
+      {each === 'overview' && problems > 0 && (
+        <span class="counter" title={count(problems, 'problem')}>
+          {problems}
+        </span>
+      )}
+    </a>
+  );
+  return (
+    <nav aria-label="Pages">
+      {mainSections.map(link)}
+      <button
+        type="button"
+        aria-label="More pages"
+        aria-expanded={isOpen.value}
+        onClick={() => (isOpen.value = !isOpen.value)}
+      >
+        <Icon name="more" />
+        More
+      </button>
+      {moreSections.map(link)}
+    </nav>
   );
 }

@@ -40,6 +40,11 @@ export function indexCluster(summary: ClusterSummary, problems: readonly Problem
   };
 }
 
+export function servicesNamed({ services }: Cluster, names: readonly string[]): ShownService[] {
+  const wanted = new Set(names);
+  return services.filter(({ Name }) => wanted.has(Name));
+}
+
 export function runningOn(node: NodeSummary): number {
   return sum(node.Tasks, ([, running]) => running);
 }

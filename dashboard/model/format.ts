@@ -32,6 +32,11 @@ export function ago(elapsedMs: number): string {
     : `${Math.floor(minutes / 1440)} days ago`;
 }
 
+export function until(remainingMs: number): string {
+  if (remainingMs <= 0) return 'now';
+  return remainingMs < 60_000 ? 'within a minute' : `in ${ago(remainingMs).replace(' ago', '')}`;
+}
+
 /** Drops the digest that follows a tag. */
 export function shortImage(image = ''): string {
   return image.replace(/(:[\w.-]+)@sha256:\w+$/, '$1');

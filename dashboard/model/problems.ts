@@ -1,9 +1,11 @@
 import type { Problem } from '../../proto/http/problems.ts';
-import { hrefOf, stackHref } from './route.ts';
+import { hrefOf, namedHref, stackHref } from './route.ts';
 
-/** The page of a problem's subject. Volumes, networks and domains have none, so the list of services stands in. */
-export function problemHref({ Subject: { Type, ID } }: Problem): string {
-  if (Type === 'service') return hrefOf('services', ID);
+/** The page of a problem's subject. Networks have none, so the list of services stands in. */
+export function problemHref({ Kind, Subject: { Type, ID } }: Problem): string {
+  if (Type === 'service') return hrefOf(Kind === 'job-failed' ? 'jobs' : 'services', ID);
+  if (Type === 'volume') return namedHref('volumes', ID);
+  if (Type === 'domain') return namedHref('routes', ID);
   if (Type === 'stack') return stackHref(ID);
   if (Type === 'node') return hrefOf('nodes', ID);
   return hrefOf(Type === 'cluster' ? 'nodes' : 'services');

@@ -1,9 +1,19 @@
-export type Section = 'overview' | 'stacks' | 'services' | 'nodes' | 'map' | 'timeline';
+export type Section =
+  | 'overview'
+  | 'stacks'
+  | 'services'
+  | 'nodes'
+  | 'volumes'
+  | 'jobs'
+  | 'routes'
+  | 'secrets'
+  | 'map'
+  | 'timeline';
 
 /** The page that the address's fragment names: `#/SECTION` or `#/SECTION/ID`. */
 export interface Route {
   readonly section: string;
-  /** Pages look it up in a list from the manager, and never put it into a request. */
+  /** Pages look it up in a list from the manager, and never put it into a request's path. */
   readonly id: string;
 }
 
@@ -13,7 +23,21 @@ export function hrefOf(section: Section, id?: string): string {
 
 /** A label can give a stack any name. */
 export function stackHref(name: string): string {
-  return hrefOf('stacks', encodeURIComponent(name));
+  return namedHref('stacks', name);
+}
+
+/** The address of something whose name may have any character, such as a host path. */
+export function namedHref(section: Section, name: string): string {
+  return hrefOf(section, encodeURIComponent(name));
+}
+
+/** The name that `namedHref` encoded. A malformed one is taken as it is. */
+export function nameOf({ id }: Route): string {
+  try {
+    return decodeURIComponent(id);
+  } catch {
+    return id;
+  }
 }
 
 export function parseRoute(fragment: string): Route {

@@ -1,4 +1,8 @@
+import type { Problem } from '../../proto/http/problems.ts';
 import type { ClusterVolume } from '../../proto/http/volumes.ts';
+import type { Live } from '../api/use-live.ts';
+import { bytes, capitalize } from './format.ts';
+import { type Health, problemHealth } from './health.ts';
 
 const namedCopies = 4;
 const homeNotes = {
@@ -19,4 +23,34 @@ export function volumeFacts({ Home, Operation, Copies }: ClusterVolume): readonl
     ...others.slice(0, namedCopies).map(({ State, Node }) => `${State} copy on ${Node}`),
     others.length > namedCopies && `${others.length - namedCopies} more`,
   ].filter((fact) => typeof fact === 'string');
+}
+
+const operationVerbs = { move: 'Moving', restore: 'Restoring', backup: 'Backing up' } as const;
+
+export function isOperating({ Operation }: ClusterVolume): boolean {
+  return Operation?.State === 'preparing' || Operation?.State === 'stopping';
+}
+
+/** The operation in progress, or else the kind of the volume's problem, or else whether a service uses it. */
+export function volumeHealth(volume: ClusterVolume, problem: Problem | undefined): Health {
+  if (volume.Operation && isOperating(volume))
+    return { tone: 'busy', label: operationVerbs[volume.Operation.Kind] };
+  if (problem !== undefined) {
+    const words = problem.Kind.replace(/^volume-/, '').replaceAll('-', ' ');
+    return { ...problemHealth(problem), label: capitalize(words) };
+  }
+  return volume.Services.length > 0
+    ? { tone: 'good', label: 'In use' }
+    : { tone: 'idle', label: 'Unused' };
+}
+
+/** Moves and backups emit no events, so pages poll: often while one is in progress. */
+export function volumePollMs(isBusy: boolean): number {
+  return isBusy ? 1000 : 10_000;
+}
+
+/** A measured size, or why there is none. */
+export function sizeText(size: number | undefined, measured: Live<unknown>): string {
+  if (size !== undefined) return bytes(size);
+  return measured.data === undefined && measured.error === undefined ? 'measuring…' : 'unknown';
 }

@@ -4,6 +4,8 @@ export interface RouteSummary {
   readonly Service: string;
   readonly Hosts: readonly string[];
   readonly Path: string;
+  /** One for each host that does not only redirect. Absent from the list before 0.3.0. */
+  readonly URLs?: readonly string[];
   readonly StripPath: boolean;
   /** The port on which the tasks listen. */
   readonly Port: number;

@@ -10,6 +10,7 @@ import type { Job } from './jobs.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
 import type { Problem } from './problems.ts';
 import type * as routes from './routes.ts';
+import type { SecretUsage } from './secret-usage.ts';
 import type * as stacks from './stacks.ts';
 import type { TimelineQuery, TimelineReport } from './timeline.ts';
 import type { ApiToken, NewToken, NewTokenRequest } from './tokens.ts';
@@ -94,6 +95,9 @@ export const shoalRoutes = {
     { ID: string; Iteration: number },
     { query: { replace?: boolean | undefined } }
   >,
+
+  /** Lists the secrets and configs with the services that use them, and without their data. */
+  'GET /shoal/secrets': { role: 'read-only' } as Route<readonly SecretUsage[]>,
 
   /** Lists the stacks that have services or a release in progress. */
   'GET /shoal/stacks': reader as Route<readonly stacks.StackSummary[]>,

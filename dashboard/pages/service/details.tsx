@@ -6,6 +6,8 @@ import { Card } from '../../components/card.tsx';
 import { Facts } from '../../components/facts.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
 import { bytes, cpus } from '../../model/format.ts';
+import { isJob } from '../../model/health.ts';
+import { hrefOf, namedHref } from '../../model/route.ts';
 
 export function DetailsCard({
   service,
@@ -14,7 +16,7 @@ export function DetailsCard({
   readonly service: ServiceSummary;
   readonly details: Service;
 }): VNode {
-  const { Resources, Placement } = details.Spec.TaskTemplate;
+  const { Resources, Placement, ContainerSpec } = details.Spec.TaskTemplate;
   return (
     <Card title="Details">
       <Facts
@@ -22,6 +24,14 @@ export function DetailsCard({
           ID: <span class="mono">{service.ID}</span>,
           Stack: service.Stack,
           Mode: service.Mode,
+          Runs: isJob(service) ? <a href={hrefOf('jobs', service.ID)}>Results and logs</a> : '',
+          Route: service.HasRoute ? (
+            <a href={namedHref('routes', service.Name)}>Links and certificates</a>
+          ) : (
+            ''
+          ),
+          Secrets: fileLinks(ContainerSpec?.Secrets?.map(({ SecretName }) => SecretName)),
+          Configs: fileLinks(ContainerSpec?.Configs?.map(({ ConfigName }) => ConfigName)),
           Ports: service.Ports.join(', '),
           Reserves: amounts(Resources?.Reservations),
           Limits: amounts(Resources?.Limits),
@@ -32,6 +42,19 @@ export function DetailsCard({
         }}
       />
     </Card>
+  );
+}
+
+function fileLinks(names: readonly string[] = []): VNode | undefined {
+  if (names.length === 0) return undefined;
+  return (
+    <span class="links">
+      {[...new Set(names)].map((name) => (
+        <a key={name} href={namedHref('secrets', name)}>
+          {name}
+        </a>
+      ))}
+    </span>
   );
 }
 

@@ -4,6 +4,7 @@ import { useRoute } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
 import { useFirst } from '../../components/use-first.tsx';
+import { namedHref } from '../../model/route.ts';
 import { volumeFacts } from '../../model/volumes.ts';
 
 /** Moves and backups cause no events, so the card asks again at this interval. */
@@ -20,7 +21,8 @@ export function VolumesCard({ serviceId }: { readonly serviceId: string }): VNod
       <ul class="rows">
         {shown.map((volume) => (
           <li key={volume.Name}>
-            <bdi class="mono">{volume.Name}</bdi> <span class="muted">{volume.Policy}</span>
+            <a href={namedHref('volumes', volume.Name)}>{volume.Name}</a>{' '}
+            <span class="muted">{volume.Policy}</span>
             <div class="detail">
               {volumeFacts(volume).join(' · ')}
               {volume.LastBackup && (

@@ -57,9 +57,11 @@ export class RouteControl implements RouteApi {
   async list(context: RequestContext): Promise<readonly RouteSummary[]> {
     const view = await this.#freshView(context);
     const certificates = this.#parts.certificates?.statuses();
+    const settings = routeSettingsOf(view);
     return view.servicesWithRoutes().flatMap((row) => {
       const { route } = row.current.spec;
-      return route === undefined ? [] : routeSummary(view, row, route, certificates);
+      if (route === undefined) return [];
+      return { ...routeSummary(view, row, route, certificates), URLs: routeUrls(route, settings) };
     });
   }
 

@@ -8,6 +8,8 @@ import type { ApiParts } from '../parts.ts';
 import { filtersParameter, versionParameter } from '../query.ts';
 import { emptyReply, jsonReply } from '../reply.ts';
 import { readSecretInput, writeSecret } from '../shapes/secret.ts';
+import { secretUsage } from '../shapes/secret-usage.ts';
+import { shoalRoute } from '../shoal-route.ts';
 import { apiRequestMs, maxApiListSliceRows } from '../limits.ts';
 
 const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'name', 'names']);
@@ -17,9 +19,20 @@ const filterKeys: ReadonlySet<string> = new Set(['id', 'label', 'name', 'names']
  */
 const sliceRows = { secret: maxApiListSliceRows, config: 4 } as const;
 
-/** The `/secrets` and `/configs` routes. */
+/** The `/secrets` and `/configs` routes, and the list of both with their users. */
 export function secretRoutes(parts: ApiParts, lists: ListReplies): readonly Route[] {
-  return fileKinds.flatMap((kind) => routesOf(parts, lists, kind));
+  return [
+    ...fileKinds.flatMap((kind) => routesOf(parts, lists, kind)),
+    shoalRoute('GET /shoal/secrets', async ({ context }) => {
+      const api = parts.control.cluster();
+      const [secret, config, services] = await Promise.all([
+        api.files.secret.list(context, new Map()),
+        api.files.config.list(context, new Map()),
+        api.listServices(context, new Map(), false),
+      ]);
+      return secretUsage({ secret, config }, services);
+    }),
+  ];
 }
 
 function routesOf({ control }: ApiParts, lists: ListReplies, kind: FileKind): readonly Route[] {

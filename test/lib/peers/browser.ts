@@ -59,6 +59,12 @@ export async function submitToken(page: Page, token: string): Promise<void> {
 /** Clicks the named links in order, and waits for each page's heading. */
 export async function follow(page: Page, ...names: readonly string[]): Promise<void> {
   for (const name of names) {
+    // At phone width, the navigation hides some of its links.
+    const link = page
+      .getByRole('navigation')
+      .getByRole('link', { name, exact: true, includeHidden: true });
+    if ((await link.count()) > 0 && !(await link.isVisible()))
+      await page.getByRole('button', { name: 'More pages' }).click();
     await page.getByRole('link', { name }).first().click();
     await page.getByRole('heading', { name, level: 1 }).waitFor();
   }

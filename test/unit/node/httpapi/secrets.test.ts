@@ -200,3 +200,19 @@ test('a secret and a config cannot share a path', async () => {
     refusal("secret and config references 'a' and 'b' have a conflicting target: '/run/secrets/x'"),
   );
 });
+
+test('/shoal/secrets lists both kinds with their stack and users, and without data', async () => {
+  const Labels = { 'com.docker.stack.namespace': 'shop' };
+  await rig.post('/secrets/create', { Name: 'a', Data: data, Labels });
+  await rig.post('/configs/create', { Name: 'b', Data: data });
+  await rig.post('/configs/create', { Name: 'unused', Data: data });
+  const Secrets = ['x', 'y'].map((Name) => ({ File: { Name }, SecretID: 's1', SecretName: 'a' }));
+  const Configs = [{ File: { Name: 'z' }, ConfigID: 's2', ConfigName: 'b' }];
+  await rig.post('/services/create', service({ Secrets, Configs }));
+  const CreatedAt = expect.any(String);
+  expect((await rig.get('/shoal/secrets')).json).toEqual([
+    { Kind: 'secret', ID: 's1', Name: 'a', CreatedAt, Stack: 'shop', ServiceIDs: ['s4'] },
+    { Kind: 'config', ID: 's2', Name: 'b', CreatedAt, Stack: '', ServiceIDs: ['s4'] },
+    { Kind: 'config', ID: 's3', Name: 'unused', CreatedAt, Stack: '', ServiceIDs: [] },
+  ]);
+});

@@ -1,0 +1,108 @@
+import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
+
+import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
+import { useSession } from '../../api/session.ts';
+import { useRoute } from '../../api/use-live.ts';
+import { useLoaded } from '../../api/use-loaded.ts';
+import { Action } from '../../components/action.tsx';
+import { Badge } from '../../components/badge.tsx';
+import { Card, Empty } from '../../components/card.tsx';
+import { Facts } from '../../components/facts.tsx';
+import { LoadError } from '../../components/list-card.tsx';
+import { TimeAgo, TimeUntil } from '../../components/time-ago.tsx';
+import { useFirst } from '../../components/use-first.tsx';
+import { bytes, capitalize } from '../../model/format.ts';
+import { volumePollMs } from '../../model/volumes.ts';
+
+/** The schedule, the latest result and the snapshots of a volume that has a home. */
+export function BackupsCard({ name }: { readonly name: string }): VNode {
+  const { client } = useSession();
+  const [isBusy, setBusy] = useState(false);
+  const query = { name };
+  const { data: status, error } = useRoute(
+    'GET /shoal/volumes/backup',
+    { query },
+    name,
+    volumePollMs(isBusy),
+  );
+  if (status && status.Served < status.Requested !== isBusy) setBusy(!isBusy);
+  const run = async (): Promise<void> =>
+    void (await client.post(`/shoal/volumes/backup?${new URLSearchParams(query)}`, {}));
+  const aside = isBusy ? (
+    <Badge health={{ tone: 'busy', label: 'Backing up' }} />
+  ) : (
+    <Action verb="Back up" subject={name} run={run}>
+      <p>
+        A snapshot goes to the backup repository. The tasks pause briefly, unless the label
+        shoal.backup.mode says otherwise. Older snapshots are kept as shoal.backup.keep says.
+      </p>
+    </Action>
+  );
+  return (
+    <Card title="Backups" aside={aside}>
+      <LoadError error={error} />
+      {status && status.Error !== '' && (
+        <p class={status.Failed ? 'notice bad' : 'notice warn'}>
+          The last backup {status.Failed ? 'failed' : 'had a problem'}: {status.Error}
+        </p>
+      )}
+      {status && (
+        <>
+          <Facts
+            rows={{
+              Schedule:
+                status.Schedule === '' ? 'none' : <span class="mono">{status.Schedule} (UTC)</span>,
+              Next: status.DueAt && <TimeUntil time={status.DueAt} />,
+              Keeps: status.Keep,
+              Last: status.Last ? <TimeAgo time={status.Last.Time} /> : 'never',
+            }}
+          />
+          <Snapshots name={name} newest={status.Last?.Snapshot ?? ''} />
+        </>
+      )}
+    </Card>
+  );
+}
+
+/** Listing reads the repository, so it happens again only after a backup. */
+function Snapshots({ name, newest }: { readonly name: string; readonly newest: string }): VNode {
+  const path = `/shoal/volumes/snapshots?${new URLSearchParams({ name })}`;
+  const { data, error } = useLoaded(newest, (client, signal) =>
+    client.get<readonly VolumeSnapshot[]>(path, signal),
+  );
+  const [shown, more] = useFirst(data?.toReversed() ?? [], 10);
+  if (error !== undefined) return <Empty>{capitalize(error)}</Empty>;
+  if (shown.length === 0)
+    return <Empty>{data ? 'No snapshots yet.' : 'Reading the repository…'}</Empty>;
+  return (
+    <>
+      <table class="list">
+        <thead>
+          <tr>
+            <th>Snapshot</th>
+            <th>Taken</th>
+            <th>Size</th>
+            <th class="wide">Node</th>
+          </tr>
+        </thead>
+        <tbody>
+          {shown.map(({ ID, Time, Size, Node, Content }) => (
+            <tr key={ID}>
+              <td>
+                <span class="mono">{ID.slice(0, 8)}</span>{' '}
+                {Content === 'command' && <span class="tag">command output</span>}
+              </td>
+              <td>
+                <TimeAgo time={Time} />
+              </td>
+              <td class="figure">{bytes(Size)}</td>
+              <td class="wide muted">{Node}</td>
+            </tr>
+          ))}
+        </tbody>
+      </table>
+      {more}
+    </>
+  );
+}

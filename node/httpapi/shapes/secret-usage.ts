@@ -1,0 +1,32 @@
+import type { ServiceView } from '../../../common/ports/cluster-api.ts';
+import type { SecretView } from '../../../common/ports/secret-api.ts';
+import { type FileKind, fileKinds, fileReferences } from '../../../common/pure/file-references.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import type { SecretUsage } from '../../../proto/http/secret-usage.ts';
+
+/** Lists the secrets and then the configs, each with the services whose current spec refers to it. */
+export function secretUsage(
+  files: Readonly<Record<FileKind, Iterable<SecretView>>>,
+  services: Iterable<ServiceView>,
+): SecretUsage[] {
+  const users = new Map<string, Set<string>>();
+  for (const { meta, spec } of services) {
+    const keys = [
+      ...fileReferences(spec.task?.container).map(({ kind, id }) => `${kind} ${id}`),
+      `secret ${spec.route?.tlsSecretId ?? ''}`,
+      `secret ${spec.route?.guards?.authSecretId ?? ''}`,
+    ];
+    for (const key of keys) users.set(key, (users.get(key) ?? new Set<string>()).add(meta.id));
+  }
+  return fileKinds.flatMap((Kind) =>
+    Array.from(files[Kind], ({ meta, spec }) => ({
+      Kind,
+      ID: meta.id,
+      Name: spec.name,
+      CreatedAt: formatRfc3339(meta.createdAtMs),
+      Stack: spec.labels.get(stackNamespaceLabel) ?? '',
+      ServiceIDs: [...(users.get(`${Kind} ${meta.id}`) ?? [])],
+    })),
+  );
+}
