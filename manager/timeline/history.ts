@@ -40,14 +40,16 @@ export class History {
     for (const record of records.toReversed()) this.#traceDeletedTasks(record);
   }
 
-  /** The name of a service, node, network, secret or config, or else its short id. */
+  /** The name of an object, or else its short id. The id of a volume or a stack is its name. */
   nameOf(table: string, id: string): string {
     const removed = this.#removed.get(id);
     if (removed !== undefined) return removed.name;
     if (table === 'nodes') return nodeNameOf(this.view, id);
     if (table === 'services')
       return this.view.service(asId<'service'>(id))?.current.spec.name ?? shortId(id);
-    if (!Object.hasOwn(namedTables, table)) return shortId(id);
+    if (table === 'pushedImages')
+      return this.view.row(Table.pushedImages, id)?.spec.tag ?? shortId(id);
+    if (!Object.hasOwn(namedTables, table)) return id;
     const stored = namedTables[table as keyof typeof namedTables];
     return this.view.row(stored, id)?.spec.name ?? shortId(id);
   }
@@ -62,7 +64,8 @@ export class History {
   originOf(taskId: string): TaskOrigin | undefined {
     const task = this.view.task(asId<'task'>(taskId));
     if (task === undefined) return this.#deletedTasks.get(taskId);
-    return { serviceId: task.serviceId, name: taskName(this.view, task) };
+    const name = taskName(this.view, task, (id) => this.nameOf('nodes', id));
+    return { serviceId: task.serviceId, name };
   }
 
   /** The spec that `revision` wrote and the one before it, as far as the store has them. */

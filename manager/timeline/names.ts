@@ -12,10 +12,18 @@ export function nodeNameOf(view: StoreView, id: string): string {
   return row === undefined ? shortId(id) : nodeName(row);
 }
 
-/** `web.3`, or `web.NODE` for a task of a global service. */
-export function taskName(view: StoreView, task: TaskRow): string {
-  const slot = task.slot === 0 ? nodeNameOf(view, task.nodeId) : shownSlot(task);
-  return `${task.revision.spec.name}.${slot}`;
+/**
+ * `web.3`, or `web.NODE` where `service ps` shows the node's id: for a task of a global service, and for
+ * slot 0 of a replicated job once it has a node.
+ */
+export function taskName(
+  view: StoreView,
+  task: TaskRow,
+  nameOfNode = (id: string): string => nodeNameOf(view, id),
+): string {
+  const slot = shownSlot(task);
+  const isByNode = slot === 0 && task.nodeId !== '';
+  return `${task.revision.spec.name}.${isByNode ? nameOfNode(task.nodeId) : slot}`;
 }
 
 export function shortId(id: string): string {
@@ -25,4 +33,10 @@ export function shortId(id: string): string {
 /** Formats a count: `1 task`, `3 tasks`. */
 export function counted(count: number, noun: string): string {
   return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+/** Formats a list: `a and b`, `a, b and 3 more`. */
+export function listed(names: readonly string[], more = 0): string {
+  const all = more === 0 ? names : [...names, `${more} more`];
+  return [all.slice(0, -1).join(', '), all.at(-1)].filter(Boolean).join(' and ');
 }

@@ -3,10 +3,10 @@ import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { TimelineLine } from '../../proto/gen/changeset.ts';
 import type { TimelineEntry, TimelineReport } from '../../proto/http/timeline.ts';
 import type { StoreView } from '../store/view.ts';
-import { counted } from './names.ts';
 import { factsOf, type Fact } from './facts.ts';
 import { History } from './history.ts';
 import { parseLines } from './records.ts';
+import { taskSentence, type TaskClause } from './task-sentences.ts';
 
 export interface TimelineSelection {
   /**
@@ -25,14 +25,13 @@ export interface TimelineSelection {
 interface Folded {
   readonly line: TimelineLine;
   readonly fact: Fact;
-  readonly tasks: Set<string>;
+  readonly named: TaskClause['named'][number][];
   unnamed: number;
   actor: string;
 }
 
 /** Equal steps of a service's tasks within this time become one entry. */
 const foldMs = 10_000;
-const tasksShownMax = 6;
 
 /** Turns the stored timeline into entries for people. */
 export function readTimeline(
@@ -51,8 +50,8 @@ export function readTimeline(
     if (line.wallMs < sinceMs) continue;
     for (const fact of factsOf(history, record)) {
       if (!isSelected(fact, line) || foldInto(newest.get(fact.serviceId), fact, line)) continue;
-      const { tasks, unnamed } = fact;
-      const entry = { line, fact, tasks: new Set(tasks), unnamed, actor: line.actor };
+      const { named = [], unnamed = 0 } = fact.tasks ?? {};
+      const entry = { line, fact, named: [...named], unnamed, actor: line.actor };
       entries.push(entry);
       newest.set(fact.serviceId, entry);
     }
@@ -79,28 +78,23 @@ function aboutServices(
 /** Adds the fact to the service's newest entry if it repeats that. Returns whether it did. */
 function foldInto(entry: Folded | undefined, fact: Fact, line: TimelineLine): boolean {
   if (entry?.fact.text !== fact.text || line.actor.startsWith('user:')) return false;
+  if (entry.fact.tasks?.detail !== fact.tasks?.detail) return false;
   if (line.wallMs - entry.line.wallMs > foldMs) return false;
-  for (const name of fact.tasks) entry.tasks.add(name);
-  entry.unnamed += fact.unnamed;
+  entry.named.push(...(fact.tasks?.named ?? []));
+  entry.unnamed += fact.tasks?.unnamed ?? 0;
   if (entry.actor !== line.actor && line.actor.startsWith('node:')) entry.actor = 'nodes';
   return true;
 }
 
-function entryOf(history: History, { line, fact, tasks, unnamed, actor }: Folded): TimelineEntry {
-  const { kind, serviceId, text } = fact;
+function entryOf(history: History, { line, fact, named, unnamed, actor }: Folded): TimelineEntry {
+  const { kind, serviceId, text, tasks } = fact;
+  const service = serviceId === '' ? '' : history.nameOf('services', serviceId);
   return {
     Revision: line.revision,
     Time: formatRfc3339(line.wallMs),
     Actor: actor.replace(/(?<=^node:).*/, (id) => history.nameOf('nodes', id)),
     Kind: kind,
-    Service: serviceId === '' ? '' : history.nameOf('services', serviceId),
-    Message: kind === 'task' ? `${text} ${taskList([...tasks], unnamed)}` : text,
+    Service: service,
+    Message: tasks ? taskSentence(service, text, { ...tasks, named, unnamed }) : text,
   };
-}
-
-function taskList(names: readonly string[], unnamed: number): string {
-  if (names.length === 0) return counted(unnamed, 'task');
-  const shown = names.slice(0, tasksShownMax);
-  const more = names.length - shown.length + unnamed;
-  return more === 0 ? shown.join(', ') : `${shown.join(', ')} and ${more} more`;
 }

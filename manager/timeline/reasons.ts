@@ -1,7 +1,7 @@
 import type { Op } from '../../proto/gen/changeset.ts';
 import { NodeState, type NodeStatus } from '../../proto/gen/objects.ts';
-import type { NodeSpec } from '../../proto/gen/specs.ts';
-import { nodeChanges } from './spec-changes.ts';
+import type { NodeSpec, ServiceSpec } from '../../proto/gen/specs.ts';
+import { isUnchanged, keyChanges, nodeChanges } from './spec-changes.ts';
 
 // The timeline stores ids and the names of facets, but no values. Facts that the store overwrites or deletes are therefore written into
 // the change set's reason, as `action: detail`. Older releases wrote only the action.
@@ -17,6 +17,22 @@ export function parseReason(reason: string): { readonly action: string; readonly
   const at = reason.indexOf(': ');
   if (at < 0) return { action: reason, detail: '' };
   return { action: reason.slice(0, at), detail: reason.slice(at + 2) };
+}
+
+/** The detail of an update that wrote what was already stored. `docker stack deploy` sends every object again. */
+export const unchanged = 'no changes';
+
+export function serviceUpdateReason(before: ServiceSpec, after: ServiceSpec): string {
+  return reasonWith('service update', isUnchanged(before, after) ? unchanged : '');
+}
+
+/** The reason for updating a secret or config, of which only the labels can change. */
+export function labelsUpdateReason(
+  kind: string,
+  before: ReadonlyMap<string, string>,
+  after: ReadonlyMap<string, string>,
+): string {
+  return reasonWith(`${kind} update`, keyChanges('labels', before, after)[0] ?? unchanged);
 }
 
 export function nodeUpdateReason(before: NodeSpec, after: NodeSpec): string {

@@ -31,6 +31,13 @@ export function serviceChanges(before: ServiceSpec, after: ServiceSpec): readonl
   ];
 }
 
+/** True when an update from `before` to `after` changes nothing that a user has set. */
+export function isUnchanged(before: ServiceSpec, after: ServiceSpec): boolean {
+  const unshown = ({ task }: ServiceSpec): string =>
+    canonical([task?.container?.registryAuth, task?.container?.pushedImage]);
+  return unshown(before) === unshown(after) && serviceChanges(before, after).length === 0;
+}
+
 /** Summarises the difference between two node specs. */
 export function nodeChanges(before: NodeSpec, after: NodeSpec): readonly string[] {
   const [was, is] = [before, after].map(({ availability }) => nodeAvailabilityName(availability));
@@ -69,7 +76,11 @@ function valueChange(field: string, old = '', now = ''): readonly string[] {
 }
 
 /** Lists keys as `+added`, `-removed` and `~changed`. */
-function keyChanges(field: string, before: Pairs = [], after: Pairs = []): readonly string[] {
+export function keyChanges(
+  field: string,
+  before: Pairs = [],
+  after: Pairs = [],
+): readonly string[] {
   const [old, now] = [new Map(before), new Map(after)];
   const keys = [
     ...[...old.keys()].filter((key) => !now.has(key)).map((key) => `-${key}`),

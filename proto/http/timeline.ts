@@ -16,7 +16,7 @@ export interface TimelineEntry {
   readonly Kind: string;
   /** The name of the service that the entry is about, or empty. */
   readonly Service: string;
-  /** Such as `service web updated: image web:1 → web:2`. */
+  /** A sentence for people, such as `service web was updated: image web:1 → web:2`. Its wording may change. */
   readonly Message: string;
 }
 

@@ -121,7 +121,7 @@ test('the next leader completes the order of a leader that dies', async () => {
   const { Version, Spec } = await get(leader, '/services/shop');
   Spec.Labels['shoal.http.host'] = 'shop.test,late.test';
   const challenges = async () =>
-    (await leader.api('GET', '/shoal/timeline?limit=1000')).text.split('ACME challenge published')
+    (await leader.api('GET', '/shoal/timeline?limit=1000')).text.split('the ACME challenge for ')
       .length;
   const [challengesBefore, ordersBefore] = [await challenges(), pebble.orders];
   // The order waits for the paused worker to confirm the challenge.

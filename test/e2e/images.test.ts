@@ -314,7 +314,7 @@ test("the cluster's login serves waiting tasks and digest lookups, and is never 
     outputOf(await docker('inspect', outputOf(await docker('service', 'ps', '-q', 'web')))),
     await readFile(node.logPath, 'utf8'),
   ].join();
-  expect(shown).toContain(`registry login ${closed}`);
+  expect(shown).toContain(`the login for registry ${closed} was stored`);
   for (const secret of [password, auth]) expect(shown).not.toContain(secret);
   const search = ['grep', '-rlF', '-e', password, '-e', auth, node.dataRoot];
   expect((await runCommand(search, {})).stdout).toBe('');

@@ -55,7 +55,7 @@ test("a manager's own task is reached by node name and by id, and both are in th
     stdout: 'b',
   });
   expect((await on(2, 'shoal timeline agent')).stdout).toMatch(
-    /exec in agent.n1: echo\n.*exec in agent.n1: ls\n.*copy from agent.n1:\/bin\/sh/,
+    /ran echo in task agent.n1\n.*ran ls in task agent.n1\n.*copied \/bin\/sh from task agent.n1/,
   );
 });
 

@@ -13,6 +13,7 @@ import { createOp, deleteOp, giveBack, putOp, readOf, take } from '../../store/o
 import type { NodeRow } from '../../store/rows.ts';
 import { imageIdKey, tagKey, type PushedImageRow } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
+import { reasonWith, unchanged } from '../../timeline/reasons.ts';
 import { imageUsers, versionsWithId } from '../services/image.ts';
 import type { Change } from '../submit.ts';
 
@@ -37,8 +38,10 @@ export function pushChange(view: StoreView, pushed: NewVersion): Change<readonly
   const known = holdersOf(view, imageId).map(({ nodeId }) => nodeId);
   const holders = [...new Set([...pushed.version.holders, ...known])];
   const version = { ...pushed.version, holders };
-  const change = { reason: `image push ${tag}`, reads: [], claims: [], needsFreshView: true };
   const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
+  const isSame = row?.spec.versions[0]?.imageId === imageId;
+  const reason = reasonWith(`image push ${tag}`, isSame ? unchanged : '');
+  const change = { reason, reads: [], claims: [], needsFreshView: true };
   if (row === undefined) {
     if (view.claimCount(claimSpace) >= maxPushedTags) {
       throw new ShoalError(

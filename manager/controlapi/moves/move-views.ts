@@ -14,6 +14,7 @@ import { compareText } from '../../store/order.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal, taskError, taskState } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { taskName } from '../../timeline/names.ts';
 
 const stateNames: Readonly<Record<MoveState, RebalanceMove['State']>> = {
   [MoveState.moveWaiting]: 'waiting',
@@ -71,7 +72,7 @@ export function drainedTasks(view: StoreView, node: NodeRow): readonly DrainedTa
       const replacement = replacementOf(view, task);
       return {
         ID: task.id,
-        Name: task.slot === 0 ? name : `${name}.${task.slot}`,
+        Name: task.slot === 0 ? name : taskName(view, task),
         StopsFirst: task.move === undefined ? (whyStopsFirst(view, task) ?? '') : '',
         State: stateOf(task, node),
         ...(replacement && { Replacement: replacement }),

@@ -6,7 +6,7 @@ import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, newSecret, newSecretContent, Table } from '../../../proto/gen/objects.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { labelsUpdateReason, reasonWith } from '../../timeline/reasons.ts';
 import { configBucket, secretBucket } from '../../store/buckets.ts';
 import { createOp, deleteOp, giveBack, putOp, readBucket, readOf, take } from '../../store/ops.ts';
 import type { SecretRow } from '../../store/tables/secrets.ts';
@@ -108,7 +108,7 @@ export function updateSecretChange(
   checkSecretSize(kind, value);
   const facet = { table: tables[kind], key: row.id, facet: Facet.spec };
   return {
-    reason: `${kind} update`,
+    reason: labelsUpdateReason(kind, row.spec.labels, spec.labels),
     reads: [readOf(facet, version)],
     claims: [],
     ops: [putOp(facet, { kind: `${kind}Spec`, value })],

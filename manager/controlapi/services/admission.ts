@@ -8,6 +8,7 @@ import type { SecretCertificates } from '../../https/secret-certificate.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { serviceUpdateReason } from '../../timeline/reasons.ts';
 import { newJobWarnings } from './job.ts';
 import { checkRouteSecret } from '../routes/route-secret.ts';
 import { secretReads } from '../secrets/secret.ts';
@@ -76,7 +77,7 @@ export function admitService(
   const specChange = { id, before, after: spec };
   const route = guardRoute(view, specChange);
   const change = {
-    reason: `service ${request.kind}`,
+    reason: before && !isBack ? serviceUpdateReason(before, spec) : `service ${request.kind}`,
     reads: [...write.reads, ...networks.reads, ...secretReads(view, spec), ...route.reads],
     claims: [...write.claims, ...portClaims(view, specChange), ...route.claims, ...vipClaims],
     ops: [...write.ops, ...networks.ops, ...route.ops],

@@ -57,7 +57,7 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
     : ({ kind: 'create', id: asId<'service'>(serviceId), spec } as const);
   const change = admitService(view, request, admissionOf(scope));
   const ops = release.rollbackTo === 0 ? change.ops : withoutRun(change.ops, spec, present);
-  const reason = reasonWith(change.reason, `release ${release.number}`);
+  const reason = reasonWith(`service ${request.kind}`, `release ${release.number}`);
   return stepOf(scope, part, { ...change, reason, ops }, StepState.stepWritten);
 }
 

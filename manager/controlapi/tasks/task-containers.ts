@@ -103,7 +103,9 @@ function bestOf(view: StoreView, tasks: readonly TaskRow[]): TaskRow | undefined
 }
 
 function isInSlot(view: StoreView, task: TaskRow, slot: string): boolean {
-  if (task.slot !== 0) return String(shownSlot(task)) === slot;
+  const number = shownSlot(task);
+  if (task.slot !== 0 && String(number) === slot) return true;
+  if (number !== 0 || task.nodeId === '') return false;
   return task.nodeId === slot || nodeNameOf(view, task.nodeId) === slot;
 }
 

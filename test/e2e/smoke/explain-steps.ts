@@ -28,15 +28,17 @@ export function explainSteps(cluster: Cluster): void {
           stdout: 'picky has converged: 1 of 1 task running',
         });
       const timeline = (await n2.shoal('timeline', '--since', '5m')).stdout;
-      expect(timeline).toMatch(/user:local +node n1 updated: labels \+disk/);
-      expect(timeline).toMatch(/user:local +service picky updated: memory reservation 100TiB → /);
-      expect(timeline).toMatch(/node:n1 +running: picky\.1 on n1/);
+      expect(timeline).toMatch(/user:local +node n1 was updated: labels \+disk/);
+      expect(timeline).toMatch(
+        /user:local +service picky was updated: memory reservation 100TiB → /,
+      );
+      expect(timeline).toMatch(/node:n1 +task picky\.1 started on n1/);
       expect(timeline).not.toContain('hunter2');
     } finally {
       await swarm.must(n1, 'service', 'rm', 'picky');
       await n1.shoal('node', 'update', '--label-rm', 'disk', 'n1');
     }
-    expect((await n2.shoal('timeline', 'picky')).stdout).toMatch(/service picky removed$/m);
+    expect((await n2.shoal('timeline', 'picky')).stdout).toMatch(/service picky was removed$/m);
     await expect.poll(() => n1.containers(), patience).toEqual([]);
   });
 }

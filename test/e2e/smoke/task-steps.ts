@@ -66,13 +66,13 @@ export function taskSteps(cluster: Cluster): void {
       .toContain('137');
     const { stdout } = await on(1, 'shoal timeline web');
     for (const text of [
-      'exec in web.1: cat',
-      'forward to web.1: port 81',
-      'copy to web.1:/',
-      'copy from web.1:/f',
-      'kill web.1',
+      'ran cat in task web.1',
+      'opened a port forward to port 81 of task web.1',
+      'copied files to /.* in task web.1',
+      'copied /f.* from task web.1',
+      'sent signal .+ to task web.1',
     ])
-      expect(stdout).toMatch(new RegExp(`user:local +${text}`));
+      expect(stdout).toMatch(new RegExp(`user:local +user local ${text}`));
     expect(stdout).not.toContain('exit 7');
   });
 }

@@ -45,8 +45,12 @@ export function autoscaleSteps(cluster: TrafficCluster): void {
       expect(report.requests).toBeGreaterThan(20);
     }
     const { stdout } = await entry.shoal('timeline', 'web');
-    expect(stdout).toMatch(/autoscaling from 2 to \d+ \(\d+ requests in flight, target 4 per/);
-    expect(stdout).toMatch(/autoscaling from 10 to 5 \(at most [\d.]+ requests in flight/);
+    expect(stdout).toMatch(
+      /web was scaled from 2 to \d+ replicas: \d+ requests in flight, target 4 per/,
+    );
+    expect(stdout).toMatch(
+      /web was scaled from 10 to 5 replicas: at most [\d.]+ requests in flight/,
+    );
   });
 
   test('CPU use scales a service without a route', async () => {

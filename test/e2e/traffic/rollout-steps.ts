@@ -72,7 +72,7 @@ export function rolloutSteps(cluster: TrafficCluster): void {
     const promoted = await bed.host(2).shoal('service', 'promote', 'api');
     expect(promoted.stderr).toMatch(/update completed: \d+ requests served, 0 failed$/m);
     expect(await second.stop()).toMatchObject({ socketErrors: 0, badStatuses: 0 });
-    expect(await timeline()).toContain('canary promoted');
+    expect(await timeline()).toContain('the canary of service api was promoted');
     console.log(await timeline());
   });
 }

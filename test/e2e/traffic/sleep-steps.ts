@@ -26,8 +26,8 @@ export function sleepSteps(cluster: TrafficCluster): void {
     expect(stdout).toBe('200 '.repeat(200));
     expect(await nodeOfTask(host)).toBe(home);
     const timeline = (await host.shoal('timeline', 'nap')).stdout;
-    expect(timeline).toContain('from 1 to 0 (asleep after 3 s without requests)');
-    expect(timeline).toContain('from 0 to 1 (woken by a request)');
+    expect(timeline).toContain('service nap went to sleep after 3 s without requests');
+    expect(timeline).toContain('service nap was woken by a request');
   });
 
   test('reports the time to the first response beside that of docker run', async () => {

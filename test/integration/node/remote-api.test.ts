@@ -484,11 +484,11 @@ test('the timeline names the token behind each change, and shows no login or val
   const lines = json.Entries.map(({ Actor, Message }) => `${Actor} ${Message}`);
   expect(lines).toEqual(
     expect.arrayContaining([
-      'user:local token create operator (operator)',
-      'user:admin service private created: image web:1; replicas 0',
-      'user:operator service private updated: image web:1 → web:2',
-      'user:operator service web updated: env -A; mounts -/v; capability drop changed',
-      expect.stringMatching(/^user:operator node \S+ updated: availability active → drain$/),
+      'user:local token operator was created with the role operator',
+      'user:admin service private was created with image web:1 and 0 replicas',
+      'user:operator service private was updated: image web:1 → web:2',
+      'user:operator service web was updated: env -A; mounts -/v; capability drop changed',
+      expect.stringMatching(/^user:operator node \S+ was updated: availability active → drain$/),
     ]),
   );
   expect(text).not.toContain(btoa('{"username":"u","password":"p"}'));
@@ -543,7 +543,7 @@ test('a reader gets the logs and statistics of a task, and only an admin anythin
   await admin('POST', '/containers/talker.1/exec', { Cmd: ['psql', 'hunter2'] });
   const { Entries } = (await reader('GET', '/shoal/timeline?service=talker')).json;
   expect(Entries.filter(({ Kind }) => Kind === 'access')).toMatchObject([
-    { Actor: 'user:admin', Message: 'exec in talker.1: psql' },
+    { Actor: 'user:admin', Message: 'user admin ran psql in task talker.1' },
   ]);
 });
 

@@ -236,7 +236,7 @@ export class ReleasesRig extends DeciderRig {
 
   #decide(decider, key) {
     const { sets, more, wakeInMs } = this.ask(decider, key);
-    this.apply(sets);
+    this.apply(sets.map((set) => ({ ...set, actor: `controller:${decider.name}` })));
     const atMs = this.nowMs + (more ? 0 : (wakeInMs ?? Infinity));
     if (atMs < Infinity) this.#timers.push({ decider, key, atMs });
     if (!this.losesLeaders || decider.name !== 'release' || sets.length === 0) return;
@@ -245,11 +245,17 @@ export class ReleasesRig extends DeciderRig {
     this.newLeader();
   }
 
+  #reportStatus(task, status) {
+    const ops = [putValue(task.id, { kind: 'taskStatus', value: newTaskStatus(status) })];
+    this.fixture.change({ actor: `node:${task.nodeId}`, reason: 'status report', ops });
+  }
+
   /** Returns whether a node has reported something. */
   #playNodes() {
     const { revision } = this.view;
     for (const task of [...this.view.tasks()].filter((one) => isPlaced(one) && !isTerminal(one))) {
-      if (task.desiredState > TaskState.running) this.report(task, TaskState.shutdown);
+      if (task.desiredState > TaskState.running)
+        this.#reportStatus(task, { state: TaskState.shutdown, appliedAtMs: this.fixture.wallMs });
       if (task.desiredState !== TaskState.running || task.reportedState >= TaskState.starting)
         continue;
       this.started.push(labelOf(task));
@@ -260,8 +266,7 @@ export class ReleasesRig extends DeciderRig {
         hang: { state: TaskState.starting },
       };
       const fallback = { state: isJob ? TaskState.complete : TaskState.running };
-      const value = newTaskStatus(outcomes[labelOf(task).split(':')[1]] ?? fallback);
-      this.fixture.change({ ops: [putValue(task.id, { kind: 'taskStatus', value })] });
+      this.#reportStatus(task, outcomes[labelOf(task).split(':')[1]] ?? fallback);
       this.onReport();
     }
     return this.view.revision !== revision;

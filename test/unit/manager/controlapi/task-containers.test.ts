@@ -79,6 +79,17 @@ test("a global service's task goes by its node's name or id", () => {
   expect(() => find('web.twin')).toThrow('several nodes are named twin');
 });
 
+test("a job's first task is named by its node as in `service ps`, and is also found as slot 0", async () => {
+  const mode = {
+    mode: { kind: 'replicatedJob', value: { maxConcurrent: 1, totalCompletions: 1 } },
+  };
+  await rig.create({ ...spec('once'), mode });
+  const placement = newTaskPlacement({ nodeId: 'n1', placedAtMs: 5 });
+  rig.proposer.fixture.task('first', { serviceId: 's2', slot: 1, placement });
+  for (const ref of ['once.one.example.com', 'once.n1', 'once.0'])
+    expect(find(ref)).toMatchObject({ taskId: 'first', name: 'once.one.example.com' });
+});
+
 test('a task id, a service and a short prefix are no containers, and a missing slot is named', () => {
   task('t1', 1, 'n1', TaskState.running, 'c'.repeat(64));
   expect(['t1', 'web', 'ccc', 'db.1', '.', ''].filter((ref) => find(ref))).toEqual([]);
@@ -93,6 +104,6 @@ test("an access is in its service's timeline, with the caller", async () => {
     Actor: 'user:root',
     Kind: 'access',
     Service: 'web',
-    Message: 'exec in web.1: sh',
+    Message: 'user root ran sh in task web.1',
   });
 });

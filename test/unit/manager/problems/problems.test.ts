@@ -193,7 +193,7 @@ describe('jobs and updates', () => {
       [
         [
           "job-failed",
-          "the last run of job migrate failed: migrate.0 failed on n2: exit 1",
+          "the last run of job migrate failed: migrate.n2 failed on n2: exit 1",
           "see "shoal service logs migrate", then update the job or run "shoal job run migrate"",
         ],
         [

@@ -376,17 +376,17 @@ describe('the verdict', () => {
     const { Entries } = await rig.api.timeline(context, { service: '' });
     expect(Entries.map(({ Message }) => Message).filter((text) => text.includes('release')))
       .toMatchInlineSnapshot(`
-      [
-        "release 1 of stack shop started: web",
-        "service shop_web created: release 1: image web:1; replicas 1",
-        "release 1 of stack shop succeeded",
-        "release 2 of stack shop started: web",
-        "service shop_web updated: release 2: image web:1 → web:hang; labels ~com.docker.stack.image",
-        "release 2 of stack shop failed and is being rolled back: user:root stopped it",
-        "service shop_web rolled back: release 2 failed: image web:hang → web:1; labels ~com.docker.stack.image",
-        "release 2 of stack shop was rolled back: user:root stopped it",
-      ]
-    `);
+        [
+          "release 1 of stack shop started for web",
+          "service shop_web was created by release 1 with image web:1 and 1 replica",
+          "release 1 of stack shop succeeded",
+          "release 2 of stack shop started for web",
+          "service shop_web was updated by release 2: image web:1 → web:hang",
+          "release 2 of stack shop failed and is being rolled back: user:root stopped it",
+          "service shop_web was rolled back because release 2 failed: image web:hang → web:1",
+          "release 2 of stack shop was rolled back: user:root stopped it",
+        ]
+      `);
     await rig.deploy({ web: { image: 'web:2' } });
     expect(causes()).toEqual([]);
   });

@@ -177,7 +177,7 @@ describe.each([
     );
     expect(rig.cluster.proposer.requests.map(({ reason }) => reason)).toEqual([
       `${kind} create`,
-      `${kind} update`,
+      `${kind} update: labels +a`,
       `${kind} remove: key`,
     ]);
   });

@@ -1,22 +1,22 @@
 // Plays a cluster's life through the control API, the deciders and the nodes' reports, and shows what `shoal timeline` prints.
 import { beforeAll, expect, test } from 'vitest';
-import { renderTimeline } from '../../../cli/render/timeline.ts';
-import { Allocator } from '../../../manager/allocator/allocator.ts';
-import { StatusWriter } from '../../../manager/dispatcher/status-writer.ts';
-import { ReaperDecider } from '../../../manager/orchestrator/reaper/reaper.ts';
-import { ReplicatedDecider } from '../../../manager/orchestrator/replicated/replicated.ts';
-import { RestartDecider } from '../../../manager/orchestrator/restart/restart.ts';
-import { UpdateDecider } from '../../../manager/orchestrator/update/update.ts';
-import { serviceChanges } from '../../../manager/timeline/spec-changes.ts';
-import { hasRoom } from '../../../manager/scheduler/has-room.ts';
-import { Scheduler } from '../../../manager/scheduler/scheduler.ts';
-import { deleteOp } from '../../../manager/store/ops.ts';
-import { isPlaced, isTerminal } from '../../../manager/store/task-state.ts';
-import { newTaskStatus, NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
-import { newContainerSpec, newTaskSpec, NodeAvailability } from '../../../proto/gen/specs.ts';
-import { context, ControlRig, spec } from '../../lib/manager/control-rig.ts';
-import { DeciderRig } from '../../lib/deciders/decider-rig.ts';
-import { expectGolden } from '../../lib/golden.ts';
+import { renderTimeline } from '../../../../cli/render/timeline.ts';
+import { Allocator } from '../../../../manager/allocator/allocator.ts';
+import { StatusWriter } from '../../../../manager/dispatcher/status-writer.ts';
+import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';
+import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
+import { RestartDecider } from '../../../../manager/orchestrator/restart/restart.ts';
+import { UpdateDecider } from '../../../../manager/orchestrator/update/update.ts';
+import { serviceChanges } from '../../../../manager/timeline/spec-changes.ts';
+import { hasRoom } from '../../../../manager/scheduler/has-room.ts';
+import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';
+import { deleteOp } from '../../../../manager/store/ops.ts';
+import { isPlaced, isTerminal } from '../../../../manager/store/task-state.ts';
+import { newTaskStatus, NodeState, Table, TaskState } from '../../../../proto/gen/objects.ts';
+import { newContainerSpec, newTaskSpec, NodeAvailability } from '../../../../proto/gen/specs.ts';
+import { context, ControlRig, spec } from '../../../lib/manager/control-rig.ts';
+import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
+import { expectGolden } from '../../../lib/golden.ts';
 
 const { api, proposer } = new ControlRig();
 const { fixture } = proposer;
@@ -99,14 +99,17 @@ test('the timeline uses names, summarises specs and folds routine steps', async 
 
 test('since and limit select the newest entries', async () => {
   expect((await messages({ sinceMs: drainedAtMs }))[0]).toBe(
-    'node n3 updated: availability active → drain',
+    'node n3 was updated: availability active → drain',
   );
-  expect(await messages({ limit: 1 })).toEqual(['service db removed']);
+  expect(await messages({ limit: 1 })).toEqual(['service db was removed']);
   expect(await messages({ limit: 0 })).toEqual([]);
 });
 
 test('a removed service is found by its name, and an unknown one is refused', async () => {
-  expect(await messages({ service: 'db' })).toEqual(['service db created', 'service db removed']);
+  expect(await messages({ service: 'db' })).toEqual([
+    'service db was created',
+    'service db was removed',
+  ]);
   await expect(read({ service: 'other' })).rejects.toMatchObject({ code: 'notFound' });
 });
 
@@ -114,7 +117,7 @@ test('a line of an older release falls back to the id, and a refused one is left
   const removal = { actor: 'user:local', reason: 'node remove' };
   fixture.change({ ...removal, ops: [deleteOp(Table.nodes, 'id3')] });
   fixture.apply({ ...removal, term: 99, ops: [deleteOp(Table.nodes, 'id1')] });
-  expect(await messages({ limit: 1 })).toEqual(['node id3 removed']);
+  expect(await messages({ limit: 1 })).toEqual(['node id3 was removed']);
 });
 
 test('a spec summary shows digests only when needed, and never a login or a value', () => {

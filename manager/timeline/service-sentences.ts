@@ -1,0 +1,127 @@
+// The sentences about a service's spec, its rolling update and what it waits for.
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { isScheduled } from '../specs/cron-labels.ts';
+import { isJobSpec } from '../store/job.ts';
+import { writesServiceSpec, type History } from './history.ts';
+import { counted, listed } from './names.ts';
+import { unchanged } from './reasons.ts';
+import type { RowNote, TimelineRecord } from './records.ts';
+import { isUnchanged, serviceChanges } from './spec-changes.ts';
+import { waitPredicate } from './task-sentences.ts';
+
+const specVerbs: ReadonlyMap<string, string> = new Map([
+  ['service create', 'created'],
+  ['service update', 'updated'],
+  ['service rollback', 'rolled back'],
+]);
+
+/** How the message of an update's status continues after `update` or `rollback`, and the predicate that says the same. */
+const updatePredicates: readonly (readonly [RegExp, string])[] = [
+  [/^in progress/, 'started'],
+  [/^waiting for/, 'waits for'],
+  [/^paused/, 'was paused'],
+  [/^rolled back/, 'is being rolled back'],
+  [/^completed/, 'completed'],
+];
+
+/** Returns undefined for a record of another kind, and an empty text for a record that is left out. */
+export function serviceSentence(history: History, record: TimelineRecord): string | undefined {
+  const { line, action, rows } = record;
+  const row = rows.find(({ table }) => table === 'services');
+  if (row === undefined) return undefined;
+  const subject = `service ${history.nameOf('services', row.id)}`;
+  if (specVerbs.has(action)) return specSentence(history, record, row, subject);
+  if (action === 'rebalance') return rebalanceSentence(history, record, subject);
+  const wait = waitPredicate(action);
+  if (wait !== undefined && row.facets.includes('placement')) return `${subject} waits ${wait}`;
+  const status = updateSentence(history, line.reason, subject);
+  if (status === undefined || !writesServiceSpec(row)) return status;
+  const { before, after } = history.specsAt(row.id, line.revision);
+  return withDetails(status, before && after ? shownChanges(before, after) : []);
+}
+
+function specSentence(
+  history: History,
+  { line, action, detail }: TimelineRecord,
+  row: RowNote,
+  subject: string,
+): string {
+  const { before, after } = history.specsAt(row.id, line.revision);
+  const cause = causeOf(detail);
+  const clause = `${subject} was ${specVerbs.get(action) ?? ''}`;
+  if (row.verb === 'create')
+    return (
+      clause +
+      cause +
+      (after ? `${cause.startsWith(' because') ? ',' : ''} with ${outline(after)}` : '')
+    );
+  const isSame = detail === unchanged || (before && after && isUnchanged(before, after));
+  if (isSame === true && action === 'service update')
+    return after && isJobSpec(after) && !isScheduled(after)
+      ? `job ${after.name} was started again with the same spec`
+      : '';
+  const changes = before && after ? shownChanges(before, after) : [];
+  const [, from, to] = /^replicas (\d+) → (\d+)$/.exec(changes.join()) ?? [];
+  if (from !== undefined && action === 'service update')
+    return `${subject} was scaled from ${from} to ${counted(Number(to), 'replica')}${cause}`;
+  if (changes.join() === 'forced' && action === 'service update')
+    return `${subject} was restarted${cause}`;
+  return withDetails(clause + cause, changes);
+}
+
+function causeOf(detail: string): string {
+  if (/^release \d+ failed$/.test(detail)) return ` because ${detail}`;
+  if (/^release \d+$/.test(detail)) return ` by ${detail}`;
+  return detail === '' ? '' : ` (${detail})`;
+}
+
+function outline({ mode, task }: ServiceSpec): string {
+  const image = `image ${(task?.container?.image ?? '').replace(/@.*/, '')}`;
+  const kind = mode?.mode;
+  return kind?.kind === 'replicated'
+    ? `${image} and ${counted(kind.value.replicas, 'replica')}`
+    : `${image} in ${(kind?.kind ?? '').replace('Job', '-job')} mode`;
+}
+
+/** Leaves out the label in which a stack repeats the image. */
+function shownChanges(before: ServiceSpec, after: ServiceSpec): readonly string[] {
+  const plain = (spec: ServiceSpec): ServiceSpec => ({
+    ...spec,
+    labels: new Map([...spec.labels].filter(([key]) => key !== 'com.docker.stack.image')),
+  });
+  return serviceChanges(plain(before), plain(after));
+}
+
+function withDetails(sentence: string, details: readonly string[]): string {
+  if (details.length === 0) return sentence;
+  return `${sentence}${sentence.includes(': ') ? ';' : ':'} ${details.join('; ')}`;
+}
+
+function updateSentence(history: History, reason: string, subject: string): string | undefined {
+  const [, word = '', rest = ''] = /^(update|rollback) (.*)/s.exec(reason) ?? [];
+  if (rest === 'in progress: canary promoted') return `the canary of ${subject} was promoted`;
+  if (rest.startsWith('in progress: the canary '))
+    return `the canary of ${subject} ${rest.slice('in progress: the canary '.length)}`;
+  const rule = updatePredicates.find(([pattern]) => pattern.test(rest));
+  if (rule === undefined) return undefined;
+  const predicate = rest
+    .replace(...rule)
+    .replace(/due to failure or early termination of task (\w+)/, (_, id: string) => {
+      const name = history.originOf(id)?.name ?? '';
+      return `because ${name === '' ? 'a task' : `task ${name}`} failed or ended early`;
+    });
+  return `the ${word} of ${subject} ${predicate}`;
+}
+
+/** A user's request writes the plans of services, and each step of a plan also writes tasks. */
+function rebalanceSentence(history: History, record: TimelineRecord, subject: string): string {
+  const { rows, unlisted } = record;
+  const task = rows.find(({ table }) => table === 'tasks');
+  if (task !== undefined) {
+    const name = history.originOf(task.id)?.name ?? '';
+    return `the rebalance of ${subject} began to move ${name === '' ? 'a task' : `task ${name}`}`;
+  }
+  const names = rows.map(({ id }) => history.nameOf('services', id));
+  const services = names.length === 1 ? subject : `services ${listed(names, unlisted)}`;
+  return `a rebalance of ${services} was requested`;
+}
