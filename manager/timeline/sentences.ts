@@ -140,13 +140,14 @@ const byPattern: readonly (readonly [RegExp, string])[] = [
   [/^key created: internal-ca$/, 'the internal CA for HTTP routes was created'],
 ];
 
-/** Sentences for the texts of `accessReason`. */
+/** Sentences for the texts of `accessReason`. A request is recorded before its outcome is known. */
 const byAccess: readonly (readonly [RegExp, string])[] = [
-  [/^exec in (\S+): (.*)/s, 'ran {2} in task {1}'],
-  [/^copy to ([^\s:]+):(.*)/s, 'copied files to {2} in task {1}'],
-  [/^copy from ([^\s:]+):(.*)/s, 'copied {2} from task {1}'],
+  [/^exec in (\S+): (.*)/s, 'asked to run {2} in task {1}'],
+  [/^copy to ([^\s:]+):(.*)/s, 'asked to copy files to {2} in task {1}'],
+  [/^copy from ([^\s:]+):(.*)/s, 'asked to copy {2} from task {1}'],
   [/^forward to (\S+): (.*)/s, 'opened a port forward to {2} of task {1}'],
-  [/^kill (\S+): (.*)/s, 'sent {2} to task {1}'],
+  [/^close the terminal in (\S+)/, 'closed a terminal in task {1}'],
+  [/^kill (\S+): (.*)/s, 'asked to send {2} to task {1}'],
 ];
 
 /** The sentence of a record, also for a reason that this release does not know. It is empty if the record is left out. */
@@ -167,7 +168,7 @@ export function sentenceOf(history: History, record: TimelineRecord): string {
   return firstMatch(byPattern, line.reason, valueOf) ?? unknownSentence(history, record);
 }
 
-/** The sentence for an exec, a copy or a kill. */
+/** The sentence for an access to a task, such as an exec. */
 export function accessSentence(actor: string, text: string): string {
   const predicate = firstMatch(byAccess, text, String) ?? `accessed a task: ${text}`;
   return `${actor.replace(':', ' ')} ${predicate}`;

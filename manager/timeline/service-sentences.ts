@@ -1,4 +1,4 @@
-// The sentences about a service's spec, its rolling update and what it waits for.
+// The sentences about a service's spec, its rolling update and what it waits for. The marks of charts are picked by their first words.
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { isJobSpec } from '../store/job.ts';

@@ -55,7 +55,7 @@ test("a manager's own task is reached by node name and by id, and both are in th
     stdout: 'b',
   });
   expect((await on(2, 'shoal timeline agent')).stdout).toMatch(
-    /ran echo in task agent.n1\n.*ran ls in task agent.n1\n.*copied \/bin\/sh from task agent.n1/,
+    /asked to run echo in task agent.n1\n.*asked to run ls in task agent.n1\n.*asked to copy \/bin\/sh from task agent.n1/,
   );
 });
 

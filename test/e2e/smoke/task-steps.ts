@@ -66,11 +66,11 @@ export function taskSteps(cluster: Cluster): void {
       .toContain('137');
     const { stdout } = await on(1, 'shoal timeline web');
     for (const text of [
-      'ran cat in task web.1',
+      'asked to run cat in task web.1',
       'opened a port forward to port 81 of task web.1',
-      'copied files to /.* in task web.1',
-      'copied /f.* from task web.1',
-      'sent signal .+ to task web.1',
+      'asked to copy files to /.* in task web.1',
+      'asked to copy /f.* from task web.1',
+      'asked to send signal .+ to task web.1',
     ])
       expect(stdout).toMatch(new RegExp(`user:local +user local ${text}`));
     expect(stdout).not.toContain('exit 7');

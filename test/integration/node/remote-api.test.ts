@@ -543,7 +543,7 @@ test('a reader gets the logs and statistics of a task, and only an admin anythin
   await admin('POST', '/containers/talker.1/exec', { Cmd: ['psql', 'hunter2'] });
   const { Entries } = (await reader('GET', '/shoal/timeline?service=talker')).json;
   expect(Entries.filter(({ Kind }) => Kind === 'access')).toMatchObject([
-    { Actor: 'user:admin', Message: 'user admin ran psql in task talker.1' },
+    { Actor: 'user:admin', Message: 'user admin asked to run psql in task talker.1' },
   ]);
 });
 

@@ -104,6 +104,6 @@ test("an access is in its service's timeline, with the caller", async () => {
     Actor: 'user:root',
     Kind: 'access',
     Service: 'web',
-    Message: 'user root ran sh in task web.1',
+    Message: 'user root asked to run sh in task web.1',
   });
 });

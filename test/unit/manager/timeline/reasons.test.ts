@@ -26,7 +26,7 @@ const catalogue = {
     certificate issued: a.test|certificate failed: a.test|certificate unused: a.test|certificate removed: a.test
     backup requested: the cluster|backup stored: the cluster|volume copy remove: data on n1
     task access web exec in web.1: sh|task access web copy to web.1:/a: b|task access web copy from web.1:/a
-    task access web forward to db.1: port 5432
+    task access web forward to db.1: port 5432|task access web close the terminal in web.1
     task access web kill web.1: signal HUP|task access web something new|something new: {detail} $&`,
   'update fileTrees/f spec': 'volume seed data|volume seed end data',
   'update nodes/n1 spec': `node joined|node promoted|node demoted|node has another address|node status|node update
