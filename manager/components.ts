@@ -31,6 +31,7 @@ import { ConsistencyCheck } from './membership/consistency-check.ts';
 import { Membership } from './membership/membership.ts';
 import { newRaftId } from './membership/raft-ids.ts';
 import { renumber } from './membership/roles.ts';
+import { Notifications } from './notify/notifications.ts';
 import { EndpointAcks } from './observed/endpoint-acks.ts';
 import { LivenessTable } from './observed/liveness.ts';
 import { CronDecider } from './orchestrator/job/cron.ts';
@@ -387,6 +388,22 @@ export class Components {
     const leader = this.#lifecycle.leadership()?.leader;
     if (leader === undefined) return '';
     return this.view.nodes().find(({ lifecycle }) => lifecycle.raftId === leader)?.id ?? '';
+  }
+
+  /** Sends the notifications of one leader term. */
+  async notify(term: number, signal: AbortSignal): Promise<void> {
+    const { sendWebhook: send, signer } = this.#parts;
+    if (send === undefined) return;
+    const parts = {
+      ...this.#parts,
+      send,
+      proposer: this.proposer,
+      subscribe: this.subscribe.bind(this),
+      problems: () => this.api.problems.ofLeader(),
+      sha256: (bytes: Uint8Array) => signer.sha256(bytes),
+      newSetId: this.newSetId,
+    };
+    await new Notifications(parts, term).run(signal);
   }
 
   /** Creates the control loop of one leader term. */

@@ -17,6 +17,7 @@ import type { DaemonFacts } from './controlapi/cluster/problem-control.ts';
 import type { EventBroker } from './events/port.ts';
 import type { HttpsPlatform } from './https/port.ts';
 import type { LoopOptions } from './loop/ports.ts';
+import type { SendWebhook } from './notify/port.ts';
 import type { TrafficSource } from './orchestrator/update/traffic-judge.ts';
 import type { Decider } from './store/decider.ts';
 import type { TreeArchives } from './controlapi/trees/tree-archives.ts';
@@ -33,6 +34,8 @@ export interface ManagerParts extends DaemonFacts {
   readonly signer: NodeSigner;
   /** Without it, HTTP routes get no certificates. */
   readonly https?: HttpsPlatform;
+  /** Without it, notifiers get no messages. */
+  readonly sendWebhook?: SendWebhook;
   /** Without it, the manager refuses uploads of file trees. */
   readonly archives?: TreeArchives;
   readonly calendar: Calendar;

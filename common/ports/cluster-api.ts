@@ -22,6 +22,7 @@ import type {
 import type { ServiceExplanation } from '../../proto/http/explanation.ts';
 import type { TimelineReport } from '../../proto/http/timeline.ts';
 import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
+import type { NotifierApi } from './notifier-api.ts';
 import type { ProblemApi } from './problem-api.ts';
 import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from './rpc.ts';
@@ -227,6 +228,7 @@ export interface ClusterApi {
   /** Credentials of the remote API. */
   readonly tokens: TokenApi;
   readonly logins: LoginApi;
+  readonly notifiers: NotifierApi;
   readonly images: ImageApi;
   readonly moves: MoveApi;
   readonly containers: TaskContainerApi;

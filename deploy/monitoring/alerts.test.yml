@@ -467,6 +467,19 @@ tests:
             exp_annotations:
               summary: Files of a project are missing from the managers, or could not be updated. Run shoal status.
 
+  - name: a notifier whose deliveries fail
+    interval: 1m
+    input_series:
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="notify-failed"}
+        values: 1x10
+    alert_rule_test:
+      - alertname: ShoalNotificationsFail
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: notify-failed }
+            exp_annotations:
+              summary: Deliveries to a notifier fail. Run shoal notify ls.
+
   - name: a volume that an image declares and a release does not mount
     interval: 1m
     input_series:

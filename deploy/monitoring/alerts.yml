@@ -258,6 +258,13 @@ groups:
         annotations:
           summary: A backup{{ with $labels.volume }} of {{ . }}{{ end }} has a problem ({{ $labels.kind }}). Run shoal status.
 
+      - alert: ShoalNotificationsFail
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="notify-failed"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Deliveries to a notifier fail. Run shoal notify ls.
+
       - alert: ShoalAddressShortage
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"network-nearly-full|allocation-failed"}[45s]))
         for: 5m

@@ -45,6 +45,7 @@ import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreView } from '../store/view.ts';
 import { awaitDemotion, type StoreChanges } from './nodes/await-demotion.ts';
 import { prepareRoot, withCaUpdate, type CaParts } from './cluster/ca-update.ts';
+import { NotifierControl } from './cluster/notifier-control.ts';
 import { ProblemControl, type DaemonFacts } from './cluster/problem-control.ts';
 import { requireCluster, updateClusterChange } from './cluster/cluster.ts';
 import {
@@ -133,6 +134,7 @@ export class ControlApi implements ClusterApi {
   readonly files: SecretApis;
   readonly tokens: TokenApi;
   readonly logins: LoginControl;
+  readonly notifiers: NotifierControl;
   readonly images: ImageControl;
   readonly moves: MoveControl;
   readonly containers: TaskContainers;
@@ -167,6 +169,7 @@ export class ControlApi implements ClusterApi {
     this.trees = new TreeControl(parts);
     this.tokens = new TokenControl(parts, parts.newServiceId);
     this.logins = new LoginControl(parts, parts.newServiceId);
+    this.notifiers = new NotifierControl(parts);
     this.images = new ImageControl(parts, this);
   }
 

@@ -8,6 +8,7 @@ import { treeFindings } from './file-trees.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { networkFindings } from './networks.ts';
 import { nodeFindings, quorumFindings } from './nodes.ts';
+import { notifierFindings } from './notifiers.ts';
 import { releaseFindings } from './releases.ts';
 import { routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
@@ -23,6 +24,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   networkFindings,
   certificateFindings,
   volumeFindings,
+  notifierFindings,
 ];
 
 /** How many problems of one list get a suggested change. Each tries a placement on every node. */

@@ -30,7 +30,7 @@ const levels: readonly Level[] = [
     level: 3,
     release: '0.3.0',
     story:
-      "Volumes with their homes, operations and backups; a service's volume settings; stacks and their releases; the monitor role.",
+      "Volumes with their homes, operations and backups; a service's volume settings; stacks and their releases; notifiers; the monitor role.",
   },
 ];
 
@@ -59,6 +59,7 @@ export const featureLevel = {
   moves: 2,
   /** Networks other than ingress, tunnel addresses, and ingress ports other than TCP. */
   networks: 2,
+  notifiers: 3,
   pushedImages: 2,
   /** A new task changes the buckets of the secrets, configs and networks that it uses. */
   referenceBuckets: 2,

@@ -10,6 +10,7 @@ import { clusters } from './tables/clusters.ts';
 import { fileTrees } from './tables/file-trees.ts';
 import { networks } from './tables/networks.ts';
 import { nodes } from './tables/nodes.ts';
+import { notifiers } from './tables/notifiers.ts';
 import { pushedImages } from './tables/pushed-images.ts';
 import { registryLogins } from './tables/registry-logins.ts';
 import { configs, secrets } from './tables/secrets.ts';
@@ -38,6 +39,7 @@ interface Registry {
   readonly stacks: typeof stacks;
   readonly releaseParts: typeof releaseParts;
   readonly fileTrees: typeof fileTrees;
+  readonly notifiers: typeof notifiers;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -60,6 +62,7 @@ const registry: Registry = {
   stacks,
   releaseParts,
   fileTrees,
+  notifiers,
   services,
   tasks,
 };

@@ -131,6 +131,8 @@ const byPattern: readonly (readonly [RegExp, string])[] = [
   [/^token remove (.*)/, 'token {1} was removed'],
   [/^registry login (.*)/, 'the login for registry {1} was stored'],
   [/^registry logout (.*)/, 'the login for registry {1} was removed'],
+  [/^notifier \S+ (?:is tested|was sent a message)$/, ''],
+  [/^(notifier .*)/s, '{1}'],
   [new RegExp(`^image push .*: ${unchanged}$`), ''],
   [/^image push (.*)/, 'image {1} was pushed'],
   [/^image remove (.*)/, 'image {1} was removed'],

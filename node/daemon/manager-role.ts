@@ -15,6 +15,7 @@ import type { TransportConfig } from '../../manager/consensus/transport/config.t
 import type { EventBroker } from '../../manager/events/port.ts';
 import { nodeHttpsPlatform } from '../../manager/https/platform/node-https-platform.ts';
 import { Manager } from '../../manager/manager.ts';
+import { sendWebhook } from '../../manager/notify/platform/send-webhook.ts';
 import type { Identity } from '../roles/identity.ts';
 import { issuingRoot } from '../identity/certificate.ts';
 import type { LocalManager, ManagerLaunch } from '../roles/port.ts';
@@ -192,6 +193,7 @@ function newManager(parts: ManagerRoleParts, consensus: ThreadConsensusPort): Ma
     entropy,
     signer,
     https: nodeHttpsPlatform(signer),
+    sendWebhook,
     // The archives have the log's key, so they live in its directory and are removed with it.
     archives: new TreeArchives({
       disk: parts.disk,

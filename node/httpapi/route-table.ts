@@ -18,6 +18,7 @@ import { jobRoutes } from './routes/jobs.ts';
 import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
 import { moveRoutes } from './routes/moves.ts';
 import { nodeRoutes } from './routes/nodes.ts';
+import { notifierRoutes } from './routes/notifiers.ts';
 import { pingRoutes } from './routes/ping.ts';
 import { portForwardRoutes } from './routes/port-forward.ts';
 import { registryRoutes } from './routes/registries.ts';
@@ -73,6 +74,7 @@ export function allRoutes(
     ...backupRoutes(parts),
     ...tokenRoutes(parts),
     ...registryRoutes(parts),
+    ...notifierRoutes(parts),
     ...imageRoutes(parts),
     ...volumeRoutes(parts),
     ...volumeBackupRoutes(parts),

@@ -20,6 +20,8 @@ import {
   type NodeLifecycle,
   type NodeStatus,
   type NodeTunnel,
+  type Notifier,
+  type NotifierState,
   type PushedImage,
   type PushedImageSpec,
   readApiToken,
@@ -41,6 +43,8 @@ import {
   readNodeLifecycle,
   readNodeStatus,
   readNodeTunnel,
+  readNotifier,
+  readNotifierState,
   readPushedImage,
   readPushedImageSpec,
   readRegistryLogin,
@@ -111,6 +115,8 @@ import {
   writeNodeLifecycle,
   writeNodeStatus,
   writeNodeTunnel,
+  writeNotifier,
+  writeNotifierState,
   writePushedImage,
   writePushedImageSpec,
   writeRegistryLogin,
@@ -570,7 +576,8 @@ export type CreateObject =
   | { readonly kind: 'backupRepository'; readonly value: BackupRepository }
   | { readonly kind: 'stack'; readonly value: Stack }
   | { readonly kind: 'releasePart'; readonly value: ReleasePart }
-  | { readonly kind: 'fileTree'; readonly value: FileTree };
+  | { readonly kind: 'fileTree'; readonly value: FileTree }
+  | { readonly kind: 'notifier'; readonly value: Notifier };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -708,13 +715,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'notifier': {
+      const mark = writer.begin(882);
+      writeNotifier(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -832,6 +845,12 @@ export function readCreate(reader: Reader): Create {
         reader.leave(outerEnd);
         break;
       }
+      case 882: {
+        const outerEnd = reader.enter('notifier');
+        value.object = { kind: 'notifier', value: readNotifier(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, createFields, unknown);
     }
@@ -936,7 +955,8 @@ export type PutValue =
   | { readonly kind: 'releaseBefore'; readonly value: ServiceSpec }
   | { readonly kind: 'releaseStep'; readonly value: ReleaseStep }
   | { readonly kind: 'fileTreeSpec'; readonly value: FileTreeSpec }
-  | { readonly kind: 'serviceScale'; readonly value: ServiceScale };
+  | { readonly kind: 'serviceScale'; readonly value: ServiceScale }
+  | { readonly kind: 'notifierState'; readonly value: NotifierState };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1198,13 +1218,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'notifierState': {
+      const mark = writer.begin(882);
+      writeNotifierState(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1445,6 +1471,12 @@ export function readPut(reader: Reader): Put {
       case 762: {
         const outerEnd = reader.enter('serviceScale');
         value.value = { kind: 'serviceScale', value: readServiceScale(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 882: {
+        const outerEnd = reader.enter('notifierState');
+        value.value = { kind: 'notifierState', value: readNotifierState(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -55,6 +55,7 @@ export const Table = {
   stacks: 20,
   releaseParts: 21,
   fileTrees: 22,
+  notifiers: 110,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -99,6 +100,8 @@ export function tableName(table: number): string {
       return 'releaseParts';
     case 22:
       return 'fileTrees';
+    case 110:
+      return 'notifiers';
     default:
       return String(table);
   }
@@ -7100,6 +7103,592 @@ export function readSeed(reader: Reader): Seed {
         break;
       default:
         unknown = reader.skip(tag, seedFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A webhook that is told of problems and releases. Its id is its name. */
+export interface Notifier {
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: NotifierSpec | undefined;
+  /** The status facet. */
+  readonly state: NotifierState | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Notifier of `fields`, with defaults for the rest. */
+export function newNotifier(fields: Partial<Notifier> = {}): Notifier {
+  const value: Notifier = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+    state: fields.state,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeNotifier(value: Notifier): Uint8Array {
+  const writer = new Writer();
+  writeNotifier(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeNotifier(bytes: Uint8Array): Notifier {
+  return readNotifier(new Reader(bytes, 'Notifier'));
+}
+
+export function writeNotifier(writer: Writer, value: Notifier): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'Notifier.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeNotifierSpec(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.state !== undefined) {
+    const mark = writer.begin(34);
+    writeNotifierState(writer, value.state);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const notifierFields: readonly number[] = [1, 2, 3, 4];
+
+export function readNotifier(reader: Reader): Notifier {
+  const value: Draft<Notifier> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+    state: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readNotifierSpec(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34: {
+        const outerEnd = reader.enter('state');
+        value.state = readNotifierState(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, notifierFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface NotifierSpec {
+  /** `json`, `slack`, `ntfy` or `heartbeat`. */
+  readonly type: string;
+  /** No API returns more than its scheme and host. */
+  readonly url: string;
+  /** The HMAC key of the type `json`. Only the request that creates it returns it. */
+  readonly signingKey: Uint8Array;
+  /** How long a problem must last, or stay away, before a message says so. */
+  readonly holdMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A NotifierSpec of `fields`, with defaults for the rest. */
+export function newNotifierSpec(fields: Partial<NotifierSpec> = {}): NotifierSpec {
+  const value: NotifierSpec = {
+    type: fields.type ?? '',
+    url: fields.url ?? '',
+    signingKey: fields.signingKey ?? noBytes,
+    holdMs: fields.holdMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeNotifierSpec(value: NotifierSpec): Uint8Array {
+  const writer = new Writer();
+  writeNotifierSpec(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeNotifierSpec(bytes: Uint8Array): NotifierSpec {
+  return readNotifierSpec(new Reader(bytes, 'NotifierSpec'));
+}
+
+export function writeNotifierSpec(writer: Writer, value: NotifierSpec): void {
+  if (value.type !== '') writer.string(10, value.type);
+  if (value.url !== '') writer.string(18, value.url);
+  if (value.signingKey.length > 0) writer.bytes(26, value.signingKey);
+  if (value.holdMs !== 0) writer.uint64(32, value.holdMs, 'NotifierSpec.holdMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const notifierSpecFields: readonly number[] = [1, 2, 3, 4];
+
+export function readNotifierSpec(reader: Reader): NotifierSpec {
+  const value: Draft<NotifierSpec> = {
+    type: '',
+    url: '',
+    signingKey: noBytes,
+    holdMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.type = reader.string('type');
+        break;
+      case 18:
+        value.url = reader.string('url');
+        break;
+      case 26:
+        value.signingKey = reader.bytes('signingKey');
+        break;
+      case 32:
+        value.holdMs = reader.uint64('holdMs');
+        break;
+      default:
+        unknown = reader.skip(tag, notifierSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface NotifierState {
+  /** The problems whose beginning has been queued, and those that ended recently. */
+  readonly problems: readonly AnnouncedProblem[];
+  /** Releases that ended up to this cluster time need no message. */
+  readonly releasesAfterMs: number;
+  /** The later releases whose verdict has been queued. */
+  readonly releases: readonly AnnouncedRelease[];
+  /** The messages that wait for delivery, oldest first. */
+  readonly queue: readonly QueuedNotification[];
+  /** Messages that were given up, and that no later message has reported yet. */
+  readonly lost: number;
+  /** Why deliveries fail, without any part of the URL. Empty after a success. */
+  readonly error: string;
+  readonly failingSinceMs: number;
+  /** The latest `shoal notify test`. */
+  readonly test: NotifierTest | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A NotifierState of `fields`, with defaults for the rest. */
+export function newNotifierState(fields: Partial<NotifierState> = {}): NotifierState {
+  const value: NotifierState = {
+    problems: fields.problems ?? noItems,
+    releasesAfterMs: fields.releasesAfterMs ?? 0,
+    releases: fields.releases ?? noItems,
+    queue: fields.queue ?? noItems,
+    lost: fields.lost ?? 0,
+    error: fields.error ?? '',
+    failingSinceMs: fields.failingSinceMs ?? 0,
+    test: fields.test,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeNotifierState(value: NotifierState): Uint8Array {
+  const writer = new Writer();
+  writeNotifierState(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeNotifierState(bytes: Uint8Array): NotifierState {
+  return readNotifierState(new Reader(bytes, 'NotifierState'));
+}
+
+export function writeNotifierState(writer: Writer, value: NotifierState): void {
+  for (const item of value.problems) {
+    const mark = writer.begin(10);
+    writeAnnouncedProblem(writer, item);
+    writer.finish(mark);
+  }
+  if (value.releasesAfterMs !== 0) writer.uint64(16, value.releasesAfterMs, 'NotifierState.releasesAfterMs');
+  for (const item of value.releases) {
+    const mark = writer.begin(26);
+    writeAnnouncedRelease(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.queue) {
+    const mark = writer.begin(34);
+    writeQueuedNotification(writer, item);
+    writer.finish(mark);
+  }
+  if (value.lost !== 0) writer.uint32(40, value.lost, 'NotifierState.lost');
+  if (value.error !== '') writer.string(50, value.error);
+  if (value.failingSinceMs !== 0) writer.uint64(56, value.failingSinceMs, 'NotifierState.failingSinceMs');
+  if (value.test !== undefined) {
+    const mark = writer.begin(66);
+    writeNotifierTest(writer, value.test);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const notifierStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+
+export function readNotifierState(reader: Reader): NotifierState {
+  const value: Draft<NotifierState> = {
+    problems: noItems,
+    releasesAfterMs: 0,
+    releases: noItems,
+    queue: noItems,
+    lost: 0,
+    error: '',
+    failingSinceMs: 0,
+    test: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('problems');
+        value.problems = reader.added('problems', value.problems, readAnnouncedProblem(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 16:
+        value.releasesAfterMs = reader.uint64('releasesAfterMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('releases');
+        value.releases = reader.added('releases', value.releases, readAnnouncedRelease(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34: {
+        const outerEnd = reader.enter('queue');
+        value.queue = reader.added('queue', value.queue, readQueuedNotification(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 40:
+        value.lost = reader.uint32('lost');
+        break;
+      case 50:
+        value.error = reader.string('error');
+        break;
+      case 56:
+        value.failingSinceMs = reader.uint64('failingSinceMs');
+        break;
+      case 66: {
+        const outerEnd = reader.enter('test');
+        value.test = readNotifierTest(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, notifierStateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface AnnouncedProblem {
+  readonly id: string;
+  /** The name of its subject. */
+  readonly name: string;
+  /** The start of its cause. Empty if very many problems are announced. */
+  readonly cause: string;
+  readonly sinceMs: number;
+  /** When its end was queued; 0 while it lasts. */
+  readonly endedAtMs: number;
+  /** How often it has returned soon after its end. */
+  readonly returns: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A AnnouncedProblem of `fields`, with defaults for the rest. */
+export function newAnnouncedProblem(fields: Partial<AnnouncedProblem> = {}): AnnouncedProblem {
+  const value: AnnouncedProblem = {
+    id: fields.id ?? '',
+    name: fields.name ?? '',
+    cause: fields.cause ?? '',
+    sinceMs: fields.sinceMs ?? 0,
+    endedAtMs: fields.endedAtMs ?? 0,
+    returns: fields.returns ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAnnouncedProblem(value: AnnouncedProblem): Uint8Array {
+  const writer = new Writer();
+  writeAnnouncedProblem(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAnnouncedProblem(bytes: Uint8Array): AnnouncedProblem {
+  return readAnnouncedProblem(new Reader(bytes, 'AnnouncedProblem'));
+}
+
+export function writeAnnouncedProblem(writer: Writer, value: AnnouncedProblem): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.name !== '') writer.string(18, value.name);
+  if (value.cause !== '') writer.string(26, value.cause);
+  if (value.sinceMs !== 0) writer.uint64(32, value.sinceMs, 'AnnouncedProblem.sinceMs');
+  if (value.endedAtMs !== 0) writer.uint64(40, value.endedAtMs, 'AnnouncedProblem.endedAtMs');
+  if (value.returns !== 0) writer.uint32(48, value.returns, 'AnnouncedProblem.returns');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const announcedProblemFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readAnnouncedProblem(reader: Reader): AnnouncedProblem {
+  const value: Draft<AnnouncedProblem> = {
+    id: '',
+    name: '',
+    cause: '',
+    sinceMs: 0,
+    endedAtMs: 0,
+    returns: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18:
+        value.name = reader.string('name');
+        break;
+      case 26:
+        value.cause = reader.string('cause');
+        break;
+      case 32:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      case 40:
+        value.endedAtMs = reader.uint64('endedAtMs');
+        break;
+      case 48:
+        value.returns = reader.uint32('returns');
+        break;
+      default:
+        unknown = reader.skip(tag, announcedProblemFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface AnnouncedRelease {
+  readonly id: string;
+  readonly endedAtMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A AnnouncedRelease of `fields`, with defaults for the rest. */
+export function newAnnouncedRelease(fields: Partial<AnnouncedRelease> = {}): AnnouncedRelease {
+  const value: AnnouncedRelease = {
+    id: fields.id ?? '',
+    endedAtMs: fields.endedAtMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAnnouncedRelease(value: AnnouncedRelease): Uint8Array {
+  const writer = new Writer();
+  writeAnnouncedRelease(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAnnouncedRelease(bytes: Uint8Array): AnnouncedRelease {
+  return readAnnouncedRelease(new Reader(bytes, 'AnnouncedRelease'));
+}
+
+export function writeAnnouncedRelease(writer: Writer, value: AnnouncedRelease): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.endedAtMs !== 0) writer.uint64(16, value.endedAtMs, 'AnnouncedRelease.endedAtMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const announcedReleaseFields: readonly number[] = [1, 2];
+
+export function readAnnouncedRelease(reader: Reader): AnnouncedRelease {
+  const value: Draft<AnnouncedRelease> = {
+    id: '',
+    endedAtMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.endedAtMs = reader.uint64('endedAtMs');
+        break;
+      default:
+        unknown = reader.skip(tag, announcedReleaseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface QueuedNotification {
+  /** The delivery id, which every attempt repeats. */
+  readonly id: string;
+  readonly queuedAtMs: number;
+  /** The body of the type `json`. The other types are rendered from it. */
+  readonly json: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A QueuedNotification of `fields`, with defaults for the rest. */
+export function newQueuedNotification(fields: Partial<QueuedNotification> = {}): QueuedNotification {
+  const value: QueuedNotification = {
+    id: fields.id ?? '',
+    queuedAtMs: fields.queuedAtMs ?? 0,
+    json: fields.json ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeQueuedNotification(value: QueuedNotification): Uint8Array {
+  const writer = new Writer();
+  writeQueuedNotification(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeQueuedNotification(bytes: Uint8Array): QueuedNotification {
+  return readQueuedNotification(new Reader(bytes, 'QueuedNotification'));
+}
+
+export function writeQueuedNotification(writer: Writer, value: QueuedNotification): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.queuedAtMs !== 0) writer.uint64(16, value.queuedAtMs, 'QueuedNotification.queuedAtMs');
+  if (value.json !== '') writer.string(26, value.json);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const queuedNotificationFields: readonly number[] = [1, 2, 3];
+
+export function readQueuedNotification(reader: Reader): QueuedNotification {
+  const value: Draft<QueuedNotification> = {
+    id: '',
+    queuedAtMs: 0,
+    json: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.queuedAtMs = reader.uint64('queuedAtMs');
+        break;
+      case 26:
+        value.json = reader.string('json');
+        break;
+      default:
+        unknown = reader.skip(tag, queuedNotificationFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface NotifierTest {
+  readonly id: string;
+  readonly isDone: boolean;
+  readonly error: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A NotifierTest of `fields`, with defaults for the rest. */
+export function newNotifierTest(fields: Partial<NotifierTest> = {}): NotifierTest {
+  const value: NotifierTest = {
+    id: fields.id ?? '',
+    isDone: fields.isDone ?? false,
+    error: fields.error ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeNotifierTest(value: NotifierTest): Uint8Array {
+  const writer = new Writer();
+  writeNotifierTest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeNotifierTest(bytes: Uint8Array): NotifierTest {
+  return readNotifierTest(new Reader(bytes, 'NotifierTest'));
+}
+
+export function writeNotifierTest(writer: Writer, value: NotifierTest): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.isDone) writer.bool(16, value.isDone);
+  if (value.error !== '') writer.string(26, value.error);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const notifierTestFields: readonly number[] = [1, 2, 3];
+
+export function readNotifierTest(reader: Reader): NotifierTest {
+  const value: Draft<NotifierTest> = {
+    id: '',
+    isDone: false,
+    error: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.isDone = reader.bool('isDone');
+        break;
+      case 26:
+        value.error = reader.string('error');
+        break;
+      default:
+        unknown = reader.skip(tag, notifierTestFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

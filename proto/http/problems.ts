@@ -38,6 +38,7 @@ export const problemKinds = {
   'volume-anonymous': 'warning',
   'backup-failed': 'warning',
   'backup-overdue': 'warning',
+  'notify-failed': 'warning',
   'drained-node-down': 'warning',
 } as const;
 

@@ -8,6 +8,7 @@ import type { ServiceExplanation } from './explanation.ts';
 import type * as images from './images.ts';
 import type { Job } from './jobs.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
+import type { NewNotifier, NotifierInfo, NotifierRequest } from './notifiers.ts';
 import type { Problem } from './problems.ts';
 import type * as routes from './routes.ts';
 import type { SecretUsage } from './secret-usage.ts';
@@ -165,6 +166,14 @@ export const shoalRoutes = {
   'POST /shoal/registries': admin as Post<images.LoginRequest, { Registry: string }>,
   /** Removes the login for a registry. */
   'DELETE /shoal/registries/**:name': { ...admin, status: 204 } as Route<void>,
+  /** Lists the notifiers, with only the scheme and host of their URLs. */
+  'GET /shoal/notifiers': admin as Route<readonly NotifierInfo[]>,
+  /** Adds a notifier. */
+  'POST /shoal/notifiers': admin as Post<NotifierRequest, NewNotifier>,
+  /** Has the leader send a test message, and fails if the delivery does. */
+  'POST /shoal/notifiers/:id/test': { ...admin, status: 204 } as Route<void>,
+  /** Removes a notifier. */
+  'DELETE /shoal/notifiers/:id': { ...admin, status: 204 } as Route<void>,
   /** Lists the pushed images. */
   'GET /shoal/images': reader as Route<readonly images.ListedImage[]>,
   /** Copies an image from one node's engine to other nodes. The last line names the image. */

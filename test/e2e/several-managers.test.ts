@@ -12,6 +12,7 @@ import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { createCronJob } from './lib/cron-job.ts';
 import { Endurance } from './lib/endurance.ts';
+import { notifySteps } from './lib/notify-steps.ts';
 import { eventually } from './lib/shoal-node.ts';
 import { Writer } from './lib/writer.ts';
 
@@ -107,6 +108,10 @@ describe('placement', { timeout: minuteMs }, () => {
     await swarm.join(bed.host(4), 'worker', bed.host(1));
     await swarm.settled();
   });
+});
+
+describe('notifications', () => {
+  notifySteps(() => ({ bed, swarm }));
 });
 
 describe('short of CPU', () => {

@@ -64,6 +64,7 @@ const managerShell = [
   ...managerRow,
   'manager/https',
   'manager/volumes',
+  'manager/notify',
   'manager/controlapi',
   ...aboveApi,
   'manager',
@@ -75,6 +76,7 @@ const managerEdge = [
   'manager/ca/signer',
   'manager/events/nats',
   'manager/https/platform',
+  'manager/notify/platform',
 ];
 const workerPure = ['worker/task', 'worker/dataplane'];
 const workerRow = [
@@ -153,7 +155,14 @@ function manager(): Folder[] {
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
     folder('shell', 'manager/https', [...shared, ...managerPure, ...managerRow]),
     folder('shell', 'manager/volumes', [...shared, ...managerPure, ...managerRow]),
+    folder('shell', 'manager/notify', [
+      ...shared,
+      ...managerPure,
+      ...managerRow,
+      'manager/volumes',
+    ]),
     folder('shell', 'manager/controlapi', [
+      'manager/notify',
       'manager/https',
       'manager/volumes',
       ...shared,

@@ -86,6 +86,7 @@ function describe(
     case Table.stacks:
     case Table.releaseParts:
     case Table.fileTrees:
+    case Table.notifiers:
       return undefined;
   }
 }

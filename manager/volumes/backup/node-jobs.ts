@@ -2,6 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import type { ResticRepository } from '../../../proto/gen/backups.ts';
 import { NodeState, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
@@ -11,7 +12,7 @@ import type { ProposerPort } from '../../proposer/port.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { NodeBackupClient } from './node-client.ts';
-import { volumeRepository, type Sha256 } from './repositories.ts';
+import { volumeRepository } from './repositories.ts';
 
 const retryMs = 1000;
 

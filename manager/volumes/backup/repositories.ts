@@ -1,9 +1,7 @@
 // Where each repository lies below the cluster's location, and its password. Users repeat both by hand, so neither may change.
-import { concatBytes } from '../../../common/pure/bytes.ts';
+import { hmac, type Sha256 } from '../../../common/pure/hmac.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
-
-export type Sha256 = (bytes: Uint8Array) => Uint8Array;
 
 /** What `shoal volume repository set` stores. */
 export interface BackupStorage {
@@ -55,14 +53,6 @@ function separatorAfter(location: string): string {
   // These take `BUCKET:PATH`.
   if (/^b2:[^:]*$/.test(location)) return ':';
   return /^(?:azure|gs|swift):[^:]*$/.test(location) ? ':/' : '/';
-}
-
-/** RFC 2104. */
-function hmac(key: Uint8Array, message: Uint8Array, sha256: Sha256): Uint8Array {
-  const block = new Uint8Array(64);
-  block.set(key.length > block.length ? sha256(key) : key);
-  const padded = (pad: number): Uint8Array => block.map((byte) => byte ^ pad);
-  return sha256(concatBytes([padded(0x5c), sha256(concatBytes([padded(0x36), message]))]));
 }
 
 function hex(bytes: Uint8Array): string {

@@ -36,6 +36,7 @@ test.each([
       'top',
       'explain',
       'timeline',
+      'notify',
       'exec',
       'port-forward',
       'node',

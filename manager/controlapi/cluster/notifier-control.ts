@@ -1,0 +1,172 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { NotifierApi } from '../../../common/ports/notifier-api.ts';
+import { encodeBase64 } from '../../../common/pure/base64.ts';
+import { parseDuration } from '../../../common/pure/duration.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import {
+  Facet,
+  newNotifier,
+  newNotifierSpec,
+  newNotifierState,
+  newNotifierTest,
+  Table,
+} from '../../../proto/gen/objects.ts';
+import {
+  notifierTypes,
+  type NewNotifier,
+  type NotifierInfo,
+  type NotifierRequest,
+} from '../../../proto/http/notifiers.ts';
+import { currentRow, stateWrite } from '../../notify/state.ts';
+import { createOp, deleteOp, readOf } from '../../store/ops.ts';
+import type { NotifierRow } from '../../store/tables/notifiers.ts';
+import type { StoreView } from '../../store/view.ts';
+import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
+import type { CaParts } from './ca-update.ts';
+
+const notifiersMax = 10;
+const urlLengthMax = 2048;
+const holdMsMax = 86_400_000;
+/** Captures the scheme, the host and the port. Everything else in a URL may be a credential. */
+const urlPattern =
+  /^(https?:\/\/)(?:[^/?#\\]*@)?([\w.-]+|\[[\da-f:.]+\])(?::(\d{1,5}))?(?:[/?#].*)?$/i;
+
+interface NotifierParts extends SubmitParts {
+  readonly ca: Pick<CaParts, 'clock' | 'entropy'>;
+}
+
+/** The use cases of notifiers on one manager. Errors repeat no invalid input, because a URL may be in the wrong field. */
+export class NotifierControl implements NotifierApi {
+  readonly #parts: NotifierParts;
+
+  constructor(parts: NotifierParts) {
+    this.#parts = parts;
+  }
+
+  async add(context: RequestContext, request: NotifierRequest): Promise<NewNotifier> {
+    const { Name: id, Type: type, URL: url } = request;
+    checkName(id);
+    if (!notifierTypes.some((known) => known === type))
+      throw invalid(`the type must be one of ${notifierTypes.join(', ')}`);
+    checkUrl(url);
+    const signingKey = type === 'json' ? this.#parts.ca.entropy.bytes(32) : new Uint8Array();
+    const spec = newNotifierSpec({ type, url, signingKey, holdMs: holdMsOf(request) });
+    await submitChange(this.#parts, context, (view) => {
+      if (view.row(Table.notifiers, id) !== undefined)
+        throw new ShoalError(
+          'conflict',
+          `notifier ${id} exists: remove it first, or choose another name`,
+        );
+      if (view.rows(Table.notifiers).length >= notifiersMax) {
+        throw new ShoalError(
+          'limitExceeded',
+          `the cluster has ${notifiersMax} notifiers, which is the limit: remove one first`,
+        );
+      }
+      const state = newNotifierState({ releasesAfterMs: view.clusterMs });
+      return {
+        reason: `notifier ${id} was added`,
+        reads: [readOf({ table: Table.notifiers, key: id, facet: Facet.row }, 0)],
+        claims: [],
+        ops: [createOp({ kind: 'notifier', value: newNotifier({ id, spec, state }) })],
+        result: undefined,
+        needsFreshView: true,
+      };
+    });
+    const SigningSecret = type === 'json' ? `whsec_${encodeBase64(signingKey)}` : undefined;
+    return { Name: id, SigningSecret };
+  }
+
+  async list({ signal }: RequestContext): Promise<readonly NotifierInfo[]> {
+    const { proposer } = this.#parts;
+    await proposer.barrier(signal);
+    return proposer.view.rows(Table.notifiers).map(({ id, spec, state }) => {
+      const [, scheme, host, port] = urlPattern.exec(spec.url) ?? [];
+      return {
+        Name: id,
+        Type: spec.type,
+        Origin: `${scheme}${host}${port === undefined ? '' : `:${port}`}`,
+        HoldSeconds: spec.holdMs / 1000,
+        Queued: state.queue.length,
+        Error: state.error,
+      };
+    });
+  }
+
+  remove(context: RequestContext, name: string): Promise<void> {
+    return submitAnyway(this.#parts, context, (view) => {
+      const { id, rowVersion } = findNotifier(view, name);
+      return {
+        reason: `notifier ${id} was removed`,
+        reads: [readOf({ table: Table.notifiers, key: id, facet: Facet.row }, rowVersion)],
+        claims: [],
+        ops: [deleteOp(Table.notifiers, id)],
+        result: undefined,
+      };
+    });
+  }
+
+  /** The request goes through the store, so that the leader sends the test as it sends every message. */
+  async test(context: RequestContext, name: string): Promise<void> {
+    const { proposer, newSetId, ca } = this.#parts;
+    const test = newNotifierTest({ id: `msg_${newSetId()}` });
+    const tested = await submitChange(this.#parts, context, (view) => {
+      const row = findNotifier(view, name);
+      return {
+        ...stateWrite(row, `notifier ${name} is tested`, { test }),
+        claims: [],
+        result: row,
+      };
+    });
+    await proposer.barrier(context.signal);
+    for (; ; await ca.clock.sleep(100, context.signal)) {
+      // If a later test has replaced this one, its result counts for both.
+      const latest = currentRow(proposer.view, tested)?.state.test;
+      if (latest === undefined) throw new ShoalError('notFound', `notifier ${name} was removed`);
+      if (latest.error !== '')
+        throw new ShoalError('unavailable', `the test of notifier ${name} failed: ${latest.error}`);
+      if (latest.isDone) return;
+    }
+  }
+}
+
+function findNotifier(view: StoreView, name: string): NotifierRow {
+  checkName(name);
+  const row = view.row(Table.notifiers, name);
+  if (row === undefined) throw new ShoalError('notFound', `notifier ${name} not found`);
+  return row;
+}
+
+function checkName(name: string): void {
+  if (/^[a-z\d][\w.-]{0,62}$/i.test(name)) return;
+  throw invalid(
+    'the name of a notifier starts with a letter or a digit, and has up to 63 letters, digits, ".", "_" or "-"',
+  );
+}
+
+function checkUrl(url: string): void {
+  if (url.length > urlLengthMax) throw invalid(`the URL is longer than ${urlLengthMax} characters`);
+  if (/[^!-~]/.test(url))
+    throw invalid(
+      'the URL contains white space or a character that is not ASCII: remove or percent-encode it',
+    );
+  const [, scheme, , port = '80'] = urlPattern.exec(url) ?? [];
+  if (scheme === undefined) throw invalid('the URL must start with https:// or http:// and a host');
+  if (Number(port) < 1 || Number(port) > 65_535)
+    throw invalid('the port of the URL must be from 1 to 65535');
+}
+
+function holdMsOf({ Type, Hold = '' }: NotifierRequest): number {
+  if (Type === 'heartbeat') {
+    if (Hold !== '') throw invalid('a heartbeat has no hold time: it is called every minute');
+    return 0;
+  }
+  const holdMs = Math.round((parseDuration(Hold || '1m') ?? Infinity) / 1e6);
+  if (holdMs > holdMsMax)
+    throw invalid('the hold time must be a duration of up to 24h, such as 30s or 5m');
+  return holdMs;
+}
+
+function invalid(message: string): ShoalError {
+  return new ShoalError('invalidArgument', message);
+}

@@ -1,0 +1,16 @@
+import { Table } from '../../proto/gen/objects.ts';
+import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
+
+/** Notifiers whose deliveries fail. */
+export function notifierFindings({ view }: ProblemSources): readonly Finding[] {
+  return view
+    .rows(Table.notifiers)
+    .filter(({ state }) => state.error !== '')
+    .map(({ id, state }) => ({
+      kind: 'notify-failed',
+      subject: clusterSubject,
+      cause: `deliveries to notifier ${id} fail: ${state.error}`,
+      remedy: `fix the receiver and run "shoal notify test ${id}", or run "shoal notify rm ${id}"`,
+      sinceMs: state.failingSinceMs,
+    }));
+}

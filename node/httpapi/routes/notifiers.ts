@@ -1,0 +1,29 @@
+import type { Route } from '../call.ts';
+import { apiRequestMs } from '../limits.ts';
+import type { ApiParts } from '../parts.ts';
+import { shoalRoute } from '../shoal-route.ts';
+
+/** `/shoal/notifiers`: the webhooks that are told of problems. No route returns a URL. */
+export function notifierRoutes({ control }: ApiParts): readonly Route[] {
+  return [
+    shoalRoute('GET /shoal/notifiers', ({ context }) => control.cluster().notifiers.list(context)),
+    shoalRoute('POST /shoal/notifiers', async ({ context, body }) => {
+      const fields = await body();
+      return await control.cluster().notifiers.add(context, {
+        Name: fields.text('Name'),
+        Type: fields.text('Type'),
+        URL: fields.text('URL'),
+        Hold: fields.text('Hold'),
+      });
+    }),
+    shoalRoute(
+      'POST /shoal/notifiers/:id/test',
+      ({ params, context }) => control.cluster().notifiers.test(context, params.id),
+      // The test may have to wait for a delivery that hangs.
+      { deadlineMs: 2 * apiRequestMs },
+    ),
+    shoalRoute('DELETE /shoal/notifiers/:id', ({ params, context }) =>
+      control.cluster().notifiers.remove(context, params.id),
+    ),
+  ];
+}

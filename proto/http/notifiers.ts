@@ -1,0 +1,65 @@
+import type { Problem } from './problems.ts';
+
+export const notifierTypes = ['json', 'slack', 'ntfy', 'heartbeat'] as const;
+
+/** The body of `POST /shoal/notifiers`. */
+export interface NotifierRequest {
+  readonly Name: string;
+  /** `json`, `slack`, `ntfy` or `heartbeat`. */
+  readonly Type: string;
+  readonly URL: string;
+  /** How long a problem must last, or stay away, before a message says so, such as `30s`. The default is `1m`. */
+  readonly Hold?: string | undefined;
+}
+
+export interface NewNotifier {
+  readonly Name: string;
+  /** For the type `json`. No other response contains it. */
+  readonly SigningSecret?: string | undefined;
+}
+
+/** One entry of `GET /shoal/notifiers`. */
+export interface NotifierInfo {
+  readonly Name: string;
+  readonly Type: string;
+  /** The scheme and the host of the URL. */
+  readonly Origin: string;
+  readonly HoldSeconds: number;
+  /** Messages that wait for delivery. */
+  readonly Queued: number;
+  /** Why deliveries fail. Empty if they do not. */
+  readonly Error: string;
+}
+
+/** The body of a message to a notifier of the type `json`. */
+export interface Notification {
+  readonly type: 'shoal.changes' | 'shoal.test';
+  /** RFC 3339: when the message was queued. */
+  readonly timestamp: string;
+  readonly data: NotificationData;
+}
+
+export interface NotificationData {
+  readonly ClusterID: string;
+  readonly Notifier: string;
+  /** One line that sums up the message. */
+  readonly Title: string;
+  /** `Flapping` marks a problem that has returned soon after its end. */
+  readonly Began: readonly (Problem & { readonly Flapping: boolean })[];
+  /** `Cause` is the start of the cause with which the problem began. */
+  readonly Ended: readonly Omit<Problem, 'Remedy'>[];
+  readonly Releases: readonly ReleaseVerdict[];
+  /** Entries that the three lists had no room for. */
+  readonly Omitted: number;
+  /** Announced problems that have not ended. */
+  readonly Open: number;
+  /** Earlier messages that were given up. If there are any, `Began` lists all open problems. */
+  readonly Lost: number;
+}
+
+export interface ReleaseVerdict {
+  readonly Stack: string;
+  readonly Number: number;
+  readonly Succeeded: boolean;
+  readonly Text: string;
+}

@@ -1,0 +1,40 @@
+import { expect, test } from 'vitest';
+
+import { runNotifyAdd } from '../../../../cli/commands/notifiers.ts';
+
+const url = 'https://a.test/hush';
+
+async function add({ name = 'ops', given, urlFile }, file = '') {
+  const seen = { out: '', urls: [] };
+  const context = {
+    api: { call: async ({ body }) => (seen.urls.push(body.URL), { SigningSecret: 'whsec_1' }) },
+    out: (text) => (seen.out += text),
+    readFile: async () => Buffer.from(file),
+    readSecret: async () => url,
+  };
+  const addition = { name, url: given, flags: { type: 'json', urlFile } };
+  const error = await runNotifyAdd(context, addition, new AbortController().signal).catch(
+    (thrown: unknown) => (thrown as Error).message,
+  );
+  return { ...seen, error };
+}
+
+test.each([{ given: url }, { urlFile: '-' }, {}])(
+  'notify add takes the URL with %j',
+  async (source) => {
+    const { urls, out } = await add(source, `\uFEFF ${url} \r\n`);
+    expect(urls).toEqual([url]);
+    expect(out).toContain('whsec_1');
+  },
+);
+
+test.each([
+  [{ name: url }, '', 'the first argument is a name'],
+  [{ given: url, urlFile: 'f' }, url, 'either a URL or --url-file'],
+  [{ urlFile: 'f' }, `"${url}"`, 'includes its quotes'],
+])('notify add refuses %j without printing the URL', async (source, file, text) => {
+  const { urls, error } = await add(source, file);
+  expect(urls).toEqual([]);
+  expect(error).toContain(text);
+  expect(error).not.toContain('hush');
+});
