@@ -1,3 +1,7 @@
+import type { bearerProtocolPrefix } from '../../proto/http/terminal.ts';
+
+const bearerPrefix: typeof bearerProtocolPrefix = 'shoal.bearer.';
+
 /** A response with an error status, or status 0 if none came. */
 export class ApiError extends Error {
   readonly status: number;
@@ -35,6 +39,12 @@ export class Client {
   /** Resolves once the response has begun. */
   async stream(path: string, signal: AbortSignal): Promise<Response> {
     return await this.#send(path, { signal });
+  }
+
+  /** Opens a WebSocket. The token travels as a second subprotocol, because proxies log URLs. */
+  webSocket(path: string, protocol: string): WebSocket {
+    const token = btoa(this.#token).replaceAll('+', '-').replaceAll('/', '_').replaceAll('=', '');
+    return new WebSocket(path, [protocol, bearerPrefix + token]);
   }
 
   async #send(path: string, init: RequestInit): Promise<Response> {

@@ -1,3 +1,4 @@
+import { useSession } from '../api/session.ts';
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
@@ -7,6 +8,7 @@ import type { Cluster } from '../model/cluster.ts';
 import { compareNames, shortImage } from '../model/format.ts';
 import { taskHealth } from '../model/health.ts';
 import { hrefOf } from '../model/route.ts';
+import { TerminalDialog, type TerminalTarget } from '../terminal/terminal-dialog.tsx';
 import { Badge } from './badge.tsx';
 import { Card, Empty } from './card.tsx';
 import { TimeAgo } from './time-ago.tsx';
@@ -28,6 +30,8 @@ export function taskName({ ServiceID = '', NodeID = '', Slot }: Task, cluster: C
 /** Lists the tasks that should run or still do, and on request the earlier ones. */
 export function TasksCard({ cluster, tasks, of }: TasksCardProps): VNode {
   const showsHistory = useSignal(false);
+  const shell = useSignal<TerminalTarget | undefined>(undefined);
+  const mayExec = useSession().role === 'admin';
   const all = (tasks.data ?? [])
     .map((task) => ({ task, name: taskName(task, cluster) }))
     .sort(
@@ -65,26 +69,43 @@ export function TasksCard({ cluster, tasks, of }: TasksCardProps): VNode {
               {of === 'service' && <th>Node</th>}
               <th class="wide">Image</th>
               <th class="wide">Changed</th>
+              {mayExec && (
+                <th>
+                  <span class="unseen">Actions</span>
+                </th>
+              )}
             </tr>
           </thead>
           <tbody>
             {rows.map(({ task, name }) => (
-              <TaskRow key={task.ID} task={task} name={name} cluster={cluster} of={of} />
+              <TaskRow
+                key={task.ID}
+                task={task}
+                name={name}
+                cluster={cluster}
+                of={of}
+                onShell={mayExec ? () => (shell.value = { taskId: task.ID, name }) : undefined}
+              />
             ))}
           </tbody>
         </table>
       )}
       {more}
+      {shell.value && (
+        <TerminalDialog target={shell.value} onClose={() => (shell.value = undefined)} />
+      )}
     </Card>
   );
 }
 
-function TaskRow({
-  task,
-  name,
-  cluster,
-  of,
-}: Omit<TasksCardProps, 'tasks'> & { readonly task: Task; readonly name: string }): VNode {
+interface TaskRowProps extends Omit<TasksCardProps, 'tasks'> {
+  readonly task: Task;
+  readonly name: string;
+  /** Undefined if the role may not open a shell. */
+  readonly onShell: (() => void) | undefined;
+}
+
+function TaskRow({ task, name, cluster, of, onShell }: TaskRowProps): VNode {
   const node = cluster.nodeById.get(task.NodeID ?? '');
   const { State, Err, Message = '', Timestamp } = task.Status;
   const check = /health check output .*/.exec(Message)?.[0];
@@ -111,6 +132,15 @@ function TaskRow({
       <td class="wide muted">
         <TimeAgo time={Timestamp} />
       </td>
+      {onShell && (
+        <td class="task-shell">
+          {State === 'running' && !isLost && (
+            <button type="button" aria-label={`Shell in ${name}`} onClick={onShell}>
+              Shell
+            </button>
+          )}
+        </td>
+      )}
     </tr>
   );
 }

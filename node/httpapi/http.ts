@@ -43,6 +43,8 @@ export interface Caller {
   readonly role: ApiRole;
   readonly peer: PeerIdentity | undefined;
   readonly traceId: string;
+  /** The daemon makes this exec itself, to end the process of a terminal that the caller has closed. */
+  readonly isHangUp?: true;
 }
 
 /** Handles an API request. Returning undefined passes the request through to the engine. */

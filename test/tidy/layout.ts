@@ -206,6 +206,7 @@ const edgePackages: Readonly<Record<string, readonly string[]>> = {
   'manager/ca/signer': ['@peculiar/x509', 'reflect-metadata'],
   'manager/events/nats': ['nats'],
   'node/metrics': ['prom-client'],
+  'node/remoteapi': ['ws'],
   'worker/proxy/process': ['apache-md5', 'bcryptjs', 'dns-packet'],
 };
 
@@ -256,7 +257,7 @@ export const layout: readonly Folder[] = [
   ...worker(),
   ...nodeAndClient(),
   folder('browser', 'dashboard', ['common/pure', 'proto/http'], {
-    packages: ['preact', '@preact/signals', 'uplot'],
+    packages: ['preact', '@preact/signals', 'uplot', '@xterm/xterm', '@xterm/addon-fit'],
   }),
   folder('test', 'test', []),
   folder('test', '.', [], { flat: true, packages: ['vitest', 'oxlint'] }),

@@ -97,6 +97,21 @@ Besides the Docker Engine API, the daemon serves these routes on its socket and 
 |---|---|---|---|
 `;
 
+const pageTail = `
+## The terminal's WebSocket
+
+On the remote API, \`GET /shoal/tasks/{id}/terminal\` opens a WebSocket to [a shell](../guides/dashboard.md#a-shell-in-a-task) in the task with that id. It needs the admin role.
+Offer the subprotocol \`shoal.terminal.v1\`. A browser cannot set headers, so it also offers \`shoal.bearer.\` followed by its token in base64url without padding.
+Binary messages are the terminal's bytes, and text messages are JSON:
+
+| from | message | meaning |
+|---|---|---|
+| client | \`{"Rows": 24, "Columns": 80, "Command": ["psql"]}\` | The first one starts the command; without \`Command\`, bash or sh. Later ones resize. |
+| server | \`{"Started": true}\` | The terminal is attached. |
+| both | \`{"Ack": 512}\` | That many more bytes were processed. Output pauses at 128 KiB without an \`Ack\`, and more than 64 KiB of input without one ends the terminal. |
+| server | \`{"Ended": "the command exited with code 3", "ExitCode": 3}\` | The last message. A refusal, such as for the role, has no \`ExitCode\`. |
+`;
+
 /** The texts of the generated files, by path. */
 export function apiReference(): Record<string, string> {
   const api = new API({ cwd: root });
@@ -125,7 +140,7 @@ export function apiReference(): Record<string, string> {
   const security = Object.keys(securitySchemes).map((name) => ({ [name]: [] }));
   const components = { securitySchemes, responses: { Error: failure }, schemas: schemas.named };
   const json = JSON.stringify({ openapi: '3.1.0', info, security, paths, components }, null, 2);
-  return { 'docs/reference/api.md': page, 'docs/reference/openapi.json': `${json}\n` };
+  return { 'docs/reference/api.md': page + pageTail, 'docs/reference/openapi.json': `${json}\n` };
 }
 
 function operation(schemas: Schemas, path: string, { status = 200 }: ShoalRoute, types: Type) {

@@ -1,9 +1,11 @@
 import { globSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { resolve } from 'node:path';
+import { fileURLToPath } from 'node:url';
 
 import { build } from 'rolldown';
 
 const sources = resolve(import.meta.dirname, '..', '..', '..', 'dashboard');
+const terminalSheet = fileURLToPath(import.meta.resolve('@xterm/xterm/css/xterm.css'));
 
 export interface DashboardBundle {
   /** The text of each file that the daemon serves below `/ui/`, by name. */
@@ -12,23 +14,30 @@ export interface DashboardBundle {
   readonly modules: readonly string[];
 }
 
-/** Bundles the dashboard in memory. The style sheets are joined in the order of their names. */
+/** Bundles the dashboard in memory, with xterm.js in a file that the page loads on demand. The style sheets are joined in the order of their names. */
 export async function bundleDashboard(): Promise<DashboardBundle> {
-  const read = (path: string): string => readFileSync(join(sources, path), 'utf8');
+  const read = (path: string): string => readFileSync(resolve(sources, path), 'utf8');
   const { output } = await build({
     cwd: sources,
     input: 'main.tsx',
     platform: 'browser',
     write: false,
-    output: { format: 'esm', minify: true, codeSplitting: false },
+    output: {
+      format: 'esm',
+      minify: true,
+      entryFileNames: 'app.js',
+      chunkFileNames: 'terminal.js',
+    },
   });
+  const chunks = output.filter((file) => file.type === 'chunk');
+  const sheets = [terminalSheet, ...globSync('styles/*.css', { cwd: sources }).toSorted()];
   return {
     files: {
       'index.html': read('index.html'),
       'icon.svg': read('icon.svg'),
-      'app.css': globSync('styles/*.css', { cwd: sources }).toSorted().map(read).join('\n'),
-      'app.js': output[0].code,
+      'app.css': sheets.map(read).join('\n'),
+      ...Object.fromEntries(chunks.map(({ fileName, code }) => [fileName, code])),
     },
-    modules: output[0].moduleIds,
+    modules: chunks.flatMap(({ moduleIds }) => moduleIds),
   };
 }

@@ -38,6 +38,16 @@ export interface ApiServerParts {
   readonly headBytesMax?: number;
   /** How many requests of one connection may wait for their responses. Unlimited without it. */
   readonly pipelinedMax?: number;
+  /** Returns the function that takes over an upgrade request, if there is one. That function gets callers of every role. */
+  readonly upgraderOf?: (request: http.IncomingMessage) => ((upgrade: Upgrade) => void) | undefined;
+}
+
+/** An upgrade request of an authenticated caller. */
+export interface Upgrade {
+  readonly request: http.IncomingMessage;
+  readonly socket: Duplex;
+  readonly head: Buffer;
+  readonly caller: Caller;
 }
 
 /** The caller of a request, or the response that the request gets without reaching the API. */
@@ -213,6 +223,18 @@ export class ApiServer implements AsyncDisposable {
     const admitted =
       this.#parts.admit === undefined ? localAdmin : await this.#admitUpgrade(request, socket);
     if (admitted === undefined) return;
+    const { actor, role } = admitted;
+    const upgrader = this.#parts.upgraderOf?.(request);
+    if (upgrader !== undefined) {
+      const caller = { actor, role, peer: undefined, traceId: this.#parts.traceId() };
+      upgrader({ request, socket, head, caller });
+      return;
+    }
+    // Other upgraded connections go to an engine.
+    if (role !== 'admin') {
+      respondRaw(socket, 403, 'an upgraded connection needs the admin role');
+      return;
+    }
     // Cluster routes must never reach the engine, not even as upgrades: the engine may be in a
     // swarm of its own.
     if (!isOriginForm(url) || isClusterPath(requestTarget(url).path)) {
@@ -257,7 +279,7 @@ export class ApiServer implements AsyncDisposable {
     return true;
   }
 
-  /** Upgraded connections go to an engine, so only an admin may open one. Responds to any other caller. */
+  /** Identifies the caller of an upgrade request. Responds to an unknown one. */
   async #admitUpgrade(
     request: http.IncomingMessage,
     socket: Duplex,
@@ -268,8 +290,7 @@ export class ApiServer implements AsyncDisposable {
     if (admission === undefined || socket.destroyed) socket.destroy();
     else if (admission.kind !== 'caller')
       respondRaw(socket, admission.response.status, 'the caller could not be authenticated');
-    else if (admission.role === 'admin') return admission;
-    else respondRaw(socket, 403, 'an upgraded connection needs the admin role');
+    else return admission;
     return undefined;
   }
 }

@@ -19,7 +19,9 @@ export interface Access {
  * request then goes ahead, because that is when operators most need it, and the daemon's log has the entry.
  */
 export async function recordAccess(parts: ApiParts, call: Call, access: Access): Promise<void> {
-  const text = accessText(access, call.request.query);
+  const text = call.caller.isHangUp
+    ? `close the terminal in ${access.container.name}`
+    : accessText(access, call.request.query);
   if (text !== undefined) await recordAccessText(parts, call, access.container.serviceId, text);
 }
 

@@ -35,6 +35,7 @@ test('the tarball holds the built programs, which load without any other package
     'build/dashboard/app.js',
     'build/dashboard/icon.svg',
     'build/dashboard/index.html',
+    'build/dashboard/terminal.js',
     'build/manager/ca/signer/thread/main.js',
     'build/manager/consensus/thread/main.js',
     'build/node/daemon/main.js',

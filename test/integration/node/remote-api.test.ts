@@ -73,7 +73,7 @@ describe('the dashboard', () => {
   test('is served without a token, under a strict content security policy', async () => {
     const fromLink = { headers: { 'sec-fetch-site': 'cross-site' } };
     expect((await open('GET', '/', fromLink)).resume().headers.location).toBe('/ui/');
-    for (const name of ['', 'app.js', 'app.css', 'icon.svg']) {
+    for (const name of ['', 'app.js', 'terminal.js', 'app.css', 'icon.svg']) {
       const { statusCode, headers } = (await open('GET', `/ui/${name}`, fromLink)).resume();
       expect([name, statusCode, headers['x-content-type-options']]).toEqual([name, 200, 'nosniff']);
       expect(headers['content-security-policy']).toMatch(
