@@ -23,7 +23,7 @@ import {
 import type { EngineHttp } from '../engine-port.ts';
 
 /** Forwarded connections that one node serves. With its log streams they must leave room for exec and images. */
-export const maxNodeForwardedConnections = 112;
+const maxNodeForwardedConnections = 112;
 /** Time for one address of a container to accept a connection. */
 const connectMs = 3000;
 /** How long a container may take to read the last bytes of a stream that is closed. */
