@@ -3,6 +3,7 @@ import type { Commands } from '../common/ports/commands.ts';
 import type { Disk } from '../common/ports/disk.ts';
 import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { EngineImages } from '../common/ports/engine-images.ts';
+import type { HostGauges } from '../common/ports/host-gauges.ts';
 import type { ImageStore } from '../common/ports/image-store.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { Metrics } from '../common/ports/metrics.ts';
@@ -19,7 +20,7 @@ import { newJournalRecord } from '../proto/gen/node.ts';
 import type { NodeDescription } from '../proto/gen/objects.ts';
 import { challengeChecksHandlers } from '../proto/rpc/certificates.ts';
 import { routeReportsHandlers } from '../proto/rpc/routes.ts';
-import { usageReportsHandlers } from '../proto/rpc/usage.ts';
+import { historyReportsHandlers, usageReportsHandlers } from '../proto/rpc/usage.ts';
 import { Agent, type AgentParts } from './agent/agent.ts';
 import { CallServer } from './agent/call-server.ts';
 import { CertificateFollower } from './agent/certificate-follower.ts';
@@ -48,6 +49,7 @@ import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/port.ts';
 import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './dataplane/proxy-share.ts';
+import { HistoryRecorder } from './usage/history-recorder.ts';
 import { UsageSampler } from './usage/usage-sampler.ts';
 import { nodeVolumes, type NodeVolumes, type VolumePorts } from './volumes/node-volumes.ts';
 import { tasksWithTrees } from './volumes/trees/settled-copies.ts';
@@ -63,6 +65,7 @@ const capabilities = [
   Capability.probeReports,
   Capability.streams,
   Capability.usage,
+  Capability.history,
   Capability.images,
   Capability.imageStores,
   Capability.compose,
@@ -79,6 +82,8 @@ export interface WorkerParts extends VolumePorts {
   readonly engineImages?: EngineImages | undefined;
   /** Without it, the node removes no images. */
   readonly imageStore?: ImageStore | undefined;
+  /** Absent only where no history is kept, as in the simulator. */
+  readonly gauges?: HostGauges | undefined;
   readonly commands: Commands;
   readonly hostFiles?: NodeNetworksParts['hostFiles'];
   /**
@@ -174,7 +179,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    ...newSessionServers(parts, ports, servers),
+    ...newSessionServers(parts, ports, servers, newHistory(parts, journal, executor)),
     connect: parts.connect,
     replaceManager: parts.replaceManager,
     describe: (description) => {
@@ -232,10 +237,11 @@ function newSessionServers(
   parts: WorkerParts,
   ports: IngressPorts,
   { streams, pushed, volumes }: Servers,
-): Pick<AgentParts, 'calls' | 'certificates' | 'heldImages' | 'traffic'> {
+  history: HistoryRecorder | undefined,
+): Pick<AgentParts, 'calls' | 'certificates' | 'heldImages' | 'history' | 'traffic'> {
   const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
-  const traffic = trafficReporter(publishedPorts, clock);
-  if (callHandlers === undefined) return { traffic };
+  const traffic = trafficReporter(publishedPorts, clock, history);
+  if (callHandlers === undefined) return { history, traffic };
   const servesHost = (host: string): boolean => ports.servesHost(host);
   const certificates = proxy && new CertificateFollower({ proxy, servesHost, clock, log });
   const handlers = [
@@ -244,11 +250,26 @@ function newSessionServers(
     ...(volumes?.calls ?? []),
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
     ...usageReportsHandlers(new UsageSampler(parts)),
+    ...(history === undefined ? [] : historyReportsHandlers(history)),
     ...(certificates === undefined ? [] : challengeChecksHandlers(certificates)),
   ];
   const heldImages = parts.engineImages && new HeldImages(parts.engineImages);
   const calls = new CallServer({ streams, handlers, clock, log });
-  return { calls, certificates, heldImages, traffic };
+  return { calls, certificates, heldImages, history, traffic };
+}
+
+function newHistory(
+  { gauges, ...parts }: WorkerParts,
+  journal: Journal,
+  executor: DockerExecutor,
+): HistoryRecorder | undefined {
+  if (gauges === undefined) return undefined;
+  return new HistoryRecorder({
+    ...parts,
+    gauges,
+    tasks: () => journal.content.assignments.values(),
+    inspect: (taskId, signal) => executor.inspect(taskId, signal),
+  });
 }
 
 async function newImageCare(

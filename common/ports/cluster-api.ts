@@ -32,7 +32,7 @@ import type { StreamOpener } from './streams.ts';
 import type { TaskContainerApi } from './task-container-api.ts';
 import type { ImageApi, LoginApi } from './image-api.ts';
 import type { TokenApi } from './token-api.ts';
-import type { UsageApi } from './usage-api.ts';
+import type { HistoryApi, UsageApi } from './usage-api.ts';
 import type { VolumeApi } from './volume-api.ts';
 import type { VolumeMoveApi } from './volume-move-api.ts';
 import type { VolumeBackupApi } from './volume-backup-api.ts';
@@ -237,6 +237,7 @@ export interface ClusterApi {
   readonly stacks: StackApi;
   readonly trees: TreeApi;
   readonly usage: UsageApi;
+  readonly history: HistoryApi;
   readonly volumes: VolumeApi;
   readonly volumeMoves: VolumeMoveApi;
   readonly volumeBackups: VolumeBackupApi;

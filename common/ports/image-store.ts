@@ -9,6 +9,8 @@ export interface ImageDisk {
   readonly directory: string;
   /** As `df` computes it: blocks that are reserved for root count as neither used nor free. */
   readonly usedPercent: number;
+  /** Used plus free space. */
+  readonly bytes: number;
 }
 
 /** The engine's images as users of disk space. The calls fail as those of `EngineApi` do. */

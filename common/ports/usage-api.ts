@@ -1,4 +1,6 @@
+import type { History, HostsUse } from '../../proto/http/history.ts';
 import type { ClusterUsage } from '../../proto/http/usage.ts';
+import type { HistoryRange } from '../pure/history-ranges.ts';
 import type { RequestContext } from './api-call.ts';
 
 /** Names or ids that restrict a measurement. An empty list means all. */
@@ -11,4 +13,12 @@ export interface UsageScope {
 export interface UsageApi {
   /** Asks the nodes. A node that does not report in time is listed as missing and is no error. */
   measure(context: RequestContext, scope: UsageScope): Promise<ClusterUsage>;
+}
+
+/** What the nodes have recorded. A node that does not report in time is listed as missing and is no error. */
+export interface HistoryApi {
+  ofService(context: RequestContext, ref: string, range: HistoryRange): Promise<History>;
+  ofNode(context: RequestContext, ref: string, range: HistoryRange): Promise<History>;
+  /** The newest sample of every host. */
+  hosts(context: RequestContext): Promise<HostsUse>;
 }

@@ -35,6 +35,8 @@ export const Capability = {
   streams: 'streams',
   /** The node measures the CPU and memory of its tasks (`proto/usage.proto`). */
   usage: 'usage',
+  /** The node keeps a history of its CPU, memory and route figures (`proto/usage.proto`). */
+  history: 'history',
   /** The node fetches and serves pushed images, and may receive the cluster's registry logins. */
   images: 'images',
   /** The node takes a pushed image whose id in its own engine is another. */

@@ -45,6 +45,8 @@ export const limits = {
   usageReuseMs: 1_000,
   /** Containers that a node measures for one usage report, each over its own engine connection. */
   usageBatch: 128,
+  /** Series in a node's history, of 5.7 kB each. A service takes one for its tasks on the node, and one for its requests. */
+  historySeries: 1000,
   /** Bytes of PEM in a route's TLS secret, in the ACME server's trusted CA, or in one response of an ACME server. */
   certificatePemBytes: 65_536,
   /** Networks of one service. */

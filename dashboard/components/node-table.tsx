@@ -4,16 +4,19 @@ import type { NodeSummary } from '../../proto/http/cluster-summary.ts';
 import { roleOf, runningOn } from '../model/cluster.ts';
 import { number } from '../model/format.ts';
 import { nodeHealth } from '../model/health.ts';
+import { amountsOf, type Hosts, resources } from '../model/host-use.ts';
 import { hrefOf } from '../model/route.ts';
 import { Badge } from './badge.tsx';
-import { Reserved } from './meter.tsx';
+import { UseMeter } from './meter.tsx';
 import { useFirst } from './use-first.tsx';
 
 export function NodeTable({
   nodes,
+  hosts,
   rows,
 }: {
   readonly nodes: readonly NodeSummary[];
+  readonly hosts: Hosts;
   readonly rows: number;
 }): VNode {
   const [shown, more] = useFirst(nodes, rows);
@@ -25,8 +28,11 @@ export function NodeTable({
             <th>Node</th>
             <th>State</th>
             <th>Tasks</th>
-            <th class="wide">CPU reserved</th>
-            <th class="wide">Memory reserved</th>
+            {resources.map((name) => (
+              <th key={name} class="wide">
+                {name}
+              </th>
+            ))}
           </tr>
         </thead>
         <tbody>
@@ -42,12 +48,11 @@ export function NodeTable({
                 <Badge health={nodeHealth(node)} />
               </td>
               <td>{number(runningOn(node))}</td>
-              <td class="wide">
-                <Reserved node={node} resource="NanoCPUs" />
-              </td>
-              <td class="wide">
-                <Reserved node={node} resource="MemoryBytes" />
-              </td>
+              {resources.map((name) => (
+                <td key={name} class="wide use">
+                  <UseMeter amounts={amountsOf(name, [node], hosts)} />
+                </td>
+              ))}
             </tr>
           ))}
         </tbody>

@@ -1,15 +1,21 @@
 import type { VNode } from 'preact';
-import { useEffect, useState } from 'preact/hooks';
+import { useEffect, useMemo, useState } from 'preact/hooks';
 
-import type { ClusterUsage } from '../../proto/http/usage.ts';
+import type { HistoryRange } from '../../common/pure/history-ranges.ts';
+import type { History, HistoryMark } from '../../proto/http/history.ts';
+import { samplePollMs } from '../api/use-hosts.ts';
 import { useRoute } from '../api/use-live.ts';
-import { bytes, count, number, sum } from '../model/format.ts';
-import { type UsagePoint, withPoint } from '../model/usage-history.ts';
+import { bytes, capitalize, count, number } from '../model/format.ts';
 import { Card, Empty } from './card.tsx';
-import { Chart, type Quantity } from './chart.tsx';
+import { Chart, type Quantity, timeOfDay } from './chart.tsx';
+import { missingText } from './missing-nodes.tsx';
 
-const pollMs = 2000;
-const missingShown = 3;
+const ranges: readonly (readonly [HistoryRange, string])[] = [
+  ['15m', '15 min'],
+  ['1h', '1 h'],
+  ['6h', '6 h'],
+  ['24h', '24 h'],
+];
 
 const cpu: Quantity = { name: 'CPU', format: (value) => `${number(value)}%`, topMin: 1 };
 const memory: Quantity = {
@@ -18,66 +24,126 @@ const memory: Quantity = {
   topMin: 2 ** 20,
   steps: Array.from({ length: 50 }, (_, power) => 2 ** power),
 };
+/** A rare event must not be rounded to zero. */
+const perSecond = (value: number): string => `${value < 0.01 ? value : number(value)}/s`;
+const requests: Quantity = { name: 'Requests', format: perSecond, topMin: 1, tone: 'busy' };
+const errors: Quantity = { name: 'Server errors', format: perSecond, topMin: 0.1, tone: 'bad' };
+const latency: Quantity = {
+  name: 'Mean latency',
+  format: (value) => `${number(value)} ms`,
+  topMin: 1,
+  tone: 'busy',
+  absent: 'none',
+};
 
 interface UsageCardProps {
   readonly of: 'service' | 'node';
   readonly id: string;
+  readonly hasRoute?: boolean | undefined;
 }
 
-/** Charts the CPU and memory of a service's or a node's tasks since the page was opened. Give it the id as its `key`. */
-export function UsageCard({ of, id }: UsageCardProps): VNode {
-  const query = { filters: JSON.stringify({ [of]: [id] }) };
-  const { data: usage, error } = useRoute('GET /shoal/usage', { query }, id, pollMs);
-  const [history, setHistory] = useState<readonly UsagePoint[]>([]);
+/** Charts the history of a service or of a node's host. Give it the id as its `key`. */
+export function UsageCard({ of, id, hasRoute = false }: UsageCardProps): VNode {
+  const [range, setRange] = useState<HistoryRange>('15m');
+  const route = `GET /shoal/${of}s/:id/history` as const;
+  const { data, error } = useRoute(route, { id, query: { range } }, id, samplePollMs);
+  // The charts of the previous range stay until the new one has loaded, so that the page does not jump.
+  const [previous, setPrevious] = useState<History>();
   useEffect(() => {
-    if (usage !== undefined) setHistory((old) => withPoint(old, pointOf(usage)));
-  }, [usage]);
-  const timesMs = history.map((point) => point.atMs);
-  const notices = error === undefined ? noticesOf(usage) : [error];
+    if (data !== undefined) setPrevious(data);
+  }, [data]);
+  const history = data ?? previous;
+  const missing = history?.Missing ?? [];
+  const notice = error ?? (missing.length === 0 ? undefined : missingText(missing));
   return (
-    <Card title="CPU and memory" aside={<span class="muted">100% is one core</span>}>
-      {notices.map((text) => (
-        <p key={text} class="notice warn">
-          {text}
-        </p>
-      ))}
-      {history.length === 0 ? (
-        <Empty>Measuring…</Empty>
-      ) : (
-        <div class="charts">
-          <Chart quantity={cpu} timesMs={timesMs} values={history.map((each) => each.cpuPercent)} />
-          <Chart
-            quantity={memory}
-            timesMs={timesMs}
-            values={history.map((each) => each.memoryBytes)}
-          />
-        </div>
-      )}
+    <Card title="History" aside={<RangeSwitch range={range} choose={setRange} />}>
+      {notice !== undefined && <p class="notice warn">{capitalize(notice)}</p>}
+      {history === undefined && error === undefined && <Empty>Loading…</Empty>}
+      {history && <Charts history={history} hasRoute={hasRoute} />}
+      {history && <Marks marks={history.Marks} />}
     </Card>
   );
 }
 
-/** The point is a gap, not zero, if tasks may run but none was measured. */
-function pointOf({ Nodes, Missing }: ClusterUsage): UsagePoint {
-  const atMs = Date.now();
-  const isIncomplete = Missing.length > 0 || Nodes.some((node) => node.Unmeasured > 0);
-  if (isIncomplete && Nodes.every((node) => node.Unmeasured === node.Tasks))
-    return { atMs, cpuPercent: null, memoryBytes: null };
-  return {
-    atMs,
-    cpuPercent: sum(Nodes, (node) => node.CPUPercent),
-    memoryBytes: sum(Nodes, (node) => node.MemoryBytes),
-  };
+interface RangeSwitchProps {
+  readonly range: HistoryRange;
+  readonly choose: (range: HistoryRange) => void;
 }
 
-function noticesOf(usage: ClusterUsage | undefined): readonly string[] {
-  const { Nodes = [], Missing = [] } = usage ?? {};
-  const notices = Missing.slice(0, missingShown).map(
-    ({ Hostname, Reason }) => `Node ${Hostname} is missing: ${Reason}`,
+function RangeSwitch({ range, choose }: RangeSwitchProps): VNode {
+  return (
+    <div class="ranges" role="group" aria-label="Time range">
+      {ranges.map(([each, label]) => (
+        <button
+          key={each}
+          type="button"
+          aria-pressed={each === range}
+          onClick={() => {
+            choose(each);
+          }}
+        >
+          {label}
+        </button>
+      ))}
+    </div>
   );
-  if (Missing.length > missingShown)
-    notices.push(`${count(Missing.length - missingShown, 'more node')} missing: see shoal top`);
-  const unmeasured = sum(Nodes, (node) => node.Unmeasured);
-  if (unmeasured > 0) notices.push(`The figures leave out ${count(unmeasured, 'task')}`);
-  return notices;
+}
+
+function Charts({
+  history,
+  hasRoute,
+}: {
+  readonly history: History;
+  readonly hasRoute: boolean;
+}): VNode {
+  const { CPUPercent, MemoryBytes, Route } = history;
+  const axis = useMemo(() => {
+    const { Start, StepSeconds, Marks } = history;
+    const middleOf = (index: number): number =>
+      Date.parse(Start) + (index + 0.5) * StepSeconds * 1000;
+    return {
+      timesMs: history.CPUPercent.map((_, index) => middleOf(index)),
+      marks: Marks.map(({ Time, Kind }) => ({
+        atMs: Date.parse(Time),
+        isDashed: Kind === 'scaling',
+      })),
+    };
+  }, [history]);
+  return (
+    <>
+      <div class="charts">
+        <Chart quantity={cpu} values={CPUPercent} {...axis} />
+        <Chart quantity={memory} values={MemoryBytes} {...axis} />
+      </div>
+      {hasRoute && Route && (
+        <div class="charts narrow">
+          <Chart quantity={requests} values={Route.RequestsPerSecond} {...axis} />
+          <Chart quantity={errors} values={Route.ErrorsPerSecond} {...axis} />
+          <Chart quantity={latency} values={Route.LatencyMs} {...axis} />
+        </div>
+      )}
+    </>
+  );
+}
+
+/** The legend of the charts, and their marks as text. */
+function Marks({ marks }: { readonly marks: readonly HistoryMark[] }): VNode {
+  const unit = '100% CPU is one core';
+  if (marks.length === 0) return <p class="marks detail">{unit}</p>;
+  return (
+    <details class="marks detail">
+      <summary>
+        {count(marks.length, 'change')}: <i class="release" /> release or update,{' '}
+        <i class="scaling" /> scaling · {unit}
+      </summary>
+      <ol>
+        {marks.toReversed().map(({ Time, Kind, Message }) => (
+          <li key={`${Time} ${Message}`}>
+            <i class={Kind} /> <time dateTime={Time}>{timeOfDay(Date.parse(Time), true)}</time>{' '}
+            {capitalize(Message)}
+          </li>
+        ))}
+      </ol>
+    </details>
+  );
 }

@@ -1,10 +1,13 @@
+import { useHosts } from '../api/use-hosts.ts';
+import { UnmeasuredHosts } from '../components/missing-nodes.tsx';
+import { amountsOf, type Hosts, resources } from '../model/host-use.ts';
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
 import type { NodeSummary } from '../../proto/http/cluster-summary.ts';
 import { Badge } from '../components/badge.tsx';
 import { Empty } from '../components/card.tsx';
-import { Reserved } from '../components/meter.tsx';
+import { UseMeter } from '../components/meter.tsx';
 import { Page } from '../components/page.tsx';
 import { matches, SearchBox } from '../components/search-box.tsx';
 import { useFirst } from '../components/use-first.tsx';
@@ -16,6 +19,7 @@ import { hrefOf } from '../model/route.ts';
 interface NodeTileProps {
   readonly cluster: Cluster;
   readonly node: NodeSummary;
+  readonly hosts: Hosts;
   readonly search: string;
 }
 
@@ -24,16 +28,24 @@ const squaresMax = 8;
 /** Shows which node runs what: one tile for each node, one square for each task. */
 export function MapPage({ cluster }: { readonly cluster: Cluster }): VNode {
   const search = useSignal('');
+  const hosts = useHosts();
   const [nodes, more] = useFirst(cluster.nodes, 48);
   return (
     <Page
       title="Map"
-      subtitle="Each square is a task, hollow while it starts. The bars show reserved CPU and memory."
+      subtitle="Each square is a task, hollow while it starts. Bars show real use, and ticks reservations."
       actions={<SearchBox label="Filter services" text={search} />}
     >
+      <UnmeasuredHosts hosts={hosts} />
       <div class="map">
         {nodes.map((node) => (
-          <NodeTile key={node.ID} cluster={cluster} node={node} search={search.value} />
+          <NodeTile
+            key={node.ID}
+            cluster={cluster}
+            node={node}
+            hosts={hosts}
+            search={search.value}
+          />
         ))}
       </div>
       {more}
@@ -41,7 +53,7 @@ export function MapPage({ cluster }: { readonly cluster: Cluster }): VNode {
   );
 }
 
-function NodeTile({ cluster, node, search }: NodeTileProps): VNode {
+function NodeTile({ cluster, node, hosts, search }: NodeTileProps): VNode {
   const placed = node.Tasks.flatMap(([index, running, starting]) => {
     const service = cluster.summary.Services[index];
     return service && matches(search, service.Name, service.Stack)
@@ -63,8 +75,9 @@ function NodeTile({ cluster, node, search }: NodeTileProps): VNode {
         <Badge health={nodeHealth(node)} />
       </div>
       <div class="tile-meters">
-        <Reserved node={node} resource="NanoCPUs" />
-        <Reserved node={node} resource="MemoryBytes" />
+        {resources.map((name) => (
+          <UseMeter key={name} label={name} amounts={amountsOf(name, [node], hosts)} />
+        ))}
       </div>
       {placed.length === 0 && <Empty>No tasks.</Empty>}
       <ul>

@@ -1,3 +1,5 @@
+import { useHosts } from '../api/use-hosts.ts';
+import { amountsOf, resources } from '../model/host-use.ts';
 import type { VNode } from 'preact';
 
 import type { NodeSummary } from '../../proto/http/cluster-summary.ts';
@@ -9,7 +11,7 @@ import { useLive, useRoute } from '../api/use-live.ts';
 import { Action } from '../components/action.tsx';
 import { Card } from '../components/card.tsx';
 import { Facts, LabelsCard } from '../components/facts.tsx';
-import { Reserved } from '../components/meter.tsx';
+import { UseMeter } from '../components/meter.tsx';
 import { Page } from '../components/page.tsx';
 import { TasksCard } from '../components/tasks-card.tsx';
 import { TimeAgo } from '../components/time-ago.tsx';
@@ -27,6 +29,7 @@ export function NodePage({
 }): VNode {
   const { data: details } = useLive<Node>(`/nodes/${node.ID}`, node.ID);
   const tasks = useLive<readonly Task[]>(`/tasks?${filters({ node: [node.ID] })}`, node.ID);
+  const hosts = useHosts();
   const platform = details?.Description.Platform;
   const notices = node.State === 'ready' || node.Message === '' ? node.Warnings : [node.Message];
   return (
@@ -47,12 +50,14 @@ export function NodePage({
           <TasksCard cluster={cluster} tasks={tasks} of="node" />
         </div>
         <div>
-          <Card title="Reserved">
+          <Card title="Resources">
             <Facts
-              rows={{
-                CPU: <Reserved node={node} resource="NanoCPUs" />,
-                Memory: <Reserved node={node} resource="MemoryBytes" />,
-              }}
+              rows={Object.fromEntries(
+                resources.map((name) => [
+                  name,
+                  <UseMeter key={name} amounts={amountsOf(name, [node], hosts)} />,
+                ]),
+              )}
             />
           </Card>
           <Card title="Details">

@@ -1,3 +1,5 @@
+import { useHosts } from '../api/use-hosts.ts';
+import { UnmeasuredHosts } from '../components/missing-nodes.tsx';
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
@@ -11,6 +13,7 @@ import { nodeHealth } from '../model/health.ts';
 
 export function NodesPage({ cluster: { nodes } }: { readonly cluster: Cluster }): VNode {
   const search = useSignal('');
+  const hosts = useHosts();
   const managers = nodes.filter(({ Role }) => Role === 'manager').length;
   const found = nodes.filter((node) =>
     matches(search.value, node.Hostname, node.Address, node.Role, nodeHealth(node).label),
@@ -21,11 +24,12 @@ export function NodesPage({ cluster: { nodes } }: { readonly cluster: Cluster })
       subtitle={`${count(managers, 'manager')} · ${count(nodes.length - managers, 'worker')}`}
       actions={<SearchBox label="Filter nodes" text={search} />}
     >
+      <UnmeasuredHosts hosts={hosts} />
       <div class="card">
         {found.length === 0 ? (
           <Empty>No node matches.</Empty>
         ) : (
-          <NodeTable nodes={found} rows={100} />
+          <NodeTable nodes={found} hosts={hosts} rows={100} />
         )}
       </div>
     </Page>

@@ -1,3 +1,6 @@
+import { useHosts } from '../api/use-hosts.ts';
+import { UnmeasuredHosts } from '../components/missing-nodes.tsx';
+import { amountsOf, type Hosts, resources } from '../model/host-use.ts';
 import type { VNode } from 'preact';
 
 import { Badge } from '../components/badge.tsx';
@@ -5,12 +8,12 @@ import { Card } from '../components/card.tsx';
 import { Icon } from '../components/icon.tsx';
 import { NodeTable } from '../components/node-table.tsx';
 import { Page } from '../components/page.tsx';
-import { Stat } from '../components/stat.tsx';
+import { Stat, UseStat } from '../components/stat.tsx';
 import { TimeAgo } from '../components/time-ago.tsx';
 import { TimelineCard } from '../components/timeline-card.tsx';
 import { useFirst } from '../components/use-first.tsx';
 import { type Cluster, imageOf } from '../model/cluster.ts';
-import { bytes, capitalize, count, number, sum } from '../model/format.ts';
+import { capitalize, count, number, sum } from '../model/format.ts';
 import { isJob, problemHealth, serviceHealth } from '../model/health.ts';
 import { problemHref } from '../model/problems.ts';
 import { hrefOf } from '../model/route.ts';
@@ -21,6 +24,7 @@ interface Props {
 
 export function OverviewPage({ cluster }: Props): VNode {
   const { nodes, services } = cluster;
+  const hosts = useHosts();
   const stacks = new Set(services.map(({ Stack }) => Stack).filter((name) => name !== ''));
   const subtitle = [
     count(nodes.length, 'node'),
@@ -30,10 +34,11 @@ export function OverviewPage({ cluster }: Props): VNode {
   return (
     <Page title="Overview" subtitle={subtitle.join(' · ')}>
       <Problems cluster={cluster} />
-      <Totals cluster={cluster} />
+      <Totals cluster={cluster} hosts={hosts} />
+      <UnmeasuredHosts hosts={hosts} />
       <div class="columns">
         <Card title="Nodes" aside={<a href={hrefOf('map')}>Open the map</a>}>
-          <NodeTable nodes={nodes} rows={6} />
+          <NodeTable nodes={nodes} hosts={hosts} rows={6} />
         </Card>
         <div>
           <InProgress cluster={cluster} />
@@ -81,7 +86,7 @@ function Problems({ cluster: { problems } }: Props): VNode {
   );
 }
 
-function Totals({ cluster: { nodes, services } }: Props): VNode {
+function Totals({ cluster: { nodes, services }, hosts }: Props & { readonly hosts: Hosts }): VNode {
   const ready = nodes.filter(({ State }) => State === 'ready');
   const lasting = services.filter((service) => !isJob(service));
   const counts = [
@@ -109,18 +114,9 @@ function Totals({ cluster: { nodes, services } }: Props): VNode {
           tone={value < total ? 'warn' : 'good'}
         />
       ))}
-      <Stat
-        label="CPUs reserved"
-        value={sum(ready, (node) => node.Reserved.NanoCPUs) / 1e9}
-        total={sum(ready, (node) => node.Capacity.NanoCPUs) / 1e9}
-        format={number}
-      />
-      <Stat
-        label="Memory reserved"
-        value={sum(ready, (node) => node.Reserved.MemoryBytes)}
-        total={sum(ready, (node) => node.Capacity.MemoryBytes)}
-        format={bytes}
-      />
+      {resources.map((name) => (
+        <UseStat key={name} label={`${name} in use`} amounts={amountsOf(name, ready, hosts)} />
+      ))}
     </dl>
   );
 }

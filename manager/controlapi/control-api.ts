@@ -83,6 +83,7 @@ import {
   type ManagersView,
 } from './views.ts';
 import { TokenControl } from './tokens/token-control.ts';
+import { HistoryControl } from './usage/history-control.ts';
 import { UsageControl } from './usage/usage-control.ts';
 import { BackupControl } from './volumes/backup-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
@@ -143,6 +144,7 @@ export class ControlApi implements ClusterApi {
   readonly stacks: StackControl;
   readonly trees: TreeControl;
   readonly usage: UsageControl;
+  readonly history: HistoryControl;
   readonly volumes: VolumeControl;
   readonly volumeMoves: VolumeMoveControl;
   readonly volumeBackups: BackupControl;
@@ -161,6 +163,7 @@ export class ControlApi implements ClusterApi {
     this.moves = new MoveControl(parts);
     this.problems = new ProblemControl(parts);
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
+    this.history = new HistoryControl(parts, this);
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
     this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });
     this.volumeMoves = new VolumeMoveControl(parts, parts.newServiceId, parts.wallMs);

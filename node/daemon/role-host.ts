@@ -1,5 +1,6 @@
 import type { EngineConnection } from '../../common/platform/engine/transport.ts';
 import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
+import { KernelGauges } from '../../common/platform/host-gauges.ts';
 import { HostResolverFiles } from '../../common/platform/resolver-files.ts';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterEvent } from '../../common/ports/cluster-api.ts';
@@ -133,6 +134,7 @@ export async function startHostWorker(
     engineImages: engine.images,
     imageStore: engine.imageStore,
     ...hostVolumePorts(parts),
+    gauges: new KernelGauges(),
     commands: parts.commands,
     hostFiles: new NodeHostFiles(),
     peerSockets: new NodePeerSockets(),

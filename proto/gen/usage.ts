@@ -1,5 +1,5 @@
 // Generated from proto/usage.proto by `npm run generate`: change that, not this.
-import { type Draft, noItems, Reader, Writer } from './wire.ts';
+import { type Draft, noBytes, noItems, Reader, Writer } from './wire.ts';
 
 export interface ReportUsageRequest {
   /** Measures only these services; all if empty. An older node measures all. */
@@ -191,6 +191,508 @@ export function readServiceUsageReport(reader: Reader): ServiceUsageReport {
         break;
       default:
         unknown = reader.skip(tag, serviceUsageReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReportHistoryRequest {
+  /** Empty for the host's figures. */
+  readonly serviceId: string;
+  /** A key of `historyRanges`. */
+  readonly range: string;
+  /** The manager's wall-clock time. The last point is the step that contains it, whatever the node's own clock says. */
+  readonly nowMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReportHistoryRequest of `fields`, with defaults for the rest. */
+export function newReportHistoryRequest(fields: Partial<ReportHistoryRequest> = {}): ReportHistoryRequest {
+  const value: ReportHistoryRequest = {
+    serviceId: fields.serviceId ?? '',
+    range: fields.range ?? '',
+    nowMs: fields.nowMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReportHistoryRequest(value: ReportHistoryRequest): Uint8Array {
+  const writer = new Writer();
+  writeReportHistoryRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReportHistoryRequest(bytes: Uint8Array): ReportHistoryRequest {
+  return readReportHistoryRequest(new Reader(bytes, 'ReportHistoryRequest'));
+}
+
+export function writeReportHistoryRequest(writer: Writer, value: ReportHistoryRequest): void {
+  if (value.serviceId !== '') writer.string(10, value.serviceId);
+  if (value.range !== '') writer.string(18, value.range);
+  if (value.nowMs !== 0) writer.uint64(24, value.nowMs, 'ReportHistoryRequest.nowMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const reportHistoryRequestFields: readonly number[] = [1, 2, 3];
+
+export function readReportHistoryRequest(reader: Reader): ReportHistoryRequest {
+  const value: Draft<ReportHistoryRequest> = {
+    serviceId: '',
+    range: '',
+    nowMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 18:
+        value.range = reader.string('range');
+        break;
+      case 24:
+        value.nowMs = reader.uint64('nowMs');
+        break;
+      default:
+        unknown = reader.skip(tag, reportHistoryRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface HistoryReport {
+  /** Every step of the range, oldest first. */
+  readonly steps: readonly HistoryStep[];
+  /** The node has run a task of the service within the last day. */
+  readonly hadTasks: boolean;
+  /** The node has served a request for the service within the last day. */
+  readonly hadRequests: boolean;
+  /** Why the node does not record all of the service's figures now; empty if it does. */
+  readonly problem: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A HistoryReport of `fields`, with defaults for the rest. */
+export function newHistoryReport(fields: Partial<HistoryReport> = {}): HistoryReport {
+  const value: HistoryReport = {
+    steps: fields.steps ?? noItems,
+    hadTasks: fields.hadTasks ?? false,
+    hadRequests: fields.hadRequests ?? false,
+    problem: fields.problem ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeHistoryReport(value: HistoryReport): Uint8Array {
+  const writer = new Writer();
+  writeHistoryReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeHistoryReport(bytes: Uint8Array): HistoryReport {
+  return readHistoryReport(new Reader(bytes, 'HistoryReport'));
+}
+
+export function writeHistoryReport(writer: Writer, value: HistoryReport): void {
+  for (const item of value.steps) {
+    const mark = writer.begin(10);
+    writeHistoryStep(writer, item);
+    writer.finish(mark);
+  }
+  if (value.hadTasks) writer.bool(16, value.hadTasks);
+  if (value.hadRequests) writer.bool(24, value.hadRequests);
+  if (value.problem !== '') writer.string(34, value.problem);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const historyReportFields: readonly number[] = [1, 2, 3, 4];
+
+export function readHistoryReport(reader: Reader): HistoryReport {
+  const value: Draft<HistoryReport> = {
+    steps: noItems,
+    hadTasks: false,
+    hadRequests: false,
+    problem: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('steps');
+        value.steps = reader.added('steps', value.steps, readHistoryStep(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 16:
+        value.hadTasks = reader.bool('hadTasks');
+        break;
+      case 24:
+        value.hadRequests = reader.bool('hadRequests');
+        break;
+      case 34:
+        value.problem = reader.string('problem');
+        break;
+      default:
+        unknown = reader.skip(tag, historyReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The means of one step. A figure that was not measured is -1. */
+export interface HistoryStep {
+  /** The node took a sample in this step. */
+  readonly sampled: boolean;
+  /** 100 is one busy core. */
+  readonly cpuPercent: number;
+  readonly memoryBytes: number;
+  /** The next three are per second. */
+  readonly requests: number;
+  readonly errors: number;
+  readonly latencySumMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A HistoryStep of `fields`, with defaults for the rest. */
+export function newHistoryStep(fields: Partial<HistoryStep> = {}): HistoryStep {
+  const value: HistoryStep = {
+    sampled: fields.sampled ?? false,
+    cpuPercent: fields.cpuPercent ?? 0,
+    memoryBytes: fields.memoryBytes ?? 0,
+    requests: fields.requests ?? 0,
+    errors: fields.errors ?? 0,
+    latencySumMs: fields.latencySumMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeHistoryStep(value: HistoryStep): Uint8Array {
+  const writer = new Writer();
+  writeHistoryStep(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeHistoryStep(bytes: Uint8Array): HistoryStep {
+  return readHistoryStep(new Reader(bytes, 'HistoryStep'));
+}
+
+export function writeHistoryStep(writer: Writer, value: HistoryStep): void {
+  if (value.sampled) writer.bool(8, value.sampled);
+  if (!Object.is(value.cpuPercent, 0)) writer.double(17, value.cpuPercent);
+  if (!Object.is(value.memoryBytes, 0)) writer.double(25, value.memoryBytes);
+  if (!Object.is(value.requests, 0)) writer.double(33, value.requests);
+  if (!Object.is(value.errors, 0)) writer.double(41, value.errors);
+  if (!Object.is(value.latencySumMs, 0)) writer.double(49, value.latencySumMs);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const historyStepFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readHistoryStep(reader: Reader): HistoryStep {
+  const value: Draft<HistoryStep> = {
+    sampled: false,
+    cpuPercent: 0,
+    memoryBytes: 0,
+    requests: 0,
+    errors: 0,
+    latencySumMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.sampled = reader.bool('sampled');
+        break;
+      case 17:
+        value.cpuPercent = reader.double('cpuPercent');
+        break;
+      case 25:
+        value.memoryBytes = reader.double('memoryBytes');
+        break;
+      case 33:
+        value.requests = reader.double('requests');
+        break;
+      case 41:
+        value.errors = reader.double('errors');
+        break;
+      case 49:
+        value.latencySumMs = reader.double('latencySumMs');
+        break;
+      default:
+        unknown = reader.skip(tag, historyStepFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReportHostUseRequest {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReportHostUseRequest of `fields`, with defaults for the rest. */
+export function newReportHostUseRequest(fields: Partial<ReportHostUseRequest> = {}): ReportHostUseRequest {
+  const value: ReportHostUseRequest = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReportHostUseRequest(value: ReportHostUseRequest): Uint8Array {
+  const writer = new Writer();
+  writeReportHostUseRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReportHostUseRequest(bytes: Uint8Array): ReportHostUseRequest {
+  return readReportHostUseRequest(new Reader(bytes, 'ReportHostUseRequest'));
+}
+
+export function writeReportHostUseRequest(writer: Writer, value: ReportHostUseRequest): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const reportHostUseRequestFields: readonly number[] = [];
+
+export function readReportHostUseRequest(reader: Reader): ReportHostUseRequest {
+  const value: Draft<ReportHostUseRequest> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, reportHostUseRequestFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The newest sample of the whole host. A figure that is unknown is -1. */
+export interface HostUseReport {
+  readonly cpuPercent: number;
+  readonly memoryBytes: number;
+  /** Of the file system that holds the engine's images. */
+  readonly diskUsedBytes: number;
+  readonly diskBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A HostUseReport of `fields`, with defaults for the rest. */
+export function newHostUseReport(fields: Partial<HostUseReport> = {}): HostUseReport {
+  const value: HostUseReport = {
+    cpuPercent: fields.cpuPercent ?? 0,
+    memoryBytes: fields.memoryBytes ?? 0,
+    diskUsedBytes: fields.diskUsedBytes ?? 0,
+    diskBytes: fields.diskBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeHostUseReport(value: HostUseReport): Uint8Array {
+  const writer = new Writer();
+  writeHostUseReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeHostUseReport(bytes: Uint8Array): HostUseReport {
+  return readHostUseReport(new Reader(bytes, 'HostUseReport'));
+}
+
+export function writeHostUseReport(writer: Writer, value: HostUseReport): void {
+  if (!Object.is(value.cpuPercent, 0)) writer.double(9, value.cpuPercent);
+  if (!Object.is(value.memoryBytes, 0)) writer.double(17, value.memoryBytes);
+  if (!Object.is(value.diskUsedBytes, 0)) writer.double(25, value.diskUsedBytes);
+  if (!Object.is(value.diskBytes, 0)) writer.double(33, value.diskBytes);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const hostUseReportFields: readonly number[] = [1, 2, 3, 4];
+
+export function readHostUseReport(reader: Reader): HostUseReport {
+  const value: Draft<HostUseReport> = {
+    cpuPercent: 0,
+    memoryBytes: 0,
+    diskUsedBytes: 0,
+    diskBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 9:
+        value.cpuPercent = reader.double('cpuPercent');
+        break;
+      case 17:
+        value.memoryBytes = reader.double('memoryBytes');
+        break;
+      case 25:
+        value.diskUsedBytes = reader.double('diskUsedBytes');
+        break;
+      case 33:
+        value.diskBytes = reader.double('diskBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, hostUseReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The content of a node's history file. */
+export interface SavedHistory {
+  /** On the history's own time axis. */
+  readonly timeMs: number;
+  /** How far that axis was ahead of the wall clock. */
+  readonly aheadMs: number;
+  readonly series: readonly SavedSeries[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SavedHistory of `fields`, with defaults for the rest. */
+export function newSavedHistory(fields: Partial<SavedHistory> = {}): SavedHistory {
+  const value: SavedHistory = {
+    timeMs: fields.timeMs ?? 0,
+    aheadMs: fields.aheadMs ?? 0,
+    series: fields.series ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSavedHistory(value: SavedHistory): Uint8Array {
+  const writer = new Writer();
+  writeSavedHistory(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSavedHistory(bytes: Uint8Array): SavedHistory {
+  return readSavedHistory(new Reader(bytes, 'SavedHistory'));
+}
+
+export function writeSavedHistory(writer: Writer, value: SavedHistory): void {
+  if (!Object.is(value.timeMs, 0)) writer.double(9, value.timeMs);
+  if (!Object.is(value.aheadMs, 0)) writer.double(17, value.aheadMs);
+  for (const item of value.series) {
+    const mark = writer.begin(26);
+    writeSavedSeries(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const savedHistoryFields: readonly number[] = [1, 2, 3];
+
+export function readSavedHistory(reader: Reader): SavedHistory {
+  const value: Draft<SavedHistory> = {
+    timeMs: 0,
+    aheadMs: 0,
+    series: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 9:
+        value.timeMs = reader.double('timeMs');
+        break;
+      case 17:
+        value.aheadMs = reader.double('aheadMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('series');
+        value.series = reader.added('series', value.series, readSavedSeries(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, savedHistoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface SavedSeries {
+  readonly key: string;
+  readonly writtenAtMs: number;
+  /** 32-bit floats in the host's byte order. */
+  readonly values: Uint8Array;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SavedSeries of `fields`, with defaults for the rest. */
+export function newSavedSeries(fields: Partial<SavedSeries> = {}): SavedSeries {
+  const value: SavedSeries = {
+    key: fields.key ?? '',
+    writtenAtMs: fields.writtenAtMs ?? 0,
+    values: fields.values ?? noBytes,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSavedSeries(value: SavedSeries): Uint8Array {
+  const writer = new Writer();
+  writeSavedSeries(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSavedSeries(bytes: Uint8Array): SavedSeries {
+  return readSavedSeries(new Reader(bytes, 'SavedSeries'));
+}
+
+export function writeSavedSeries(writer: Writer, value: SavedSeries): void {
+  if (value.key !== '') writer.string(10, value.key);
+  if (!Object.is(value.writtenAtMs, 0)) writer.double(17, value.writtenAtMs);
+  if (value.values.length > 0) writer.bytes(26, value.values);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const savedSeriesFields: readonly number[] = [1, 2, 3];
+
+export function readSavedSeries(reader: Reader): SavedSeries {
+  const value: Draft<SavedSeries> = {
+    key: '',
+    writtenAtMs: 0,
+    values: noBytes,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.key = reader.string('key');
+        break;
+      case 17:
+        value.writtenAtMs = reader.double('writtenAtMs');
+        break;
+      case 26:
+        value.values = reader.bytes('values');
+        break;
+      default:
+        unknown = reader.skip(tag, savedSeriesFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -5,6 +5,7 @@ import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type { ClusterSummary } from './cluster-summary.ts';
 import type { DoctorReport } from './doctor-report.ts';
 import type { ServiceExplanation } from './explanation.ts';
+import type { History, HistoryQuery, HostsUse } from './history.ts';
 import type * as images from './images.ts';
 import type { Job } from './jobs.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
@@ -68,6 +69,12 @@ export const shoalRoutes = {
   'GET /shoal/timeline': reader as Route<TimelineReport, { query: TimelineQuery }>,
   /** The CPU and memory that tasks use. `filters` takes `service` and `node`, in the Docker API's form. */
   'GET /shoal/usage': reader as Route<ClusterUsage, { query: { filters?: string } }>,
+  /** The CPU, memory and disk that each host uses, from its newest sample. */
+  'GET /shoal/usage/hosts': reader as Route<HostsUse>,
+  /** A service's CPU, memory and route figures over time, summed over the nodes. */
+  'GET /shoal/services/:id/history': reader as Route<History, { query: HistoryQuery }>,
+  /** The CPU and memory of a node's host over time. */
+  'GET /shoal/nodes/:id/history': reader as Route<History, { query: HistoryQuery }>,
   /** Each node's version of Shoal, or an empty text if it has not reported one. */
   'GET /shoal/node-versions': reader as Route<readonly { ID: string; Version: string }[]>,
 

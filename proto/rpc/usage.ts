@@ -7,11 +7,23 @@ import type {
   ServerCall,
 } from '../../common/ports/rpc.ts';
 import {
+  decodeHistoryReport,
+  decodeHostUseReport,
   decodeNodeUsageReport,
+  decodeReportHistoryRequest,
+  decodeReportHostUseRequest,
   decodeReportUsageRequest,
+  encodeHistoryReport,
+  encodeHostUseReport,
   encodeNodeUsageReport,
+  encodeReportHistoryRequest,
+  encodeReportHostUseRequest,
   encodeReportUsageRequest,
+  type HistoryReport,
+  type HostUseReport,
   type NodeUsageReport,
+  type ReportHistoryRequest,
+  type ReportHostUseRequest,
   type ReportUsageRequest,
 } from '../gen/usage.ts';
 
@@ -63,6 +75,79 @@ export function usageReportsHandlers(
       method: usageReportsMethods.reportUsage,
       handle: (request, call) =>
         server.reportUsage(request as ReportUsageRequest, call),
+    },
+  ];
+}
+
+/** The methods of HistoryReports: names, roles and codecs. */
+export const historyReportsMethods: {
+  readonly reportHistory: RpcMethod<ReportHistoryRequest, HistoryReport>;
+  readonly reportHostUse: RpcMethod<ReportHostUseRequest, HostUseReport>;
+} = {
+  reportHistory: {
+    name: 'HistoryReports/reportHistory',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeReportHistoryRequest,
+    decodeRequest: decodeReportHistoryRequest,
+    encodeResponse: encodeHistoryReport,
+    decodeResponse: decodeHistoryReport,
+  },
+  reportHostUse: {
+    name: 'HistoryReports/reportHostUse',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeReportHostUseRequest,
+    decodeRequest: decodeReportHostUseRequest,
+    encodeResponse: encodeHostUseReport,
+    decodeResponse: decodeHostUseReport,
+  },
+};
+
+/** Served through `NodeCalls` by every node that has the capability `history`. Neither call measures a container. */
+export interface HistoryReportsServer {
+  reportHistory(request: ReportHistoryRequest, call: ServerCall): Promise<HistoryReport>;
+  reportHostUse(request: ReportHostUseRequest, call: ServerCall): Promise<HostUseReport>;
+}
+
+/** Served through `NodeCalls` by every node that has the capability `history`. Neither call measures a container. */
+export interface HistoryReportsClient {
+  reportHistory(
+    request: ReportHistoryRequest,
+    options: CallOptions,
+  ): Promise<HistoryReport>;
+  reportHostUse(
+    request: ReportHostUseRequest,
+    options: CallOptions,
+  ): Promise<HostUseReport>;
+}
+
+/** Calls HistoryReports over `channel`. */
+export function historyReportsClient(channel: RpcChannel): HistoryReportsClient {
+  return {
+    reportHistory: (request, options) =>
+      channel.unary(historyReportsMethods.reportHistory, request, options),
+    reportHostUse: (request, options) =>
+      channel.unary(historyReportsMethods.reportHostUse, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve HistoryReports with `server`. */
+export function historyReportsHandlers(
+  server: HistoryReportsServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: historyReportsMethods.reportHistory,
+      handle: (request, call) =>
+        server.reportHistory(request as ReportHistoryRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: historyReportsMethods.reportHostUse,
+      handle: (request, call) =>
+        server.reportHostUse(request as ReportHostUseRequest, call),
     },
   ];
 }

@@ -34,6 +34,7 @@ class Schemas {
     if (type.flags & (TypeFlags.String | TypeFlags.Number | TypeFlags.Boolean))
       return { type: checker.typeToString(type) };
     if (type.flags & TypeFlags.Unknown) return {};
+    if (type.flags & TypeFlags.Null) return { type: 'null' };
     if (type.isLiteralType()) return { type: typeof type.value, enum: [type.value] };
     if (type.isUnionType()) {
       const cases = type.getTypes();

@@ -94,6 +94,7 @@ export interface AgentParts extends ManagerWatchParts {
   readonly certificates?: SessionServer | undefined;
   readonly traffic?: SessionServer | undefined;
   readonly imageCollector?: Pick<ImageCollector, 'warnings' | 'run'> | undefined;
+  readonly history?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly heldImages?: HeldImages | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
   readonly attachments?: NodeAttachments;
@@ -193,7 +194,8 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('data plane', async (signal) => await this.#parts.dataPlane?.run(signal));
     this.#group.spawn('ports', async (signal) => await this.#parts.ingressPorts?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
-    const { attachments, deadBackends, imageCollector } = this.#parts;
+    const { attachments, deadBackends, history, imageCollector } = this.#parts;
+    if (history) this.#group.spawn('history', (signal) => history.run(signal));
     if (imageCollector) this.#group.spawn('unused images', (signal) => imageCollector.run(signal));
     if (deadBackends) this.#group.spawn('dead backends', (signal) => deadBackends.run(signal));
     if (attachments) this.#group.spawn('attachments', (signal) => attachments.run(signal));

@@ -28,9 +28,15 @@ export class ImageStoreClient implements ImageStore {
       blocks = 0,
       bfree = 0,
       bavail = 0,
+      bsize = 0,
     } = (await statfs(directory).catch(() => undefined)) ?? {};
     const used = blocks - bfree;
-    return blocks === 0 ? undefined : { directory, usedPercent: (100 * used) / (used + bavail) };
+    if (blocks === 0) return undefined;
+    return {
+      directory,
+      usedPercent: (100 * used) / (used + bavail),
+      bytes: (used + bavail) * bsize,
+    };
   }
 
   async list(signal: AbortSignal): Promise<readonly StoredImage[]> {

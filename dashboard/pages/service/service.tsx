@@ -46,7 +46,7 @@ export function ServicePage({
       {rollout && <RolloutCard service={service} details={details} health={rollout} />}
       <div class="columns">
         <div>
-          <UsageCard key={ID} of="service" id={ID} />
+          <UsageCard key={ID} of="service" id={ID} hasRoute={service.HasRoute} />
           <TasksCard cluster={cluster} tasks={tasks} of="service" />
           {details && mayReadLogs && (
             <LogsCard

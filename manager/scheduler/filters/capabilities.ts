@@ -24,6 +24,7 @@ const features: Readonly<Record<Capability, string>> = {
   'probe-reports': 'probe reports',
   streams: 'streams between nodes',
   usage: 'usage reports',
+  history: 'history',
   images: 'pushed images',
   'image-stores': 'mixed image stores',
   volumes: 'volume moves',

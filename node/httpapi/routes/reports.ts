@@ -1,4 +1,9 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
+import {
+  type HistoryRange,
+  historyRanges,
+  isHistoryRange,
+} from '../../../common/pure/history-ranges.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, type Query, timeParameter } from '../query.ts';
@@ -26,6 +31,13 @@ export function reportRoutes({ control, doctor }: ApiParts): readonly Route[] {
       const scope = { services: filters.get('service') ?? [], nodes: filters.get('node') ?? [] };
       return control.cluster().usage.measure(context, scope);
     }),
+    shoalRoute('GET /shoal/usage/hosts', ({ context }) => control.cluster().history.hosts(context)),
+    shoalRoute('GET /shoal/services/:id/history', ({ params, query, context }) =>
+      control.cluster().history.ofService(context, params.id, rangeParameter(query)),
+    ),
+    shoalRoute('GET /shoal/nodes/:id/history', ({ params, query, context }) =>
+      control.cluster().history.ofNode(context, params.id, rangeParameter(query)),
+    ),
   ];
 }
 
@@ -35,4 +47,11 @@ function limitParameter(query: Query<'limit'>): number | undefined {
   if (/^\d{1,9}$/.test(text)) return Number(text);
   const shown = JSON.stringify(text.slice(0, 64));
   throw new ShoalError('invalidArgument', `limit: ${shown} is not a number of entries`);
+}
+
+function rangeParameter(query: Query<'range'>): HistoryRange {
+  const text = query.get('range') || '15m';
+  if (isHistoryRange(text)) return text;
+  const [shown, known] = [JSON.stringify(text.slice(0, 64)), Object.keys(historyRanges).join(', ')];
+  throw new ShoalError('invalidArgument', `range: ${shown} is not one of ${known}`);
 }

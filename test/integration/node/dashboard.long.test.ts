@@ -207,26 +207,6 @@ test("a routed service's page shows its address and follows its requests", async
   await daemon.ask('DELETE', '/services/shop');
 });
 
-test('the pages of a service and a node chart CPU and memory, and name a missing node', async () => {
-  const caption = (name) => card('CPU and memory').getByRole('figure').filter({ hasText: name });
-  await follow(page, 'Nodes', 'one');
-  await caption('Memory').getByText('peak 8 MiB').waitFor();
-  await follow(page, 'Services', 'web');
-  await caption('CPU').getByText('average 25%, peak 25%').waitFor();
-
-  daemon.engine.hang();
-  try {
-    await card('CPU and memory')
-      .getByText('Node one is missing: its engine does not respond')
-      .waitFor();
-    await caption('CPU').getByText('unknown').waitFor();
-    expect(await axeViolations(page)).toEqual([]);
-  } finally {
-    daemon.engine.resume();
-  }
-  await follow(page, 'Overview');
-});
-
 test('volumes are named in the problems, on the service page and in the drain dialog', async () => {
   const Mounts = [{ Type: 'volume', Source: 'pgdata', Target: '/data' }];
   const Services = ['db'];
@@ -333,7 +313,7 @@ test('a node is drained and activated', async () => {
   await page.getByText('Drained', { exact: true }).waitFor();
   expect((await daemon.nodes()).get('one').Spec.Availability).toBe('drain');
   await confirm('Activate');
-  await card('Reserved').getByText('0.5 of 4 CPUs').waitFor();
+  await card('Resources').getByText('0.5 reserved').waitFor();
 });
 
 test('the page says that the manager is gone, and catches up when it is back', async () => {

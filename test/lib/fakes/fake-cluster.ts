@@ -70,6 +70,7 @@ export class FakeCluster implements ClusterApi {
   readonly routes: ClusterApi['routes'] = new ControlRig().api.routes;
   readonly problems: ClusterApi['problems'] = new ControlRig().api.problems;
   readonly stacks: ClusterApi['stacks'] = new ControlRig().api.stacks;
+  readonly history: ClusterApi['history'] = new ControlRig().api.history;
   readonly usage: ClusterApi['usage'] = new ControlRig().api.usage;
   readonly volumes: ClusterApi['volumes'] = new ControlRig().api.volumes;
   readonly volumeMoves: ClusterApi['volumeMoves'] = new ControlRig().api.volumeMoves;

@@ -1,0 +1,72 @@
+import { readFileSync } from 'node:fs';
+import { setImmediate as nextIteration } from 'node:timers/promises';
+import type { CgroupGauge, HostGauges, HostReading } from '../ports/host-gauges.ts';
+
+/** Reads /proc and cgroup v1 or v2. The files are in the kernel's memory, so synchronous reads are the cheapest. */
+export class KernelGauges implements HostGauges {
+  readonly #root: string;
+
+  /** @param root is the directory that holds `proc` and `sys` */
+  constructor(root: string = '') {
+    this.#root = root;
+  }
+
+  host(): HostReading | undefined {
+    const [stat, memory] = [this.#read('/proc/stat'), this.#read('/proc/meminfo')];
+    // The columns after the eighth repeat time that the first two include.
+    const ticks = /^cpu +(.*)/.exec(stat)?.[1]?.split(' ', 8).map(Number) ?? [];
+    const totalTicks = ticks.reduce((sum, each) => sum + each, 0);
+    const [idle = NaN, ioWait = NaN] = ticks.slice(3);
+    const busyTicks = totalTicks - idle - ioWait;
+    const memoryBytes = (field(memory, 'MemTotal:') - field(memory, 'MemAvailable:')) * 1024;
+    if (Number.isNaN(busyTicks + memoryBytes)) return undefined;
+    return { busyTicks, totalTicks, cpus: stat.match(/^cpu\d/gm)?.length ?? 1, memoryBytes };
+  }
+
+  container(containerId: string, pid: number): CgroupGauge | undefined {
+    const lines = this.#read(`/proc/${pid}/cgroup`).split('\n');
+    const directoryOf = (controller: string): string | undefined => {
+      const line = lines.find((each) => each.split(':')[1]?.split(',').includes(controller));
+      const names = line?.slice(line.indexOf('/')).split('/') ?? [];
+      // A container with its own init system moves its first process into a child cgroup.
+      const depth = names.findIndex((name) => name.includes(containerId)) + 1;
+      if (depth === 0) return undefined;
+      return `/sys/fs/cgroup/${controller}${names.slice(0, depth).join('/')}`;
+    };
+    const [cpu, memory, unified] = ['cpuacct', 'memory', ''].map(directoryOf);
+    if (cpu !== undefined && memory !== undefined)
+      return gauge(() => [
+        Number.parseInt(this.#read(`${cpu}/cpuacct.usage`)),
+        Number.parseInt(this.#read(`${memory}/memory.usage_in_bytes`)),
+        field(this.#read(`${memory}/memory.stat`), 'total_inactive_file'),
+      ]);
+    if (unified === undefined) return undefined;
+    return gauge(() => [
+      field(this.#read(`${unified}/cpu.stat`), 'usage_usec') * 1000,
+      Number.parseInt(this.#read(`${unified}/memory.current`)),
+      field(this.#read(`${unified}/memory.stat`), 'inactive_file'),
+    ]);
+  }
+
+  #read(path: string): string {
+    try {
+      return readFileSync(this.#root + path, 'utf8');
+    } catch {
+      return '';
+    }
+  }
+}
+
+function gauge(read: () => readonly [cpuNs: number, used: number, inactive: number]): CgroupGauge {
+  return async () => {
+    await nextIteration();
+    const [cpuNs, used, inactive] = read();
+    if (Number.isNaN(cpuNs + used)) return undefined;
+    return { cpuNs, memoryBytes: inactive < used ? used - inactive : used };
+  };
+}
+
+/** Returns the number on the line that starts with `name`, or NaN. */
+function field(text: string, name: string): number {
+  return Number(new RegExp(`^${name} +(\\d+)`, 'm').exec(text)?.[1]);
+}

@@ -1,0 +1,25 @@
+export interface HostReading {
+  /** CPU time since boot, over all cores, in the kernel's ticks. */
+  readonly busyTicks: number;
+  readonly totalTicks: number;
+  readonly cpus: number;
+  /** Total minus available memory. */
+  readonly memoryBytes: number;
+}
+
+export interface CgroupReading {
+  /** CPU time since the container started. */
+  readonly cpuNs: number;
+  /** Without the inactive file cache, as in `docker stats`. */
+  readonly memoryBytes: number;
+}
+
+/** Reads one container's counters. The result is undefined once its cgroup is gone. */
+export type CgroupGauge = () => Promise<CgroupReading | undefined>;
+
+/** The kernel's counters of CPU and memory. No method fails: what cannot be read is undefined. */
+export interface HostGauges {
+  host(): HostReading | undefined;
+  /** Undefined if `pid` is not a process of that container on this host, as beside an engine in a virtual machine. */
+  container(containerId: string, pid: number): CgroupGauge | undefined;
+}
