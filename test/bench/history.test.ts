@@ -31,8 +31,11 @@ test('the history of 100 services with a task and a route each', async () => {
       await rig.clock.advance(10_000);
     }
   }
-  const megabytes = (await liveMegabytes()) - before;
   const [file] = await rig.disk.list('/worker');
+  // The in-memory disk holds every version of the file until its directory is synced.
+  await rig.disk.remove('/worker/history');
+  await rig.disk.syncDirectory('/worker');
+  const megabytes = (await liveMegabytes()) - before;
   console.log(`history after ${hours} h: ${megabytes.toFixed(1)} MB; file: ${file.bytes} bytes`);
   const { steps } = await rig.report(ids[0], hours === 24 ? '24h' : '1h');
   expect(steps[0]).toMatchObject({ cpuPercent: 25, requests: 10 });

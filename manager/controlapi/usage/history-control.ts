@@ -4,6 +4,7 @@ import type { HistoryApi } from '../../../common/ports/usage-api.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { type HistoryRange, historyRanges } from '../../../common/pure/history-ranges.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { RecentResults } from '../../../common/run/recent-results.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import {
@@ -124,7 +125,7 @@ export class HistoryControl implements HistoryApi {
         problem === '' ? [] : [missingNode(node, problem.slice(0, 200))],
       );
       return {
-        Start: new Date(sinceMs).toISOString(),
+        Start: formatRfc3339(sinceMs),
         StepSeconds: stepMs / 1000,
         ...use,
         ...(serviceId !== '' && { Route }),

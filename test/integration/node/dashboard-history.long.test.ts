@@ -26,9 +26,14 @@ test("a node's charts show the time before a restart and before the page was ope
 
   await dashboard.logIn('monitor');
   await follow(page, 'Nodes', 'one');
-  await chart('Memory').getByText(/peak [\d.]+ [MG]iB/).waitFor();
+  await chart('Memory')
+    .getByText(/peak [\d.]+ [MG]iB/)
+    .waitFor();
   await card('Resources').getByText('0.5 reserved').waitFor();
-  await card('Resources').getByText(/^[\d.]+ [MG]iB of /).first().waitFor();
+  await card('Resources')
+    .getByText(/^[\d.]+ [MG]iB of /)
+    .first()
+    .waitFor();
   await expectAccessibleAndFitting();
 }, 90_000);
 

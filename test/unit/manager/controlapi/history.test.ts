@@ -85,7 +85,7 @@ test("names the missing nodes, and marks a service's updates and scalings", asyn
   await rig.create(spec('web'));
   const labels = new Map([['a', 'b']]);
   for (const next of [spec('web', {}, 3), spec('web', { labels }, 3)]) {
-    const { version } = await rig.api.getService(context, 'web');
+    const { version } = rig.proposer.view.service('s2').current;
     await rig.api.updateService(context, 'web', version, next);
   }
   const history = await control.ofService(context, 'web', '1h');

@@ -117,7 +117,8 @@ test('the file is written every half hour, and a damaged one or a full disk cost
 
 test('a full table refuses new series until one has been idle for a while', async () => {
   await using rig = await HistoryRig.start();
-  for (let index = 0; index < limits.historySeries; index++) rig.count(`s${index}`, { requests: 1 });
+  for (let index = 0; index < limits.historySeries; index++)
+    rig.count(`s${index}`, { requests: 1 });
   await rig.clock.advance(10_000);
   const last = `s${limits.historySeries - 1}`;
   expect(await rig.report(last)).toMatchObject({

@@ -3,7 +3,7 @@ import { availableParallelism, tmpdir, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { KernelGauges } from '../../../common/platform/host-gauges.ts';
+import { KernelGauges } from '../../../../common/platform/host-gauges.ts';
 
 test('reads this host', () => {
   const { busyTicks, totalTicks, cpus, memoryBytes } = new KernelGauges().host();
@@ -41,7 +41,10 @@ test.each([
     await writeFile(join(root.path, path), text);
   }
   const gauges = new KernelGauges(root.path);
-  expect([gauges.container('other', 7), gauges.container('abc', 8)]).toEqual([undefined, undefined]);
+  expect([gauges.container('other', 7), gauges.container('abc', 8)]).toEqual([
+    undefined,
+    undefined,
+  ]);
   const gauge = gauges.container('abc', 7);
   expect(await gauge()).toEqual({ cpuNs: 5000, memoryBytes: 700 });
   await rm(join(root.path, 'sys'), { recursive: true });
