@@ -98,6 +98,7 @@ function withDetails(sentence: string, details: readonly string[]): string {
 }
 
 function updateSentence(history: History, reason: string, subject: string): string | undefined {
+  if (reason === 'manually requested rollback') return `the rollback of ${subject} started`;
   const [, word = '', rest = ''] = /^(update|rollback) (.*)/s.exec(reason) ?? [];
   if (rest === 'in progress: canary promoted') return `the canary of ${subject} was promoted`;
   if (rest.startsWith('in progress: the canary '))

@@ -37,7 +37,7 @@ const catalogue = {
     release 3 of stack shop started: no changes|the classes of the paths of stack shop changed
     an unfinished request to change stack shop was given up`,
   'update services/web lifecycle': `update in progress: the canary gets 5% of the requests for 60 s
-    update in progress: canary promoted|update waiting for db to be healthy|rollback in progress
+    update in progress: canary promoted|update waiting for db to be healthy|rollback in progress|manually requested rollback
     update completed: 9 requests served, 0 failed|update rolled back because the new tasks failed 9 of 10 requests
     rollback paused due to failure or early termination of task gone|service cannot be allocated
     job run|job resumes|job failed|cron run|cron run skipped: an earlier run is still active|rebalance|automatic rebalance
