@@ -35,7 +35,8 @@ export function BackupsCard({ name }: { readonly name: string }): VNode {
     <Action verb="Back up" subject={name} run={run}>
       <p>
         A snapshot goes to the backup repository. The tasks pause briefly, unless the label
-        shoal.backup.mode says otherwise. Older snapshots are kept as shoal.backup.keep says.
+        shoal.backup.mode says otherwise. As after every backup, the snapshots that
+        shoal.backup.keep does not keep are then removed.
       </p>
     </Action>
   );

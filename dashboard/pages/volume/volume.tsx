@@ -27,7 +27,7 @@ import { BackupsCard } from './backups.tsx';
 import { MoveAction, OperationCard } from './move.tsx';
 
 const policies = {
-  exclusive: 'exclusive: one task at a time',
+  exclusive: 'exclusive: one task of a replica at a time',
   shared: 'shared: its tasks run on one node',
   'per-node': 'per-node: each node has its own',
   '': '',
