@@ -47,6 +47,10 @@ export function notifySteps(cluster: () => { bed: Testbed; swarm: Swarm }): void
         await shoal('service rm pinned');
         await swarm.settled();
       }, 60_000);
+      await shoal(`notify add closed --type ntfy http://${outsideAddress}:1/hush`);
+      const refused = await via.shoal('notify', 'test', 'closed');
+      await shoal('notify rm closed');
+      expect(refused).toMatchObject({ code: 1, stderr: expect.stringContaining('was refused') });
       expect(await shoal(`notify add ops --hold 5s ${origin}/hush`)).toContain('whsec_');
       await shoal('notify test ops');
 
