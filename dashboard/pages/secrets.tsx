@@ -56,7 +56,7 @@ function SecretList({ cluster, filter }: SecretsProps): VNode {
         all.data &&
         `${count(secrets, 'secret')} · ${count(files.length - secrets, 'config')} · values are never shown`
       }
-      actions={<SearchBox label="Filter by name or service" text={search} />}
+      actions={<SearchBox label="Filter names" text={search} />}
     >
       <ListCard
         noun="secrets or configs"
