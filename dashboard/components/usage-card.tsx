@@ -116,7 +116,7 @@ function Charts({
         <Chart quantity={memory} values={MemoryBytes} {...axis} />
       </div>
       {hasRoute && Route && (
-        <div class="charts narrow">
+        <div class="charts of-route">
           <Chart quantity={requests} values={Route.RequestsPerSecond} {...axis} />
           <Chart quantity={errors} values={Route.ErrorsPerSecond} {...axis} />
           <Chart quantity={latency} values={Route.LatencyMs} {...axis} />
