@@ -85,6 +85,8 @@ function addReadVerbs(stack: Command, run: RunBody): void {
     .description("show the logs of a stack's services, merged by time")
     .argument('<stack>', 'name of the stack')
     .argument('[service...]', 'names of its services; else all')
+    .option('--until <time>', 'only lines up to this time, in the form of --since')
+    .option('--grep <text>', 'only lines that contain this plain text, in any case')
     .action(async (name: string, services: string[], flags: ServiceLogsFlags) => {
       const { runStackLogs } = await import('./commands/service-logs.ts');
       await run((context, signal) => runStackLogs(context, { name, services, flags }, signal));

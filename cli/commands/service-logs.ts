@@ -15,6 +15,9 @@ const maxClientLogFrameBytes = 4_194_304;
 export interface ServiceLogsFlags {
   readonly follow?: boolean;
   readonly since?: string;
+  /** Only `stack logs` has `until` and `grep`. */
+  readonly until?: string;
+  readonly grep?: string;
   readonly tail?: string;
   readonly timestamps?: boolean;
   readonly details?: boolean;
@@ -97,6 +100,8 @@ function logsQuery(flags: ServiceLogsFlags, nowMs: number): Readonly<Record<stri
     ...(flags.follow === true ? { follow: '1' } : {}),
     ...(flags.timestamps === true || flags.json === true ? { timestamps: '1' } : {}),
     ...(flags.since === undefined ? {} : { since: sinceText(flags.since, nowMs) }),
+    ...(flags.until === undefined ? {} : { until: sinceText(flags.until, nowMs, '--until') }),
+    ...(flags.grep === undefined ? {} : { grep: flags.grep }),
     tail: tailText(flags.tail ?? 'all'),
   };
 }

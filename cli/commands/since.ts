@@ -2,13 +2,13 @@ import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { usageError } from './context.ts';
 import { parseDurationNanoseconds } from './spec/quantities.ts';
 
-/** Converts `--since` to the API's format: fractional seconds since the Unix epoch. */
-export function sinceText(text: string, nowMs: number): string {
+/** Converts `--since` or `--until` to the API's format: fractional seconds since the Unix epoch. */
+export function sinceText(text: string, nowMs: number, flag = '--since'): string {
   if (/^\d+(?:\.\d{1,9})?$/.test(text)) return text;
   const atMs = parseRfc3339(text);
   if (atMs !== undefined) return (atMs / 1000).toFixed(3);
   if (!/^[\d.]+[a-zµ]/.test(text)) {
-    throw usageError(`--since "${text}" is no time; give one such as 2026-11-24T12:00:00Z or 42m`);
+    throw usageError(`${flag} "${text}" is no time; give one such as 2026-11-24T12:00:00Z or 42m`);
   }
-  return ((nowMs - parseDurationNanoseconds('--since', text) / 1e6) / 1000).toFixed(3);
+  return ((nowMs - parseDurationNanoseconds(flag, text) / 1e6) / 1000).toFixed(3);
 }

@@ -175,6 +175,16 @@ export interface LogOptions {
    * in full.
    */
   readonly tail: number | undefined;
+  /** Selects among the lines that `since` and `tail` leave. */
+  readonly filter?: LogFilter | undefined;
+}
+
+/** Selects log lines. An empty field selects all. */
+export interface LogFilter {
+  /** Plain text that a line must contain, in any case. */
+  readonly text: string;
+  /** The time of the latest line: RFC 3339 in UTC with nine decimals, so that text order is time order. */
+  readonly until: string;
 }
 
 /** The task, service and node that a log message belongs to. */

@@ -47,11 +47,29 @@ export interface ReleaseCaller {
   authorizeRemoval(serviceId: string): Promise<unknown>;
 }
 
+/** Two versions of a service: a kept release's number, `previous` or `current`. The default is the latest change. */
+export interface SpecRange {
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+}
+
+export interface SpecComparison {
+  readonly versions: readonly string[];
+  readonly from: string;
+  readonly to: string;
+  readonly before: ServiceSpec;
+  readonly after: ServiceSpec;
+  /** The difference in the words of a plan. */
+  readonly summary: readonly string[];
+}
+
 /** Stacks and their releases. The routes of `/shoal/stacks` describe each method. */
 export interface StackApi {
   list(context: RequestContext): Promise<readonly http.StackSummary[]>;
   get(context: RequestContext, stack: string): Promise<http.Stack>;
   status(context: RequestContext, stack: string, number: number): Promise<http.ReleaseStatus>;
+  /** Compares two specs of a service, which need not belong to a stack. */
+  compare(context: RequestContext, service: string, range: SpecRange): Promise<SpecComparison>;
   plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan>;
   deploy(
     caller: ReleaseCaller,

@@ -1,11 +1,46 @@
 import type { ReleaseStart, RollbackRequest } from '../../proto/http/stacks.ts';
-import type { Client } from './client.ts';
+import { type Client, exactInteger } from './client.ts';
 import type { Node, Service } from './docker-objects.ts';
 
 export async function scaleService(client: Client, id: string, replicas: number): Promise<void> {
   const { Spec, Version } = await client.getExact<Service>(`/services/${id}`);
   const Mode = { Replicated: { Replicas: replicas } };
   await client.post(`/services/${id}/update?version=${Version.Index}`, { ...Spec, Mode });
+}
+
+export async function restartService(client: Client, id: string): Promise<void> {
+  const { Spec, Version } = await client.getExact<Service>(`/services/${id}`);
+  const count = Spec.TaskTemplate.ForceUpdate ?? 0;
+  const next = BigInt.asUintN(64, BigInt(typeof count === 'number' ? count : count.rawJSON) + 1n);
+  const TaskTemplate = { ...Spec.TaskTemplate, ForceUpdate: exactInteger(next) };
+  await client.post(`/services/${id}/update?version=${Version.Index}`, { ...Spec, TaskTemplate });
+}
+
+/**
+ * Fails if the image has changed since `shown` was read. Other changes since then are kept.
+ * @returns the manager's warnings
+ */
+export async function changeImage(
+  client: Client,
+  shown: Service,
+  Image: string,
+): Promise<readonly string[]> {
+  const { Spec, Version } = await client.getExact<Service>(`/services/${shown.ID}`);
+  const { ContainerSpec } = Spec.TaskTemplate;
+  if (ContainerSpec?.Image !== shown.Spec.TaskTemplate.ContainerSpec?.Image)
+    throw new Error(
+      `the image has just changed to ${ContainerSpec?.Image}. Cancel, and open the dialog again to replace it.`,
+    );
+  const TaskTemplate = { ...Spec.TaskTemplate, ContainerSpec: { ...ContainerSpec, Image } };
+  // `docker stack deploy` can keep the running image if this label equals the image of its file.
+  const label = 'com.docker.stack.image';
+  const Labels =
+    Spec.Labels?.[label] === undefined ? Spec.Labels : { ...Spec.Labels, [label]: Image };
+  const path = `/services/${shown.ID}/update?version=${Version.Index}&resolveImage=1`;
+  const response = await client.post(path, { ...Spec, Labels, TaskTemplate });
+  return (
+    ((await response.json()) as { readonly Warnings: readonly string[] | null }).Warnings ?? []
+  );
 }
 
 /** Fails if the service has changed since `service` was read, because the previous spec is then another. */

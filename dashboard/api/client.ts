@@ -56,7 +56,8 @@ export class Client {
     // 429 replaces 401 after many failed logins from one address.
     if (response.status === 401 || response.status === 429) this.#onRejected();
     const body = (await response.json().catch(() => ({}))) as { readonly message?: string };
-    throw new ApiError(response.status, body.message ?? `status ${response.status}`);
+    const message = body.message?.replace(/^rpc error: .*? desc = /, '');
+    throw new ApiError(response.status, message ?? `status ${response.status}`);
   }
 }
 
@@ -74,6 +75,12 @@ export function messageOf(error: unknown): string {
 /** The `filters` query parameter of the Docker API. */
 export function filters(values: Readonly<Record<string, readonly string[]>>): string {
   return `filters=${encodeURIComponent(JSON.stringify(values))}`;
+}
+
+/** An integer that `post` sends with all its digits. */
+export function exactInteger(value: bigint): unknown {
+  const { rawJSON } = JSON as { rawJSON?: (text: string) => unknown };
+  return rawJSON?.(String(value)) ?? Number(value);
 }
 
 function keepDigits(_key: string, value: unknown, context?: { readonly source?: string }): unknown {

@@ -16,6 +16,8 @@ interface TaskSpec {
     readonly TTY?: boolean;
   };
   readonly Resources?: { readonly Reservations?: Amounts; readonly Limits?: Amounts };
+  /** `getExact` reads an integer above 2^53 as an object. */
+  readonly ForceUpdate?: number | { readonly rawJSON: string };
   readonly Placement?: { readonly Constraints?: readonly string[] };
 }
 

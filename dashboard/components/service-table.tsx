@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 
 import { imageOf, type ShownService } from '../model/cluster.ts';
-import { isJob, serviceHealth } from '../model/health.ts';
+import { isJob, runningText, serviceHealth } from '../model/health.ts';
 import { hrefOf } from '../model/route.ts';
 import { Badge } from './badge.tsx';
 import { Bar } from './meter.tsx';
@@ -48,8 +48,10 @@ function ServiceRow({ service }: { readonly service: ShownService }): VNode {
         {isJob(service) ? (
           <span class="muted">{Running === 0 ? '–' : `${Running} running`}</span>
         ) : (
-          <span class="meter">
-            {Running} / {Desired}
+          <span class="meter" title={runningText(service)}>
+            {Running > Desired
+              ? `${Desired} + ${Running - Desired} extra`
+              : `${Running} / ${Desired}`}
             <Bar value={Running} total={Desired} tone={health.tone} />
           </span>
         )}

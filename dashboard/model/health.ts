@@ -37,6 +37,15 @@ export function isJob({ Mode }: ServiceSummary): boolean {
   return Mode.endsWith(' job');
 }
 
+/** Old and new tasks run side by side during a canary or a start-first update, so the count can exceed the wanted one. */
+export function runningText(service: ServiceSummary): string {
+  const { Running, Desired } = service;
+  if (isJob(service)) return `${Running} running`;
+  if (Running <= Desired) return `${Running} of ${Desired} running`;
+  const extra = Running - Desired;
+  return `${Running} running (${Desired} wanted, ${extra} ${rolloutHealth(service) ? 'extra during the update' : 'stopping'})`;
+}
+
 /** Undefined unless an update or rollback is unfinished. */
 export function rolloutHealth({ Update }: ServiceSummary): Health | undefined {
   return updates[Update?.State ?? ''];

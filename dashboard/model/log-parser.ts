@@ -56,9 +56,13 @@ export class LogParser {
 function parseLine(line: string, isError: boolean): LogLine {
   const [, time = '', taskId = '', whole = line] = linePattern.exec(line) ?? [];
   const cut = whole.length > lineCharsMax ? `${whole.slice(0, lineCharsMax)}…` : whole;
-  const text = cut
+  return { time, taskId, isError, text: printableLine(cut) };
+}
+
+/** Drops terminal colours and the line ending, and replaces control characters. */
+export function printableLine(line: string): string {
+  return line
     .replace(/\r?\n?$/, '')
     .replaceAll(escapePattern, '')
     .replaceAll(/(?!\t)[\p{Cc}\u202a-\u202e\u2066-\u2069]/gu, '\ufffd');
-  return { time, taskId, isError, text };
 }

@@ -14,7 +14,7 @@ import { TimelineCard } from '../components/timeline-card.tsx';
 import { useFirst } from '../components/use-first.tsx';
 import { type Cluster, imageOf } from '../model/cluster.ts';
 import { capitalize, count, number, sum } from '../model/format.ts';
-import { isJob, problemHealth, serviceHealth } from '../model/health.ts';
+import { isJob, problemHealth, runningText, serviceHealth } from '../model/health.ts';
 import { problemHref } from '../model/problems.ts';
 import { hrefOf } from '../model/route.ts';
 
@@ -133,7 +133,7 @@ function InProgress({ cluster }: Props): VNode | null {
             <a href={hrefOf('services', service.ID)}>{service.Name}</a>
             <Badge health={serviceHealth(service)} />
             <span class="detail">
-              {service.Running} of {service.Desired} running · {imageOf(service)}
+              {runningText(service)} · {imageOf(service)}
             </span>
           </li>
         ))}

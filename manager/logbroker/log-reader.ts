@@ -3,6 +3,7 @@ import type { LogMessage, LogOptions } from '../../common/ports/cluster-api.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { passesFilter } from '../../common/run/log-filter.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { LogVerdict, newLogRead } from '../../proto/gen/logs.ts';
@@ -184,7 +185,10 @@ export class LogReader implements LogSink {
     const messages = this.#lines.take(this.#parts.clock.nowMs());
     this.#released.notify();
     this.#fill();
-    return messages;
+    const { filter } = this.#options;
+    if (filter === undefined) return messages;
+    // Nodes before 0.3.0 send all lines.
+    return messages.filter((message) => message.kind !== 'line' || passesFilter(filter, message));
   }
 
   async #awaitChange(durationMs: number, signal: AbortSignal): Promise<void> {
@@ -256,8 +260,10 @@ export class LogReader implements LogSink {
     const isFirst = this.#first.has(taskId);
     const tail = isFirst ? this.#options.tail : undefined;
     const tty = task.revision.spec.task?.container?.tty === true;
-    const { stdout, stderr, follow, since } = this.#options;
+    const { stdout, stderr, follow, since, filter } = this.#options;
     const order = newLogRead({
+      // The merge finds the end of a followed log's history by its last line, so it needs all lines.
+      ...(follow ? {} : filter),
       taskId,
       tty,
       stdout,

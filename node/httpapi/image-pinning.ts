@@ -5,6 +5,7 @@ import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { JsonFields } from '../../proto/http/json-fields.ts';
 import type { Call } from './call.ts';
 import { decodeJson } from './engine-calls.ts';
+import { booleanParameter } from './query.ts';
 import type { RegistryLookups } from './registry-lookups.ts';
 
 /**
@@ -18,7 +19,7 @@ export interface PinnedSpec {
   readonly warnings: readonly string[];
 }
 
-/** Pins a service's image to a digest, for old clients that leave this to the server. */
+/** Pins a service's image to a digest, for old clients that leave this to the server, and for those that ask with `resolveImage`. */
 export class ImagePinning {
   readonly #registries: RegistryLookups;
   readonly #log: Log;
@@ -34,9 +35,12 @@ export class ImagePinning {
    */
   async pin(call: Call, spec: ServiceSpec): Promise<PinnedSpec> {
     const container = spec.task?.container;
-    if (call.minor >= clientPinsSinceMinor || spec.task === undefined || container === undefined)
+    const isWanted =
+      call.minor < clientPinsSinceMinor || booleanParameter(call.request.query, 'resolveImage');
+    if (!isWanted || spec.task === undefined || container === undefined)
       return { spec, warnings: [] };
-    if (container.image === '' || container.image.includes('@')) return { spec, warnings: [] };
+    // An image with a digest needs no lookup, and admission refuses a malformed one.
+    if (!/^[\w.:/[\]-]+$/.test(container.image)) return { spec, warnings: [] };
     try {
       const image = await this.#pinned(call, container.image, container.registryAuth);
       return {

@@ -3,6 +3,7 @@ import { concatBytes } from '../../common/pure/bytes.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type {
+  LogFilter,
   LogLineMessage,
   LogMessage,
   LogOptions,
@@ -49,13 +50,20 @@ type Find = (
  * Serves the logs of a service, task or stack, streaming until the logs end or the client
  * disconnects.
  */
-export async function logReply(parts: ApiParts, call: Call, find: Find): Promise<Response> {
+export async function logReply(
+  parts: ApiParts,
+  call: Call,
+  find: Find,
+  filter?: LogFilter,
+): Promise<Response> {
   const { clock, control } = parts;
   const { context, minor, request } = call;
   const streams = streamParameters(request.query);
   const deadline = { clock, durationMs: apiRequestMs, signal: context.signal };
   const { selector, tty } = await withDeadline(deadline, (signal) => find({ ...context, signal }));
-  const options = { ...streams, ...rangeParameters(request.query) };
+  const options = { ...streams, ...rangeParameters(request.query), filter };
+  if (options.follow && filter?.until)
+    throw new ShoalError('invalidArgument', 'logs cannot be followed until a time');
   const form = {
     timestamps: flagParameter(request.query, 'timestamps'),
     details: flagParameter(request.query, 'details'),
@@ -79,7 +87,7 @@ function streamParameters(query: URLSearchParams): Pick<LogOptions, 'stdout' | '
 function rangeParameters(query: URLSearchParams): Pick<LogOptions, 'follow' | 'since' | 'tail'> {
   return {
     follow: flagParameter(query, 'follow'),
-    since: sinceParameter(query.get('since') ?? ''),
+    since: timeParameter(query, 'since'),
     tail: tailParameter(query.get('tail') ?? ''),
   };
 }
@@ -97,10 +105,11 @@ function tailParameter(text: string): number | undefined {
 }
 
 /**
- * Normalizes `since` to `seconds.nanoseconds`. Accepts Unix seconds with optional decimals, or RFC
+ * Normalizes a time to `seconds.nanoseconds`. Accepts Unix seconds with optional decimals, or RFC
  * 3339.
  */
-function sinceParameter(text: string): string {
+export function timeParameter(query: URLSearchParams, name: 'since' | 'until'): string {
+  const text = query.get(name) ?? '';
   if (text === '' || text === '0') return '';
   const match = /^(\d{1,12})(?:\.(\d{1,9}))?$/.exec(text);
   if (match !== null) return `${match[1]}.${(match[2] ?? '').padEnd(9, '0')}`;
@@ -108,7 +117,7 @@ function sinceParameter(text: string): string {
   if (ms !== undefined && ms >= 0) return (ms / 1000).toFixed(9);
   throw new ShoalError(
     'invalidArgument',
-    `since: ${JSON.stringify(text.slice(0, 64))} is not a time: expected seconds or RFC 3339`,
+    `${name}: ${JSON.stringify(text.slice(0, 64))} is not a time: expected seconds or RFC 3339`,
   );
 }
 

@@ -202,6 +202,12 @@ export interface LogRead {
   readonly after: string;
   /** Sequence number of the next batch. */
   readonly sequence: number;
+  /**
+   * Return only lines that contain this text, in any case, and that are not later than `until`
+   * (RFC 3339); empty = all. Older nodes ignore both fields, so the manager filters again.
+   */
+  readonly text: string;
+  readonly until: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -218,6 +224,8 @@ export function newLogRead(fields: Partial<LogRead> = {}): LogRead {
     tail: fields.tail ?? 0,
     after: fields.after ?? '',
     sequence: fields.sequence ?? 0,
+    text: fields.text ?? '',
+    until: fields.until ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -244,10 +252,12 @@ export function writeLogRead(writer: Writer, value: LogRead): void {
   if (value.tail !== 0) writer.int64(56, value.tail, 'LogRead.tail');
   if (value.after !== '') writer.string(66, value.after);
   if (value.sequence !== 0) writer.uint64(72, value.sequence, 'LogRead.sequence');
+  if (value.text !== '') writer.string(1042, value.text);
+  if (value.until !== '') writer.string(1050, value.until);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const logReadFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const logReadFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 130, 131];
 
 export function readLogRead(reader: Reader): LogRead {
   const value: Draft<LogRead> = {
@@ -260,6 +270,8 @@ export function readLogRead(reader: Reader): LogRead {
     tail: 0,
     after: '',
     sequence: 0,
+    text: '',
+    until: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -291,6 +303,12 @@ export function readLogRead(reader: Reader): LogRead {
         break;
       case 72:
         value.sequence = reader.uint64('sequence');
+        break;
+      case 1042:
+        value.text = reader.string('text');
+        break;
+      case 1050:
+        value.until = reader.string('until');
         break;
       default:
         unknown = reader.skip(tag, logReadFields, unknown);

@@ -8,11 +8,13 @@ import type { ServiceExplanation } from './explanation.ts';
 import type { History, HistoryQuery, HostsUse } from './history.ts';
 import type * as images from './images.ts';
 import type { Job } from './jobs.ts';
+import type { LogSearch } from './log-search.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
 import type { NewNotifier, NotifierInfo, NotifierRequest } from './notifiers.ts';
 import type { Problem } from './problems.ts';
 import type * as routes from './routes.ts';
 import type { SecretUsage } from './secret-usage.ts';
+import type { ServiceChanges } from './service-changes.ts';
 import type * as stacks from './stacks.ts';
 import type { TimelineQuery, TimelineReport } from './timeline.ts';
 import type { ApiToken, NewToken, NewTokenRequest } from './tokens.ts';
@@ -41,12 +43,9 @@ type Post<Body, Response> = ShoalRoute<Response, { body: Body }>;
 type OfVolume = { query: { name: string } };
 type OfServices = { query: { services?: string | undefined } };
 type OfPort = { query: { target: string; port: number } };
-type LogsQuery = Partial<
-  Record<
-    'services' | 'stdout' | 'stderr' | 'follow' | 'since' | 'tail' | 'timestamps' | 'details',
-    string
-  >
->;
+type SearchQuery = Partial<Record<'services' | 'grep' | 'since' | 'until', string>>;
+type LogsQuery = SearchQuery &
+  Partial<Record<'stdout' | 'stderr' | 'follow' | 'tail' | 'timestamps' | 'details', string>>;
 type RestoreQuery = Partial<
   Record<'listenAddr' | 'advertiseAddr' | 'dataPathAddr' | 'availability', string>
 >;
@@ -111,8 +110,18 @@ export const shoalRoutes = {
   'GET /shoal/stacks': reader as Route<readonly stacks.StackSummary[]>,
   /** One stack with its releases. A removed stack is found for as long as its volumes were kept. */
   'GET /shoal/stacks/:name': reader as Route<stacks.Stack>,
-  /** The logs of a stack's services, or of the comma-separated `services`, merged by time. Otherwise like `/services/{id}/logs`, but always with frame headers. */
+  /** The logs of a stack's services, or of the comma-separated `services`, merged by time. `grep` keeps the lines that contain a text, in any case, and `until` those up to a time. Otherwise like `/services/{id}/logs`, but always with frame headers. */
   'GET /shoal/stacks/:name/logs': { role: 'read-only' } as Route<Uint8Array, { query: LogsQuery }>,
+  /** The newest 1,000 of those lines as JSON, with the count of all and the nodes that did not respond. A search ends after 30 s. */
+  'GET /shoal/stacks/:name/logs/search': { role: 'read-only' } as Route<
+    LogSearch,
+    { query: SearchQuery }
+  >,
+  /** The difference between two specs of a service. `from` and `to` are a kept release's number, `previous` or `current`; the default is the latest change. */
+  'GET /shoal/services/:id/changes': reader as Route<
+    ServiceChanges,
+    { query: { from?: string; to?: string } }
+  >,
   /** What a release would do. It changes nothing, and the status is 200 also if the plan has errors. */
   'POST /shoal/stacks/:name/plan': operator as Post<stacks.DeployRequest, stacks.StackPlan>,
   /** Starts a release; 409 while another is in progress. The cluster completes it without the client. */

@@ -79,6 +79,7 @@ export interface AskOptions {
   readonly raw?: string | Uint8Array;
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
+  readonly role?: Caller['role'];
 }
 
 const caller: Caller = {
@@ -138,7 +139,7 @@ export class ApiFixture {
       body: (bytesMax: number) => Promise.resolve(body.length > bytesMax ? undefined : body),
       signal: options.signal ?? new AbortController().signal,
     };
-    return await this.handler(request, caller);
+    return await this.handler(request, { ...caller, role: options.role ?? caller.role });
   }
 
   /**

@@ -10,6 +10,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { isPastEnd, passesFilter } from '../../common/run/log-filter.ts';
 import { LogSource, newLogLine } from '../../proto/gen/logs.ts';
 import type { LogLine, LogRead } from '../../proto/gen/logs.ts';
 
@@ -93,7 +94,9 @@ async function* linesAfter(
   const options = optionsFor(read, after);
   for await (const lines of await engine.containerLogs(containerId, options, signal)) {
     const fresh = after === '' ? lines : lines.filter(({ timestamp }) => timestamp > after);
-    if (fresh.length > 0) yield fresh.map(asLogLine);
+    const wanted = fresh.filter((line) => passesFilter(read, line));
+    if (wanted.length > 0) yield wanted.map(asLogLine);
+    if (lines.length > 0 && lines.every((line) => isPastEnd(read, line))) return;
   }
 }
 

@@ -1,19 +1,23 @@
+import type { ServiceSummary } from '../../../proto/http/cluster-summary.ts';
+import { isJob } from '../../model/health.ts';
 import type { VNode } from 'preact';
 
-import { rollBackService, scaleService } from '../../api/actions.ts';
+import { changeImage, restartService, rollBackService, scaleService } from '../../api/actions.ts';
 import type { Service } from '../../api/docker-objects.ts';
 import { useSession } from '../../api/session.ts';
 import { Action } from '../../components/action.tsx';
 import { Facts } from '../../components/facts.tsx';
 import { shortImage } from '../../model/format.ts';
 
-export function ServiceActions({
-  name,
-  service,
-}: {
-  readonly name: string;
+interface ActionsProps {
+  readonly summary: ServiceSummary;
   readonly service: Service;
-}): VNode {
+  readonly onWarnings: (warnings: readonly string[]) => void;
+}
+
+export function ServiceActions(props: ActionsProps): VNode {
+  const { summary, service } = props;
+  const name = summary.Name;
   const { client } = useSession();
   const { Spec, PreviousSpec } = service;
   return (
@@ -29,6 +33,15 @@ export function ServiceActions({
           />
         </Action>
       )}
+      {!isJob(summary) && (
+        <Action verb="Restart" subject={name} run={() => restartService(client, service.ID)}>
+          <p>
+            New tasks replace all running ones, in the order and at the pace of an update. The
+            settings stay the same.
+          </p>
+        </Action>
+      )}
+      <ChangeImage {...props} />
       {Spec.Mode.Replicated && !service.Autoscaling && (
         <Action
           verb="Scale"
@@ -50,5 +63,41 @@ export function ServiceActions({
         </Action>
       )}
     </>
+  );
+}
+
+function ChangeImage({ summary, service, onWarnings }: ActionsProps): VNode {
+  const { client } = useSession();
+  const run = async (form: FormData): Promise<void> => {
+    const image = (form.get('image') as string).trim();
+    if (image === '') throw new Error('enter an image, such as nginx:1.27');
+    onWarnings(await changeImage(client, service, image));
+  };
+  return (
+    <Action verb="Change image" subject={`of ${summary.Name}`} run={run}>
+      <label class="field">
+        Image
+        <input
+          name="image"
+          required
+          autocapitalize="off"
+          autocomplete="off"
+          spellcheck={false}
+          defaultValue={shortImage(service.Spec.TaskTemplate.ContainerSpec?.Image)}
+        />
+      </label>
+      <p>
+        The tag is pinned to the image that it names now.{' '}
+        {isJob(summary)
+          ? 'A job without a schedule then runs again.'
+          : 'An update then replaces the tasks.'}
+      </p>
+      {summary.Stack && (
+        <p class="notice warn">
+          The next deploy of the stack {summary.Stack} replaces this image with the one in its
+          Compose file.
+        </p>
+      )}
+    </Action>
   );
 }

@@ -1,4 +1,7 @@
+import { capitalize } from '../../model/format.ts';
+import { ChangesCard } from './changes.tsx';
 import type { VNode } from 'preact';
+import { useState } from 'preact/hooks';
 
 import { filters } from '../../api/client.ts';
 import type { Service, Task } from '../../api/docker-objects.ts';
@@ -10,7 +13,7 @@ import { TasksCard } from '../../components/tasks-card.tsx';
 import { TimelineCard } from '../../components/timeline-card.tsx';
 import { UsageCard } from '../../components/usage-card.tsx';
 import { type Cluster, imageOf, type ShownService } from '../../model/cluster.ts';
-import { isJob, rolloutHealth, serviceHealth } from '../../model/health.ts';
+import { rolloutHealth, runningText, serviceHealth } from '../../model/health.ts';
 import { ServiceActions } from './actions.tsx';
 import { AutoscalingCard } from './autoscaling.tsx';
 import { DetailsCard } from './details.tsx';
@@ -32,16 +35,21 @@ export function ServicePage({
   const { data: details } = useLive<Service>(`/services/${ID}`, ID);
   const tasks = useLive<readonly Task[]>(`/tasks?${filters({ service: [ID] })}`, ID);
   const [health, rollout] = [serviceHealth(service), rolloutHealth(service)];
-  const replicas = isJob(service)
-    ? `${service.Running} running`
-    : `${service.Running} of ${service.Desired} running`;
+  const [warnings, setWarnings] = useState<readonly string[]>([]);
   return (
     <Page
       title={service.Name}
       health={health}
-      subtitle={`${replicas} · ${imageOf(service)}`}
-      actions={details && <ServiceActions name={service.Name} service={details} />}
+      subtitle={`${runningText(service)} · ${imageOf(service)}`}
+      actions={
+        details && <ServiceActions summary={service} service={details} onWarnings={setWarnings} />
+      }
     >
+      {warnings.map((warning) => (
+        <p key={warning} class="notice warn" role="status">
+          {capitalize(warning)}
+        </p>
+      ))}
       {health.tone !== 'good' && <ExplanationCard serviceId={ID} />}
       {rollout && <RolloutCard service={service} details={details} health={rollout} />}
       <div class="columns">
@@ -56,6 +64,7 @@ export function ServicePage({
               tasks={tasks.data ?? []}
             />
           )}
+          <ChangesCard serviceId={ID} />
         </div>
         <div>
           {service.HasRoute && <RouteCard serviceId={ID} />}

@@ -1,3 +1,5 @@
+import { useSession } from '../../api/session.ts';
+import { LogSearchCard } from './log-search.tsx';
 import type { VNode } from 'preact';
 
 import type { StackSummary } from '../../../proto/http/stacks.ts';
@@ -37,6 +39,7 @@ function FoundStack({
   const pollMs = releasePollMs(isInProgress(latest));
   const details = useRoute('GET /shoal/stacks/:name', { name }, undefined, pollMs);
   const services = servicesOf(stack, cluster);
+  const { mayReadLogs } = useSession();
   return (
     <Page
       title={name}
@@ -47,6 +50,7 @@ function FoundStack({
       <Card title="Services">
         {services.length === 0 ? <Empty>No services.</Empty> : <ServiceTable services={services} />}
       </Card>
+      {mayReadLogs && services.length > 0 && <LogSearchCard cluster={cluster} stack={stack} />}
       <ReleasesCard name={name} stack={details} />
     </Page>
   );

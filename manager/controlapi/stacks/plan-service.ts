@@ -190,7 +190,7 @@ function replacesTasks(before: ServiceSpec, after: ServiceSpec): boolean {
 }
 
 /** Names a secret or config as the Compose file does, without its hash. */
-function shownChanges(before: ServiceSpec, after: ServiceSpec): readonly string[] {
+export function shownChanges(before: ServiceSpec, after: ServiceSpec): readonly string[] {
   const plain = (spec: ServiceSpec): ServiceSpec => {
     const container = spec.task?.container;
     if (spec.task === undefined || container === undefined) return spec;

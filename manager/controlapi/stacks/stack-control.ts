@@ -1,7 +1,13 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
 import { actorName } from '../../../common/ports/identity.ts';
-import type { Project, ReleaseCaller, StackApi } from '../../../common/ports/stack-api.ts';
+import type {
+  Project,
+  ReleaseCaller,
+  SpecComparison,
+  SpecRange,
+  StackApi,
+} from '../../../common/ports/stack-api.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
@@ -15,8 +21,10 @@ import { hasFeature } from '../../store/levels.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
+import { findService } from '../services/service.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
 import { authorizePlan, authorizeStop } from './authorize.ts';
+import { compareSpecs } from './compare.ts';
 import { PlanDraft } from './draft.ts';
 import { withLocalCopies } from './local-images.ts';
 import { chooseImages } from './plan-images.ts';
@@ -77,6 +85,11 @@ export class StackControl implements StackApi {
     if (stack === undefined || release === undefined)
       throw new ShoalError('notFound', `stack ${name} has no release ${number}`);
     return releaseStatus(view, stack, release, this.#nowMs());
+  }
+
+  async compare(context: RequestContext, ref: string, range: SpecRange): Promise<SpecComparison> {
+    const view = await this.#fresh(context);
+    return compareSpecs(view, findService(view, ref), range);
   }
 
   async plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan> {

@@ -3,16 +3,19 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import type { StackSummary } from '../../../proto/http/stacks.ts';
+import { seesEnv } from '../access/hidden-env.ts';
 import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
 import { requireRole } from '../access/require-role.ts';
 import type { Call, Route } from '../call.ts';
 import { errorReply } from '../errors.ts';
+import { filterParameters, searchLogs } from '../log-search.ts';
 import { logReply } from '../log-stream.ts';
 import type { ApiParts } from '../parts.ts';
 import { booleanParameter } from '../query.ts';
 import type { RegistryLookups } from '../registry-lookups.ts';
 import { lookUpImage } from '../release-images.ts';
 import { readProject, readReleaseOptions } from '../shapes/release-reader.ts';
+import { specDifference } from '../shapes/spec-difference.ts';
 import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
 
 /** A plan waits for registries, and a removal for tasks to stop. The CLI waits a little longer. */
@@ -42,6 +45,8 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
       stacks().get(context, params.name),
     ),
     logsRoute(parts),
+    searchRoute(parts),
+    changesRoute(parts),
     shoalRoute('GET /shoal/stacks/:name/releases/:number', ({ context, params }) => {
       if (!/^\d{1,15}$/.test(params.number))
         throw new ShoalError('invalidArgument', 'a release is named by its number');
@@ -90,13 +95,46 @@ function logsRoute(parts: ApiParts): Route {
   return rawShoalRoute(
     'GET /shoal/stacks/:name/logs',
     (call) =>
-      logReply(parts, call, async (context) => {
-        const stack = await parts.control.cluster().stacks.get(context, call.params.name);
-        const refs = serviceIds(stack, call.query.get('services') ?? '');
-        return { selector: { kind: 'services', refs }, tty: false };
-      }),
+      logReply(
+        parts,
+        call,
+        async (context) => {
+          const stack = await parts.control.cluster().stacks.get(context, call.params.name);
+          const refs = serviceIds(stack, call.query.get('services') ?? '');
+          return { selector: { kind: 'services', refs }, tty: false };
+        },
+        filterParameters(call.request.query),
+      ),
     { deadlineMs: undefined },
   );
+}
+
+function searchRoute(parts: ApiParts): Route {
+  return shoalRoute(
+    'GET /shoal/stacks/:name/logs/search',
+    async (call) => {
+      const stack = await parts.control.cluster().stacks.get(call.context, call.params.name);
+      const ids = new Set(serviceIds(stack, call.query.get('services') ?? ''));
+      const chosen = stack.Services.filter(({ ID }) => ids.has(ID));
+      return await searchLogs(parts, call, new Map(chosen.map(({ ID, Name }) => [ID, Name])));
+    },
+    slow,
+  );
+}
+
+function changesRoute({ control }: ApiParts): Route {
+  return shoalRoute('GET /shoal/services/:id/changes', async (call) => {
+    const { context, params, query, caller } = call;
+    const range = { from: query.get('from') || undefined, to: query.get('to') || undefined };
+    const found = await control.cluster().stacks.compare(context, params.id, range);
+    return {
+      Versions: found.versions,
+      From: found.from,
+      To: found.to,
+      Summary: found.summary,
+      Fields: specDifference(found.before, found.after, seesEnv(caller.role)),
+    };
+  });
 }
 
 /** The ids of the stack's services in a comma-separated list of short or full names; all for an empty list. */

@@ -136,3 +136,13 @@ test('logs that are followed go on until Ctrl-C, which ends them silently', asyn
   expect({ code: child.exitCode, err }).toEqual({ code: 130, err: '' });
   expect(daemon.seen('GET /services/web/logs')[0]?.query).toMatchObject({ follow: '1' });
 });
+
+test('`stack logs` sends --grep and --until, and names the flag of a bad time', async () => {
+  daemon.answer('GET /shoal/stacks/shop/logs', { pieces: [] });
+  expect((await shoal('stack logs shop --grep a.*&b --until 2026-01-01T00:00:00Z')).code).toBe(0);
+  expect(daemon.seen('GET /shoal/stacks/shop/logs')[0]?.query).toMatchObject({
+    grep: 'a.*&b',
+    until: '1767225600.000',
+  });
+  expect((await shoal('stack logs shop --until noon')).err).toContain('--until "noon" is no time');
+});

@@ -348,7 +348,8 @@ test.each(['read-only', 'monitor'])(
     }
     await follow(page, 'Stacks', 'blog');
     await card('Releases').getByText('Release 1', { exact: true }).waitFor();
-    expect(await page.getByRole('main').getByRole('button').allTextContents()).toEqual([]);
+    const buttons = await page.getByRole('main').getByRole('button').allTextContents();
+    expect(buttons).toEqual(role === 'read-only' ? ['Search'] : []);
     await page.getByRole('button', { name: 'Log out' }).click();
     await page.getByLabel('API token').waitFor();
     expect(await page.evaluate('sessionStorage.length')).toBe(0);

@@ -192,6 +192,7 @@ test("a failed health check's output is shown to every role that may read logs",
     `dockerexec: unhealthy container; health check output (exit code 1): ${program.checkOutput}`,
   );
   expect((await as('monitor')('GET', '/shoal/stacks/any/logs?stdout=1')).status).toBe(403);
+  expect((await as('monitor')('GET', '/shoal/stacks/any/logs/search')).status).toBe(403);
   await admin('DELETE', '/services/sick');
 });
 

@@ -230,6 +230,11 @@ describe('/services', () => {
     const asked = api.engine.requests.length;
     await api.ask('POST', '/v1.30/services/web/update?version=11', { body: webSpec });
     expect(api.engine.requests).toHaveLength(asked);
+
+    api.engine.json(lookup, { Descriptor: { digest } });
+    await api.ask('POST', '/services/web/update?version=12&resolveImage=1', { body: webSpec });
+    expect(stored()).toBe(`${name}:${tag}@${digest}`);
+    expect(api.engine.requests.at(-1)?.headers.get('x-registry-auth')).toBe('c2VjcmV0');
   });
 
   test('delete answers 200, and 404 afterwards', async () => {

@@ -1,0 +1,72 @@
+// Lists the fields in which two service specs differ. It compares what `service inspect` shows, which has no secret and no login.
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { FieldChange } from '../../../proto/http/service-changes.ts';
+import { writeServiceSpec } from './service-spec-writer.ts';
+
+/** A list has a line for each of its objects, and any other field has one line. */
+type Field = readonly [path: string, lines: readonly string[]];
+
+const envPath = 'TaskTemplate.ContainerSpec.Env';
+/** This label repeats the image. */
+const imageLabelPath = 'Labels.com.docker.stack.image';
+
+/** @param showsEnv false to leave out the values of environment variables */
+export function specDifference(
+  before: ServiceSpec,
+  after: ServiceSpec,
+  showsEnv: boolean,
+): readonly FieldChange[] {
+  const old = new Map(fieldsOf('', writeServiceSpec(before)));
+  const now = new Map(fieldsOf('', writeServiceSpec(after)));
+  const paths = new Set([...old.keys(), ...now.keys()]);
+  paths.delete(imageLabelPath);
+  const changes = [...paths].flatMap((path): FieldChange | [] => {
+    const [was, is] = [old.get(path), now.get(path)];
+    if (JSON.stringify(was) === JSON.stringify(is)) return [];
+    const Field = shortPath(path);
+    if (!showsEnv && path.startsWith(`${envPath}.`))
+      return { Field, Before: was && '', After: is && '', Hidden: true };
+    const [Before, After] = [linesOnlyIn(was, is), linesOnlyIn(is, was)];
+    const isReordered = Before === undefined && After === undefined;
+    return isReordered
+      ? { Field, Before: was?.join('\n'), After: is?.join('\n') }
+      : { Field, Before, After };
+  });
+  return changes.toSorted((left, right) => (left.Field < right.Field ? -1 : 1));
+}
+
+function fieldsOf(path: string, value: unknown): readonly Field[] {
+  if (value === undefined || value === null) return [];
+  if (typeof value === 'string') return [[path, [value]]];
+  if (path === envPath) return (value as readonly string[]).map(variableField);
+  // An integer above 2^53 is an object too, but its JSON is a number.
+  const json = JSON.stringify(value);
+  if (json.startsWith('[{'))
+    return [[path, (value as readonly object[]).map((item) => JSON.stringify(item))]];
+  if (!json.startsWith('{')) return [[path, [json]]];
+  // The mode `Global` has no fields.
+  if (json === '{}' && path.startsWith('Mode.')) return [[path, [json]]];
+  return Object.entries(value).flatMap(([key, part]) =>
+    fieldsOf(path === '' ? key : `${path}.${key}`, part),
+  );
+}
+
+function variableField(entry: string): Field {
+  const name = entry.replace(/=.*/s, '');
+  return [`${envPath}.${name}`, [entry.slice(name.length + 1)]];
+}
+
+function linesOnlyIn(
+  lines: readonly string[] = [],
+  others: readonly string[] = [],
+): string | undefined {
+  const shared = new Set(others);
+  const rest = lines.filter((line) => !shared.has(line));
+  return rest.length === 0 ? undefined : rest.join('\n');
+}
+
+function shortPath(path: string): string {
+  return path
+    .replace(/^TaskTemplate\.ContainerSpec\.Labels\./, 'ContainerLabels.')
+    .replace(/^TaskTemplate\.(?:ContainerSpec\.)?/, '');
+}
