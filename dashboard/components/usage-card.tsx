@@ -133,14 +133,14 @@ function Marks({ marks }: { readonly marks: readonly HistoryMark[] }): VNode {
   return (
     <details class="marks detail">
       <summary>
-        {count(marks.length, 'change')}: <i class="release" /> release or update,{' '}
-        <i class="scaling" /> scaling · {unit}
+        {count(marks.length, 'change')}: <i /> release or update, <i class="dashed" /> scaling ·{' '}
+        {unit}
       </summary>
       <ol>
         {marks.toReversed().map(({ Time, Kind, Message }) => (
           <li key={`${Time} ${Message}`}>
-            <i class={Kind} /> <time dateTime={Time}>{timeOfDay(Date.parse(Time), true)}</time>{' '}
-            {capitalize(Message)}
+            <i class={Kind === 'scaling' ? 'dashed' : ''} />{' '}
+            <time dateTime={Time}>{timeOfDay(Date.parse(Time), true)}</time> {capitalize(Message)}
           </li>
         ))}
       </ol>
