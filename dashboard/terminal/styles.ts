@@ -1,12 +1,11 @@
-const htmlNamespace = 'http://www.w3.org/1999/xhtml';
-
 /**
  * xterm.js writes `<style>` elements and `style` attributes, which the content security policy forbids. The policy does allow the CSS object
  * model, so this hands xterm.js elements that use that. Returns a function that undoes it.
  */
 export function allowStyles(): () => void {
   const sheets = new Set<CSSStyleSheet>();
-  const create = (name: string): HTMLElement => document.createElementNS(htmlNamespace, name);
+  const factory: { createElement: (name: string) => HTMLElement } = document;
+  const create = factory.createElement.bind(document);
   const createStyle = (): HTMLElement => {
     const sheet = new CSSStyleSheet();
     sheets.add(sheet);
