@@ -1,12 +1,15 @@
 import { once } from 'node:events';
 import { createServer } from 'node:http';
+import { createServer as createTlsServer } from 'node:https';
 import { text } from 'node:stream/consumers';
+import { getCACertificates, setDefaultCACertificates } from 'node:tls';
 import { expect, onTestFinished, test } from 'vitest';
 
 import { sendWebhook } from '../../../../manager/notify/platform/send-webhook.ts';
+import { selfSigned } from '../../../lib/worker/proxy-routes.ts';
 
-async function listen(handler) {
-  const server = createServer(handler).listen(0, '127.0.0.1');
+async function listen(handler, server = createServer()) {
+  server.on('request', handler).listen(0, '127.0.0.1');
   await once(server, 'listening');
   onTestFinished(() => {
     server.close().closeAllConnections();
@@ -29,6 +32,18 @@ test('sends the body, the headers and the login of the URL, and follows no redir
   expect(seen).toMatchObject([
     { url: '/topic?a=b', authorization, title: 'one', 'content-length': '3', body: 'né' },
   ]);
+});
+
+test('delivers over HTTPS only with a trusted certificate for the host, and says what is wrong with another', async () => {
+  const { chainPem: cert, keyPem: key } = selfSigned('localhost');
+  const { host } = await listen((_, response) => response.end(), createTlsServer({ cert, key }));
+  const url = `https://${host.replace('127.0.0.1', 'localhost')}/`;
+  expect((await post(url)).error).toMatch(/certificate is not trusted.*NODE_EXTRA_CA_CERTS/);
+  const trusted = getCACertificates();
+  onTestFinished(() => setDefaultCACertificates(trusted));
+  setDefaultCACertificates([cert]);
+  expect(await post(url)).toEqual({ status: 200 });
+  expect(await post(`https://${host}/`)).toEqual({ error: 'the certificate is for another host' });
 });
 
 test('closes the connection instead of reading an endless body', async () => {
