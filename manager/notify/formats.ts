@@ -35,7 +35,7 @@ export function webhookRequest(
     return post(JSON.stringify({ text, ...plain }));
   }
   if (type === 'ntfy') {
-    const body = linesOf(data, ntfyBytesMax, (line) => line).join('\n');
+    const body = linesOf(data, ntfyBytesMax, withoutLinks).join('\n');
     return post(body, { 'content-type': 'text/plain; charset=utf-8', title, ...ntfyUrgency(data) });
   }
   const seconds = String(Math.floor(wallMs / 1000));
@@ -81,11 +81,16 @@ function linesOf(
  * Mattermost and Discord find in plain text.
  */
 function inertInChat(line: string): string {
-  return line
-    .replaceAll(/@(?!sha256:)|<|\](?=[(:[])|:(?=\/\/)|\bwww(?=\.)/gi, '$&\u200B')
+  return withoutLinks(line)
+    .replaceAll(/@(?!sha256:)|<|\](?=[(:[])/gi, '$&\u200B')
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')
     .replaceAll('>', '&gt;');
+}
+
+/** Breaks the URLs that chats and ntfy's apps would turn into links. */
+function withoutLinks(line: string): string {
+  return line.replaceAll(/:(?=\/\/)|\bwww(?=\.)/gi, '$&\u200B');
 }
 
 function ntfyUrgency({ Began, Releases }: NotificationData): WebhookRequest['headers'] {

@@ -62,6 +62,11 @@ test("an ntfy message has users' text in its body only", async () => {
   });
 });
 
+test('an ntfy message has no link of a user', async () => {
+  const { body } = await sent('ntfy', [problem('job-failed', 'j', 'https://a.test www.a.test <&')]);
+  expect(body.replaceAll('\u200B', '·')).toContain('Warning: https:·//a.test www·.a.test <&\n');
+});
+
 test.each([
   ['slack', 2000, '<'],
   ['slack', 2000, '🐟'],
