@@ -80,7 +80,7 @@ export class Notifications {
       );
       for (const notifier of proposer.view.rows(Table.notifiers)) {
         if (known.has(notifier)) continue;
-        const sender = new Sender(this.#parts, this.#writer, notifier);
+        const sender = new Sender(this.#parts, this.#writer, notifier, this.#startMs);
         const served = { notifier, sender, tracker: new ProblemTracker(this.#startMs) };
         this.#served.add(served);
         group.spawn('notifier', async (inner) => {
@@ -118,7 +118,8 @@ export class Notifications {
     const { notifier, tracker } = served;
     const before = currentRow(proposer.view, notifier);
     if (before === undefined) return;
-    const due = tracker.observe(before, problems, clock.nowMs());
+    const time = { nowMs: clock.nowMs(), wallMs: this.#writer.nowMs };
+    const due = tracker.observe(before, problems, time);
     if (utf8Length(before.state.queue.map(({ json }) => json).join('')) >= queueBytesMax) return;
     const compute = (view: StoreView): Write | undefined => {
       const row = currentRow(view, notifier);

@@ -2,12 +2,12 @@ import { limits } from '../../common/pure/limits.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { utf8Length } from '../../common/pure/utf8.ts';
 import { newAnnouncedProblem, type AnnouncedProblem } from '../../proto/gen/objects.ts';
-import type { Problem } from '../../proto/http/problems.ts';
+import { problemId, type Problem } from '../../proto/http/problems.ts';
 import type { NotifierRow } from '../store/tables/notifiers.ts';
 import { clipped } from './text.ts';
 
 /** A new leader announces no problem for this long, so that nodes can reconnect and report. */
-const settleMs = limits.nodeGraceMs + 5000;
+export const settleMs: number = limits.nodeGraceMs + 5000;
 /** How long a change that is due waits for others, so that they share a message. */
 const gatherMs = 60_000;
 /** A problem that begins this soon after its end is flapping. */
@@ -31,29 +31,43 @@ export class ProblemTracker {
   readonly #settledAtMs: number;
   /** When each difference between the list and the announced problems is due, on the monotonic clock. */
   #dueAtMs: ReadonlyMap<string, number> = new Map();
+  #isFirstList = true;
 
   constructor(termStartMs: number) {
     this.#settledAtMs = termStartMs + settleMs;
   }
 
   /** Takes the current list, and returns the ids of the problems whose change is to be sent now. */
-  observe(row: NotifierRow, problems: readonly Problem[], nowMs: number): ReadonlySet<string> {
+  observe(
+    row: NotifierRow,
+    problems: readonly Problem[],
+    { nowMs, wallMs }: { readonly nowMs: number; readonly wallMs: number },
+  ): ReadonlySet<string> {
     const { holdMs } = row.spec;
     const open = new Map(openProblems(row.state.problems).map((one) => [one.id, one]));
     const listed = new Set(problems.map(({ ID }) => ID));
     const dueAtMs = new Map<string, number>();
-    const note = (id: string, waitMs: number): void => {
-      dueAtMs.set(id, this.#dueAtMs.get(id) ?? Math.max(nowMs + waitMs, this.#settledAtMs));
+    const after = (waitMs: number): number => Math.max(nowMs + waitMs, this.#settledAtMs);
+    const beginsAtMs = (problem: Problem): number => {
+      const other = counterpartOf(problem);
+      const known = this.#dueAtMs.get(problem.ID);
+      const inherited = open.has(other) ? undefined : this.#dueAtMs.get(other);
+      // The time under earlier leaders counts, or short terms would hide a problem for ever.
+      const lastedMs = this.#isFirstList ? wallMs - startOf(row, problem, wallMs) : 0;
+      return known ?? inherited ?? (lastedMs > 0 ? nowMs + holdMs - lastedMs : after(holdMs));
     };
     let room = storedBytesMax - bytesOf([...open.values()]);
     for (const problem of problems) {
       if (open.has(problem.ID) || !isNews(row, problem)) continue;
       room -= bytesOf([{ id: problem.ID, name: nameOf(problem) }]);
-      if (room >= 0) note(problem.ID, holdMs);
+      if (room >= 0) dueAtMs.set(problem.ID, beginsAtMs(problem));
     }
-    for (const { id, returns } of open.values())
-      if (!listed.has(id)) note(id, Math.max(holdMs, dampingMs(returns)));
-    this.#dueAtMs = dueAtMs;
+    for (const { id, returns } of open.values()) {
+      if (listed.has(id)) continue;
+      dueAtMs.set(id, this.#dueAtMs.get(id) ?? after(Math.max(holdMs, dampingMs(returns))));
+    }
+    [this.#dueAtMs, this.#isFirstList] = [dueAtMs, false];
+    if (nowMs < this.#settledAtMs) return new Set();
     const times = [...dueAtMs.values()];
     const latestMs = Math.min(...times) + gatherMs;
     if (times.some((atMs) => atMs > nowMs && atMs <= latestMs)) return new Set();
@@ -113,6 +127,17 @@ export function stillOpen(
 /** A failed release has its verdict, and a failing notifier cannot be told that it fails. */
 function isNews({ state }: NotifierRow, { Kind }: Problem): boolean {
   return Kind !== 'release-failed' && !(Kind === 'notify-failed' && state.error !== '');
+}
+
+/** A problem that is older than the notifier counts as new. */
+function startOf({ createdAtMs }: NotifierRow, { Since }: Problem, wallMs: number): number {
+  return Math.max(createdAtMs, parseRfc3339(Since) ?? wallMs);
+}
+
+/** The id of the problem whose hold time this one continues. A service may alternate between down and degraded. */
+function counterpartOf({ ID, Kind, Subject }: Problem): string {
+  if (Kind === 'service-down') return problemId('service-degraded', Subject);
+  return Kind === 'service-degraded' ? problemId('service-down', Subject) : ID;
 }
 
 function dampingMs(returns: number): number {

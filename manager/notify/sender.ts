@@ -9,7 +9,7 @@ import type { LeaderWriter, LeaderWriterParts } from '../volumes/leader-writer.t
 import { webhookRequest } from './formats.ts';
 import { testMessage } from './message.ts';
 import type { SendWebhook } from './port.ts';
-import { openProblems } from './problem-tracker.ts';
+import { openProblems, settleMs } from './problem-tracker.ts';
 import { currentRow, stateWrite } from './state.ts';
 
 const requestMs = 10_000;
@@ -44,12 +44,19 @@ export class Sender {
   readonly #notifier: NotifierRow;
   #failures = 0;
   /** The earliest time of the next attempt, on the monotonic clock. */
-  #nextMs = -Infinity;
+  #nextMs: number;
 
-  constructor(parts: SenderParts, writer: LeaderWriter, notifier: NotifierRow) {
+  constructor(
+    parts: SenderParts,
+    writer: LeaderWriter,
+    notifier: NotifierRow,
+    termStartMs: number,
+  ) {
     this.#parts = parts;
     this.#writer = writer;
     this.#notifier = notifier;
+    // Leaders that last too briefly to report a problem must not tell a monitor that all is well.
+    this.#nextMs = notifier.spec.type === 'heartbeat' ? termStartMs + settleMs : -Infinity;
   }
 
   /** Runs until the notifier is removed or `signal` aborts. */

@@ -65,6 +65,15 @@ describe('problems', () => {
     expect(rig.titles()).toEqual(['3 problems began', '3 problems ended']);
   });
 
+  test('of a service that alternates between down and degraded share their hold time', async () => {
+    const rig = await started();
+    for (let round = 0; round < 10; round += 1) {
+      await show(rig, [web], 40);
+      await show(rig, [problem('service-down', 'web')], 10);
+    }
+    expect(rig.take()).toMatchObject([{ Began: [web] }]);
+  });
+
   test('that keep coming delay the first by at most a minute', async () => {
     const rig = await started();
     for (let count = 0; count < 13; count += 1)
@@ -125,6 +134,32 @@ describe('a new leader', () => {
     await rig.changeLeader();
     await rig.pass(70);
     expect(rig.titles()).toEqual(['1 problem began']);
+  });
+
+  test('counts the time that a problem has lasted, so that short terms do not hide it', async () => {
+    const rig = await started({ Hold: '2m' });
+    const fresh = (one) => ({ ...one, Since: new Date(rig.clock.wallMs()).toISOString() });
+    const lost = fresh(node);
+    const terms = [];
+    for (let term = 0; term < 6; term += 1) {
+      await rig.changeLeader();
+      // Each leader also finds a problem of its own, for which the older one must not wait for ever.
+      await show(rig, [lost, fresh(web)], 45);
+      terms.push(rig.take().flatMap(({ Began }) => Began.map(({ Kind }) => Kind)));
+    }
+    expect(terms).toEqual([[], [], ['node-down'], [], [], []]);
+  });
+
+  test('calls no heartbeat while it reports no problem', async () => {
+    const rig = await started({ Type: 'heartbeat' });
+    rig.requests = [];
+    for (let term = 0; term < 6; term += 1) {
+      await rig.changeLeader();
+      await rig.pass(30);
+    }
+    expect(rig.requests).toEqual([]);
+    await rig.pass(10);
+    expect(rig.requests).toHaveLength(1);
   });
 
   test('repeats the message in flight with its id', async () => {
@@ -243,11 +278,11 @@ describe('delivery', () => {
     const rig = new NotifyRig();
     await rig.add('alive', { Type: 'heartbeat' });
     const { revision } = rig.fixture.view;
-    await show(rig, [node], 150);
+    await show(rig, [node], 185);
     expect(rig.requests.splice(0).map(({ method, atMs }) => [method, atMs].join(' '))).toEqual([
-      'GET 0',
-      'GET 60000',
-      'GET 120000',
+      'GET 35000',
+      'GET 95000',
+      'GET 155000',
     ]);
     expect([rig.polls, rig.fixture.view.revision]).toEqual([0, revision]);
     rig.proposer.barrier = () => Promise.reject(new ShoalError('lostQuorum', 'no quorum'));
