@@ -22,7 +22,7 @@ interface LiveTerminal {
 
 /** Draws a terminal into `parent`, and runs a shell in the task until the component is removed. */
 export function useTerminal(taskId: string, parent: RefObject<HTMLElement | null>): LiveTerminal {
-  const { client } = useSession();
+  const { client, feed } = useSession();
   const [terminal, setTerminal] = useState<Terminal>();
   // Each new array starts its command, even if the words are the same.
   const [command, setCommand] = useState<readonly string[]>([]);
@@ -52,8 +52,12 @@ export function useTerminal(taskId: string, parent: RefObject<HTMLElement | null
       setState({ tone: ExitCode === 0 ? 'idle' : 'bad', label: 'Ended' });
       setNotice(Ended);
     };
-    const onStarted = (): void => setState(connected);
+    const onStarted = (): void => {
+      setState(connected);
+      // The timeline has a new line, for which no event comes.
+      feed.notify();
+    };
     return connect({ client, taskId, command, terminal, onStarted, onEnded });
-  }, [client, taskId, terminal, command]);
+  }, [client, feed, taskId, terminal, command]);
   return { terminal, state, notice, setNotice, setCommand };
 }
