@@ -19,6 +19,7 @@ import { joinSteps } from './smoke/join-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
 import { meshSteps } from './smoke/mesh-steps.ts';
 import { moveSteps } from './smoke/move-steps.ts';
+import { operateSteps } from './smoke/operate-steps.ts';
 import { problemSteps } from './smoke/problem-steps.ts';
 import { roleSteps } from './smoke/role-steps.ts';
 import { nameSteps } from './smoke/name-steps.ts';
@@ -104,4 +105,7 @@ describe('secrets and configs', () => {
 describe('the dashboard and the remote API', () => {
   dashboardSteps(cluster);
   roleSteps(cluster);
+  describe('an admin in the browser', () => {
+    operateSteps(cluster);
+  });
 });
