@@ -32,11 +32,13 @@ interface UseMeterProps {
 /** How much of a resource is in use, with its reservations as a tick. */
 export function UseMeter({ amounts, label }: UseMeterProps): VNode {
   const { used, reserved, total, format } = amounts;
+  // The total names the unit that both figures share.
+  const unit = / \w+$/.exec(total === undefined ? '' : format(total))?.[0] ?? '';
   return (
     <span class="meter">
       <span>
         {label !== undefined && <span class="muted label">{label} </span>}
-        {used === undefined ? <span class="muted">unknown</span> : format(used)}
+        {used === undefined ? <span class="muted">unknown</span> : format(used).replace(unit, '')}
         {total !== undefined && <span class="muted"> of {format(total)}</span>}
       </span>
       <Bar value={used ?? 0} total={total ?? 0} tick={reserved} />

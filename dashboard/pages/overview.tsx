@@ -103,7 +103,7 @@ function Totals({ cluster: { nodes, services }, hosts }: Props & { readonly host
     ],
   ] as const;
   return (
-    <dl class="stats">
+    <dl class="stats totals">
       {counts.map(([label, value, total]) => (
         <Stat
           key={label}

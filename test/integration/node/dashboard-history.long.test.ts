@@ -31,7 +31,7 @@ test("a node's charts show the time before a restart and before the page was ope
     .waitFor();
   await card('Resources').getByText('0.5 reserved').waitFor();
   await card('Resources')
-    .getByText(/^[\d.]+ [MG]iB of /)
+    .getByText(/^[\d.]+( \w+)? of [\d.]+ [MG]iB$/)
     .first()
     .waitFor();
   await expectAccessibleAndFitting();
