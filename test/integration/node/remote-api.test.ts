@@ -111,7 +111,7 @@ describe('every route of the route table', () => {
 
   test.each(['read-only', 'monitor'])('lets a %s token read and change nothing', async (role) => {
     const isWithheld = (path) =>
-      role === 'monitor' && /^(\/shoal)?\/(secrets|configs)|\/logs$/.test(path);
+      role === 'monitor' && /^(\/shoal)?\/(secrets|configs)|\/logs(\/search)?$/.test(path);
     const hidden =
       /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|notifiers|port-forward|seeds|registries|tokens|volumes\/repository))/;
     for (const { method, path, target } of routes) {
