@@ -13,13 +13,38 @@ const screens = [
   { name: 'phone', width: 360, from: 'n3', to: 'n4' },
 ];
 
+/** Creates `diary` on n4 and `report`, and waits for the first point of the history. */
+async function createServices({ bed }: Cluster): Promise<void> {
+  const first = bed.host(1);
+  const docker = (line: string, ...rest: string[]) => first.mustDocker(...line.split(' '), ...rest);
+  const image = bed.image.replace('/web:', '/busybox:');
+  await loadBusyboxImage(first.engine.socketPath);
+  outputOf(await first.dockerOfEngine('tag', busyboxImage, image));
+  outputOf(await first.dockerOfEngine('push', image));
+  const create = 'service create -d --stop-signal KILL --hostname {{.Node.Hostname}}';
+  await docker(
+    `${create} --name diary --mount src=diary,dst=/data --constraint node.hostname==n4 ${image} sleep 3600`,
+  );
+  await vi.waitUntil(
+    async () => /Running +Running/.test(await docker('service ps diary')),
+    patiently,
+  );
+  await docker('service update -q --update-monitor 100ms --constraint-rm node.hostname==n4 diary');
+  const job = '--name report --mode replicated-job --label shoal.cron.schedule=@yearly';
+  await docker(`${create} ${job} ${image} echo`, 'the report is done');
+  const measuredPoints = async () => {
+    const { text } = await first.api('GET', '/shoal/services/diary/history?range=15m');
+    return (JSON.parse(text) as History).MemoryBytes.filter(Boolean).length;
+  };
+  await vi.waitUntil(measuredPoints, patiently);
+}
+
 /**
  * An admin operates the service `diary`, with its volume, and the job `report` from Chromium. It
  * uses the remote API of n2, which `dashboardSteps` has opened.
  */
 export function operateSteps(cluster: Cluster): void {
-  const docker = (line: string, ...rest: string[]) =>
-    cluster.bed.host(1).mustDocker(...line.split(' '), ...rest);
+  const docker = (line: string) => cluster.bed.host(1).mustDocker(...line.split(' '));
   const shoal = async (line: string) =>
     outputOf(await cluster.bed.host(2).shoal(...line.split(' ')));
   let browser: Chromium;
@@ -52,29 +77,7 @@ export function operateSteps(cluster: Cluster): void {
 
   beforeAll(async () => {
     const { bed } = cluster;
-    const first = bed.host(1);
-    const image = bed.image.replace('/web:', '/busybox:');
-    await loadBusyboxImage(first.engine.socketPath);
-    outputOf(await first.dockerOfEngine('tag', busyboxImage, image));
-    outputOf(await first.dockerOfEngine('push', image));
-    const create = 'service create -d --stop-signal KILL --hostname {{.Node.Hostname}}';
-    await docker(
-      `${create} --name diary --mount src=diary,dst=/data --constraint node.hostname==n4 ${image} sleep 3600`,
-    );
-    await vi.waitUntil(
-      async () => /Running +Running/.test(await docker('service ps diary')),
-      patiently,
-    );
-    await docker(
-      'service update -q --update-monitor 100ms --constraint-rm node.hostname==n4 diary',
-    );
-    const job = '--name report --mode replicated-job --label shoal.cron.schedule=@yearly';
-    await docker(`${create} ${job} ${image} echo`, 'the report is done');
-    const measuredPoints = async () => {
-      const { text } = await first.api('GET', '/shoal/services/diary/history?range=15m');
-      return (JSON.parse(text) as History).MemoryBytes.filter(Boolean).length;
-    };
-    await vi.waitUntil(measuredPoints, patiently);
+    await createServices(cluster);
     browser = await Chromium.start(bed.outside);
     page = await browser.open(`https://${bed.host(2).address}:2376/`);
     await submitToken(page, await shoal('token create -q --role admin grace'));
