@@ -52,6 +52,9 @@ export async function loadHistory(disk: Disk, path: string): Promise<StoredHisto
   )
     throw new ShoalError('corrupt', 'the checksum of the history file does not match');
   const { timeMs, aheadMs, series } = decodeSavedHistory(body);
+  // The recorder counts steps on this time axis, which would never end with such a time.
+  if (![timeMs, aheadMs].every((time) => Number.isSafeInteger(Math.round(time))))
+    throw new ShoalError('corrupt', 'the history file has an impossible time');
   const loaded = new Map<string, Series>();
   for (const { key, writtenAtMs, values } of series)
     if (values.length === seriesLength * Float32Array.BYTES_PER_ELEMENT)

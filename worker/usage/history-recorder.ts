@@ -101,7 +101,9 @@ export class HistoryRecorder implements HistoryReportsServer {
     if (!isFollowed) this.#hasTrafficGap = true;
   }
 
-  countTraffic({ versions }: TrafficReport): void {
+  countTraffic({ first, versions }: TrafficReport): void {
+    // The proxy has dropped what it had counted before a first report.
+    if (first) this.#hasTrafficGap = true;
     for (const { serviceId, requests, errors, latencySumMs } of versions) {
       if (requests + errors === 0) continue;
       const [all, failed, latency] = this.#traffic.get(serviceId) ?? [0, 0, 0];

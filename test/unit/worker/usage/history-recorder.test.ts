@@ -2,7 +2,12 @@ import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
+import { seededRandom } from '../../../../common/pure/random.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
+import { newTrafficReport } from '../../../../proto/gen/traffic.ts';
+import { loadHistory, saveHistory } from '../../../../worker/usage/history-file.ts';
+import { SeriesTable } from '../../../../worker/usage/series-table.ts';
+import { MemoryDisk } from '../../../lib/fakes/memory-disk.ts';
 import { HistoryRig } from '../../../lib/worker/history-rig.ts';
 
 const [minuteMs, hourMs] = [60_000, 3_600_000];
@@ -39,6 +44,24 @@ test('requests have a gap while the node has no session', async () => {
   rig.recorder.followTraffic(true);
   await rig.clock.advance(15_000);
   expect(await rig.last(5, 'web', 'requests')).toEqual([0, -1, -1, 0, -1]);
+});
+
+test('requests have a gap where the proxy has dropped its counts', async () => {
+  await using rig = await HistoryRig.start();
+  await rig.clock.advance(15_000);
+  rig.recorder.countTraffic(newTrafficReport({ first: true }));
+  await rig.clock.advance(15_000);
+  expect(await rig.last(4, 'web', 'requests')).toEqual([0, -1, 0, -1]);
+});
+
+test.each([
+  [NaN, 0],
+  [1e300, 0],
+  [0, Infinity],
+])('a file with the times %d and %d is refused', async (timeMs, aheadMs) => {
+  const disk = new MemoryDisk({ random: seededRandom(1) });
+  await saveHistory(disk, '/history', { table: new SeriesTable(timeMs), aheadMs });
+  await expect(loadHistory(disk, '/history')).rejects.toMatchObject({ code: 'corrupt' });
 });
 
 test('a task that cannot be measured is a gap with a reason, and a hung engine stops nothing else', async () => {
