@@ -60,7 +60,8 @@ export class DrainVolumes {
 
   /** True when the task waits for a volume that `--keep-volumes` keeps. */
   isHeld(taskName: string): boolean {
-    const service = taskName.replace(/\.\d+$/, '');
+    // A service's name has no dot. The rest is a slot, or the node of a job's first task.
+    const service = taskName.replace(/\..*/s, '');
     return this.#volumes.some(
       ({ Fate, Services }) => Fate === 'kept' && Services.includes(service),
     );

@@ -322,6 +322,16 @@ describe('node drain', () => {
     expect([out, posts[0].Labels]).toEqual(['n1 is drained\n', { 'shoal.keep-volumes': 'true' }]);
   });
 
+  test("a job's task that is named by its node may wait for a kept volume too", async () => {
+    const named = (tasks) => tasks.map((one) => ({ ...one, Name: 'db.n1.example' }));
+    const tasks = [[task], replaced('pending', 'n1 is drained')].map(named);
+    const { out } = await drain(
+      { wait: true, keepVolumes: true },
+      { tasks, volumes: [volume('kept')] },
+    );
+    expect(out).toBe('n1 is drained\n');
+  });
+
   test('without the flag it removes the label', async () => {
     const Labels = { zone: 'eu', 'shoal.keep-volumes': 'true' };
     const { out, err, posts } = await drain({}, { volumes: [volume('moves')], Labels });
