@@ -1,7 +1,10 @@
 import type { Op } from '../../proto/gen/changeset.ts';
-import { NodeState, type NodeStatus } from '../../proto/gen/objects.ts';
+import { NodeState, type NodeStatus, UpdateState } from '../../proto/gen/objects.ts';
 import type { NodeSpec, ServiceSpec } from '../../proto/gen/specs.ts';
-import { isUnchanged, keyChanges, nodeChanges } from './spec-changes.ts';
+import { isScheduled } from '../specs/cron-labels.ts';
+import { isJobSpec } from '../store/job.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import { isSameSpec, keyChanges, nodeChanges } from './spec-changes.ts';
 
 // The timeline stores ids and the names of facets, but no values. Facts that the store overwrites or deletes are therefore written into
 // the change set's reason, as `action: detail`. Older releases wrote only the action.
@@ -22,8 +25,19 @@ export function parseReason(reason: string): { readonly action: string; readonly
 /** The detail of an update that wrote what was already stored. `docker stack deploy` sends every object again. */
 export const unchanged = 'no changes';
 
-export function serviceUpdateReason(before: ServiceSpec, after: ServiceSpec): string {
-  return reasonWith('service update', isUnchanged(before, after) ? unchanged : '');
+/** The detail of an update that wrote the same spec while an update or a rollback was paused. */
+export const resumes = 'to resume its paused update';
+
+/** The same spec still has an effect if it runs a job again or ends a pause. */
+export function serviceUpdateReason(
+  { current, lifecycle }: ServiceRow,
+  after: ServiceSpec,
+): string {
+  const runsAgain = isJobSpec(after) && !isScheduled(after);
+  if (runsAgain || !isSameSpec(current.spec, after)) return 'service update';
+  const state = lifecycle?.updateState;
+  const isPaused = state === UpdateState.paused || state === UpdateState.rollbackPaused;
+  return reasonWith('service update', isPaused ? resumes : unchanged);
 }
 
 /** The reason for updating a secret or config, of which only the labels can change. */

@@ -4,9 +4,9 @@ import { isScheduled } from '../specs/cron-labels.ts';
 import { isJobSpec } from '../store/job.ts';
 import { writesServiceSpec, type History } from './history.ts';
 import { counted, listed } from './names.ts';
-import { unchanged } from './reasons.ts';
+import { resumes, unchanged } from './reasons.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
-import { isUnchanged, serviceChanges } from './spec-changes.ts';
+import { isSameSpec, serviceChanges } from './spec-changes.ts';
 import { waitPredicate } from './task-sentences.ts';
 
 const specVerbs: ReadonlyMap<string, string> = new Map([
@@ -55,8 +55,8 @@ function specSentence(
       cause +
       (after ? `${cause.startsWith(' because') ? ',' : ''} with ${outline(after)}` : '')
     );
-  const isSame = detail === unchanged || (before && after && isUnchanged(before, after));
-  if (isSame === true && action === 'service update')
+  const isSame = detail === unchanged || (before && after && isSameSpec(before, after));
+  if (isSame === true && action === 'service update' && detail !== resumes)
     return after && isJobSpec(after) && !isScheduled(after)
       ? `job ${after.name} was started again with the same spec`
       : '';

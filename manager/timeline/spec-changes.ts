@@ -1,6 +1,8 @@
 import { humanBytes } from '../../common/pure/byte-size.ts';
+import { equalBytes } from '../../common/pure/bytes.ts';
 import { filesLabel } from '../../common/pure/labels.ts';
 import {
+  encodeServiceSpec,
   nodeAvailabilityName,
   nodeRoleName,
   portProtocolName,
@@ -31,11 +33,15 @@ export function serviceChanges(before: ServiceSpec, after: ServiceSpec): readonl
   ];
 }
 
-/** True when an update from `before` to `after` changes nothing that a user has set. */
-export function isUnchanged(before: ServiceSpec, after: ServiceSpec): boolean {
-  const unshown = ({ task }: ServiceSpec): string =>
-    canonical([task?.container?.registryAuth, task?.container?.pushedImage]);
-  return unshown(before) === unshown(after) && serviceChanges(before, after).length === 0;
+/** Ignores what admission derives from the caller's role and from the running tasks. */
+export function isSameSpec(one: ServiceSpec, other: ServiceSpec): boolean {
+  const bytes = (spec: ServiceSpec): Uint8Array =>
+    encodeServiceSpec({
+      ...spec,
+      operatorVolumes: [],
+      volumes: spec.volumes && { ...spec.volumes, firstSlot: 0 },
+    });
+  return equalBytes(bytes(one), bytes(other));
 }
 
 /** Summarises the difference between two node specs. */

@@ -77,7 +77,7 @@ export function admitService(
   const specChange = { id, before, after: spec };
   const route = guardRoute(view, specChange);
   const change = {
-    reason: before && !isBack ? serviceUpdateReason(before, spec) : `service ${request.kind}`,
+    reason: row && !isBack ? serviceUpdateReason(row, spec) : `service ${request.kind}`,
     reads: [...write.reads, ...networks.reads, ...secretReads(view, spec), ...route.reads],
     claims: [...write.claims, ...portClaims(view, specChange), ...route.claims, ...vipClaims],
     ops: [...write.ops, ...networks.ops, ...route.ops],

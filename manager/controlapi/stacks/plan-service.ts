@@ -1,9 +1,8 @@
 // Decides what a release does with one service, by admitting its spec on the plan's view.
 import type { ProjectService } from '../../../common/ports/stack-api.ts';
-import { equalBytes } from '../../../common/pure/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { UpdateOrder, encodeServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
+import { UpdateOrder, UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import type { ServiceSpec, UpdateConfig } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { PlannedService } from '../../../proto/http/stacks.ts';
@@ -16,7 +15,7 @@ import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { serviceChanges, serviceOutline } from '../../timeline/spec-changes.ts';
+import { isSameSpec, serviceChanges, serviceOutline } from '../../timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../services/admission.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
@@ -167,17 +166,6 @@ function withForce(spec: ServiceSpec, { task }: ServiceSpec, added: number): Ser
   const force = added === 0 ? task : { forceUpdate, forceUpdateDigits: '' };
   const { forceUpdate: count = 0, forceUpdateDigits = '' } = force ?? {};
   return { ...spec, task: spec.task && { ...spec.task, forceUpdate: count, forceUpdateDigits } };
-}
-
-/** Ignores what admission derives from the caller's role and from the running tasks. */
-export function isSameSpec(one: ServiceSpec, other: ServiceSpec): boolean {
-  const bytes = (spec: ServiceSpec): Uint8Array =>
-    encodeServiceSpec({
-      ...spec,
-      operatorVolumes: [],
-      volumes: spec.volumes && { ...spec.volumes, firstSlot: 0 },
-    });
-  return equalBytes(bytes(one), bytes(other));
 }
 
 function replacesTasks(before: ServiceSpec, after: ServiceSpec): boolean {

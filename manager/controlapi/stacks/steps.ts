@@ -22,9 +22,9 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { PartRow, StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../timeline/reasons.ts';
+import { isSameSpec } from '../../timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../services/admission.ts';
 import { removeServiceChange } from '../services/service.ts';
-import { isSameSpec } from './plan-service.ts';
 
 /** A release in progress, as the decider sees it. */
 export interface Scope {

@@ -1,5 +1,6 @@
 // Reasons that the stories do not reach, as managers store them, each with its sentence.
 import { expect, test } from 'vitest';
+import { marksOf } from '../../../../manager/controlapi/usage/history-marks.ts';
 import { readTimeline } from '../../../../manager/timeline/read-timeline.ts';
 import { newTimelineLine } from '../../../../proto/gen/changeset.ts';
 import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
@@ -10,11 +11,13 @@ rig.node('n1');
 rig.service('web', {});
 for (const slot of [1, 2]) rig.fixture.task(`t${slot}`, { serviceId: 'web', slot });
 
-function messagesOf(reason, changes, actor = 'user:ada') {
+function entriesOf(reason, changes, actor = 'user:ada') {
   const line = newTimelineLine({ reason, changes, actor, applied: true, revision: 99 });
   const selection = { services: undefined, sinceMs: 0, limit: Infinity };
-  return readTimeline(rig.view, [line], selection).Entries.map(({ Message }) => Message);
+  return readTimeline(rig.view, [line], selection).Entries;
 }
+
+const messagesOf = (...record) => entriesOf(...record).map(({ Message }) => Message);
 
 /** The rows that a record lists, and the reasons to try with them. */
 const catalogue = {
@@ -75,4 +78,18 @@ test('a container that joins a network is named by its node', () => {
   expect(messagesOf('network attach', ['create attachments/a'], 'node:n1')).toEqual([
     'a container on n1 joined an overlay network',
   ]);
+});
+
+// Marks are picked by the words of a sentence, so a new wording must keep this test passing.
+test.each([
+  ['autoscaling from 2 to 7 (341 requests in flight)', ['scaling']],
+  ['autoscaling from 2 to 1 (the labels set new bounds)', ['scaling']],
+  ['autoscaling from 1 to 0 (asleep after 5 min without requests)', ['scaling']],
+  ['autoscaling from 0 to 1 (woken by a request)', ['scaling']],
+  ['update rolled back because the new tasks failed 9 of 10 requests', ['release']],
+  ['autoscaling is at its maximum of 7 (900 requests in flight)', []],
+  ['update completed', []],
+])('charts mark "%s" as %j', (reason, kinds) => {
+  const marks = marksOf(entriesOf(reason, ['update services/web lifecycle']));
+  expect(marks.map(({ Kind }) => Kind)).toEqual(kinds);
 });

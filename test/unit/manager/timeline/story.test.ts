@@ -1,11 +1,22 @@
 // A stack's life through the control API and all deciders, as `shoal timeline` tells it.
 import { expect, test } from 'vitest';
 import { renderTimeline } from '../../../../cli/render/timeline.ts';
+import { marksOf } from '../../../../manager/controlapi/usage/history-marks.ts';
 import { StatusWriter } from '../../../../manager/dispatcher/status-writer.ts';
 import { putOperation, setHome } from '../../../../manager/homes/changes.ts';
 import { volumeRow } from '../../../../manager/homes/users.ts';
-import { NodeState, Table, VolumeOperationState } from '../../../../proto/gen/objects.ts';
-import { NodeAvailability } from '../../../../proto/gen/specs.ts';
+import {
+  NodeState,
+  Table,
+  UpdateState,
+  VolumeOperationState,
+} from '../../../../proto/gen/objects.ts';
+import {
+  newPlacement,
+  newPlatform,
+  newResourceLimits,
+  NodeAvailability,
+} from '../../../../proto/gen/specs.ts';
 import { expectGolden } from '../../../lib/golden.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
@@ -95,7 +106,10 @@ test('an unchanged deploy claims no change, also after the store has dropped its
   for (let round = 0; round < 12; round += 1) {
     await resend('secrets');
     await resend('configs');
-    await update(rig, 'web');
+    await update(rig, 'web', (spec) => ({
+      ...spec,
+      labels: new Map([...spec.labels].toReversed()),
+    }));
   }
   expect(await added()).toEqual([]);
 
@@ -108,6 +122,66 @@ test('an unchanged deploy claims no change, also after the store has dropped its
       "task shop_migrate.n2 completed",
       "job shop_migrate completed",
       "secret shop_key-7a890a233efa508c was updated: labels +team",
+    ]
+  `);
+});
+
+test.each([
+  [
+    'a limit that rounds to the same text',
+    { limits: newResourceLimits({ memoryBytes: 2 ** 30 + 1 }) },
+  ],
+  ['the platforms', { placement: newPlacement({ platforms: [newPlatform({ os: 'linux' })] }) }],
+])('an update that changes only %s is shown', async (_, change) => {
+  const rig = new ReleasesRig();
+  await rig.deploy(shop(), files);
+  const withTask = (fields) => (spec) => ({ ...spec, task: { ...spec.task, ...fields } });
+  await update(rig, 'web', withTask({ limits: newResourceLimits({ memoryBytes: 2 ** 30 }) }));
+  const { revision } = rig.view;
+  await update(rig, 'web', withTask(change));
+  expect((await entriesOf(rig)).find((one) => one.Revision > revision)).toMatchObject({
+    Actor: 'user:root',
+    Message: 'service shop_web was updated',
+  });
+});
+
+test('an unchanged update that resumes a paused one is shown', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy(shop(), files);
+  await update(rig, 'web', (spec) => ({
+    ...spec,
+    task: { ...spec.task, container: { ...spec.task.container, image: 'web:crash' } },
+  }));
+  expect(rig.named('web').lifecycle.updateState).toBe(UpdateState.paused);
+  const { revision } = rig.view;
+  await update(rig, 'web');
+  expect((await entriesOf(rig)).find((one) => one.Revision > revision)).toMatchObject({
+    Actor: 'user:root',
+    Message: 'service shop_web was updated (to resume its paused update)',
+  });
+});
+
+test('each update that runs a job again stays shown after the store has dropped its spec', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy(shop(), files);
+  const { revision } = rig.view;
+  for (let round = 0; round < 15; round += 1) await update(rig, 'migrate');
+  const added = (await entriesOf(rig)).filter((one) => one.Revision > revision);
+  expect(added.filter(({ Actor }) => Actor === 'user:root')).toHaveLength(15);
+});
+
+test('charts mark each release, rollback and restart', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ web: { image: 'web:1' } });
+  await rig.deploy({ web: { image: 'web:crash' } });
+  await update(rig, 'web', (spec) => ({ ...spec, task: { ...spec.task, forceUpdate: 1 } }));
+  const { Entries } = await rig.api.timeline(context, { service: 'shop_web' });
+  expect(marksOf(Entries).map(({ Kind, Message }) => `${Kind}: ${Message}`)).toMatchInlineSnapshot(`
+    [
+      "release: service shop_web was created by release 1 with image web:1 and 1 replica",
+      "release: service shop_web was updated by release 2: image web:1 → web:crash",
+      "release: service shop_web was rolled back because release 2 failed: image web:crash → web:1",
+      "release: service shop_web was restarted",
     ]
   `);
 });
