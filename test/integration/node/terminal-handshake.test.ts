@@ -36,6 +36,17 @@ test.each([
   expect([socket.protocol, JSON.parse(message)]).toEqual(['shoal.terminal.v1', { Ended }]);
 });
 
+test('the engine gets no token from a handshake whose Connection header a proxy has replaced', async () => {
+  const requests = daemon.recordEngineRequests();
+  const finishRequest = (request) => request.setHeader('Connection', 'close').end();
+  const socket = dial(await newToken('admin', 'bob'), { finishRequest });
+  await expect(once(socket, 'open')).rejects.toThrow('Unexpected server response');
+  const passed = requests.filter(({ url }) => url.endsWith('/terminal'));
+  expect(passed.map(({ headers }) => headers['sec-websocket-protocol'])).toEqual([
+    'shoal.terminal.v1',
+  ]);
+});
+
 test('a page of another site is refused', async () => {
   const socket = dial(await newToken('admin', 'ada'), { origin: 'https://other.test' });
   await expect(once(socket, 'open')).rejects.toThrow('403');
