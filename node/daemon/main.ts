@@ -1,4 +1,5 @@
 import { ActivationGuard } from '../../common/platform/engine/activation-guard.ts';
+import type { StreamHandler } from '../../common/ports/streams.ts';
 import { taskPortHandler } from '../httpapi/adapter/task-port-handler.ts';
 import { writeFileSync } from 'node:fs';
 import { networkInterfaces } from 'node:os';
@@ -22,7 +23,10 @@ import { ProxyProcess } from '../../worker/proxy/process/spawn.ts';
 import { DataRoot } from '../dataroot/data-root.ts';
 import { EngineSocket } from '../httpapi/adapter/engine-http.ts';
 import { ApiServer } from '../httpapi/adapter/server.ts';
-import { taskContainerHandler } from '../httpapi/adapter/task-container-handler.ts';
+import {
+  taskContainerHandler,
+  type TaskContainerHandlerParts,
+} from '../httpapi/adapter/task-container-handler.ts';
 import { createApi } from '../httpapi/api.ts';
 import { MetricsListener } from '../metrics/server.ts';
 import { PrometheusMetrics } from '../metrics/prometheus.ts';
@@ -88,7 +92,10 @@ function printHelp(): number {
 }
 
 const version = packageVersion();
-const taskHandlers = [taskContainerHandler, taskPortHandler];
+
+function taskHandlers(parts: TaskContainerHandlerParts, { ended }: StopSignals): StreamHandler[] {
+  return [taskContainerHandler(parts), taskPortHandler({ ...parts, ended })];
+}
 
 function newProxyClient(
   directory: string,
@@ -166,7 +173,7 @@ async function serve(
     routeCertificates: proxy,
     nets: new GrpcNets(counted),
     callHandlers: doctor.handlers,
-    streamHandlers: taskHandlers.map((of) => of({ engine: engineSocket, clock, node: () => node })),
+    streamHandlers: taskHandlers({ engine: engineSocket, clock, node: () => node }, stop),
     entropy,
     metrics: counted,
     failed: stop.fail.bind(stop),

@@ -7,6 +7,7 @@ import type { Log } from '../../common/ports/log.ts';
 export class StopSignals implements Disposable {
   readonly #log: Log;
   readonly #stop = Promise.withResolvers<void>();
+  readonly #ended = new AbortController();
   #isAsked = false;
   readonly #onSignal = (signal: NodeJS.Signals): void => {
     if (this.#isAsked) {
@@ -35,6 +36,11 @@ export class StopSignals implements Disposable {
     return this.#stop.promise;
   }
 
+  /** Aborts once the daemon has stopped. Whatever is still open then keeps the process alive. */
+  get ended(): AbortSignal {
+    return this.#ended.signal;
+  }
+
   /** Stops the daemon because of a fatal error. */
   fail(error: unknown): void {
     this.#isAsked = true;
@@ -42,6 +48,7 @@ export class StopSignals implements Disposable {
   }
 
   [Symbol.dispose](): void {
+    this.#ended.abort();
     process.off('SIGTERM', this.#onSignal);
     process.off('SIGINT', this.#onSignal);
     process.off('SIGHUP', this.#onHangUp);

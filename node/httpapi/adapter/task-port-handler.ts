@@ -28,11 +28,15 @@ const maxNodeForwardedConnections = 112;
 const connectMs = 3000;
 /** How long a container may take to read the last bytes of a stream that is closed. */
 const lingerMs = 5000;
+/** The same time for a container that has ended its output. Its client has seen a clean end, and would not learn of a cut. */
+const halfClosedLingerMs = 600_000;
 
 export interface TaskPortHandlerParts {
   readonly engine: EngineHttp;
   readonly clock: Clock;
   readonly node: () => Pick<NodeControl, 'facts'>;
+  /** Aborts when the daemon has stopped, and closes the connections that linger. */
+  readonly ended: AbortSignal;
 }
 
 /** Connects a manager's stream to a TCP port of one of this node's tasks. */
@@ -74,8 +78,28 @@ async function serve(
     throw new ShoalError('conflict', 'the container has restarted');
   await stream.write(Uint8Array.of(0));
   if (isCheck) return socket.end();
-  signal.addEventListener('abort', () => setTimeout(() => socket.close(), lingerMs).unref());
-  await joinStreams(stream, socket);
+  await relay(parts, stream, socket);
+}
+
+async function relay(
+  { clock, ended }: TaskPortHandlerParts,
+  stream: ByteStream,
+  socket: ByteStream,
+): Promise<void> {
+  let hasOutputEnded = false;
+  const read = async (): Promise<Uint8Array | undefined> => {
+    const bytes = await socket.read();
+    hasOutputEnded = bytes === undefined;
+    return bytes;
+  };
+  stream.signal.addEventListener('abort', () => {
+    clock.sleep(hasOutputEnded ? halfClosedLingerMs : lingerMs, socket.signal).then(
+      () => socket.close(),
+      () => undefined,
+    );
+  });
+  ended.addEventListener('abort', () => socket.close(), { signal: socket.signal });
+  await joinStreams(stream, { ...socket, read });
 }
 
 async function inspect(

@@ -22,9 +22,12 @@ import { memoryConnection } from '../../../common/run/streams/memory-connection.
 import { ApiServer } from '../../../node/httpapi/adapter/server.ts';
 import { taskPortHandler } from '../../../node/httpapi/adapter/task-port-handler.ts';
 import { createApi } from '../../../node/httpapi/api.ts';
+import { encodePortRequest, newPortRequest } from '../../../proto/gen/containers.ts';
 import { KeptLog } from '../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../lib/fakes/virtual-clock.ts';
 
 const clock = new NodeClock();
+const nodeClock = new VirtualClock();
 const never = new AbortController().signal;
 let stack: AsyncDisposableStack;
 let world;
@@ -43,11 +46,13 @@ const engine = {
     return Promise.resolve({ status: 200, body: Buffer.from(JSON.stringify(container)) });
   },
 };
-const handler = taskPortHandler({
-  engine,
-  clock,
-  node: () => ({ facts: () => ({ nodeId: 'n2' }) }),
-});
+const newHandler = (ended: AbortSignal) =>
+  taskPortHandler({
+    engine,
+    clock: nodeClock,
+    node: () => ({ facts: () => ({ nodeId: 'n2' }) }),
+    ended,
+  });
 const cluster = {
   containers: {
     firstRunning: () => {
@@ -66,7 +71,7 @@ const cluster = {
     if (world.isNodeOld) return Promise.reject(new ShoalError('notImplemented', 'unknown stream'));
     const [near, far] = memoryConnection(never);
     const served = new FramedStream(far, clock, never);
-    void handler
+    void world.handler
       .serve(served, request)
       .then(() => served.end(), served.close.bind(served))
       .finally(() => served.close());
@@ -77,6 +82,8 @@ const cluster = {
 beforeEach(async () => {
   stack = new AsyncDisposableStack();
   world = { taskId: 't1', runsForInspects: Infinity, timeline: [], role: 'admin', err: '' };
+  world.daemon = new AbortController();
+  world.handler = newHandler(world.daemon.signal);
   const folder = await mkdtemp(`${tmpdir()}/shoal-forward-`);
   stack.defer(() => rm(folder, { recursive: true }));
   const log = new KeptLog();
@@ -155,6 +162,40 @@ test('a task that has ended its output still gets input', async () => {
   await once(socket.resume(), 'end');
   socket.end('late');
   await expect.poll(() => received).toBe('late');
+});
+
+/** Fills the way to a task that does not read, and closes the stream as a manager does. */
+async function abandonedUpload({ hasTaskEnded, isDaemonStopped = false }) {
+  const accepted = Promise.withResolvers<net.Socket>();
+  const port = await task((socket) => accepted.resolve(hasTaskEnded ? socket.end() : socket));
+  const fields = { taskId: 't1', containerId: 'a'.repeat(64), port };
+  const request = encodePortRequest(newPortRequest(fields));
+  const stream = await cluster.openStream({ request }, never);
+  await stream.read();
+  if (hasTaskEnded) await stream.read();
+  const piece = Buffer.alloc(65_536);
+  let sentBytes = 0;
+  while (await Promise.race([stream.write(piece).then(() => true), sleep(200, false)]))
+    sentBytes += piece.length;
+  if (hasTaskEnded) stream.end();
+  stream.close();
+  await sleep(50);
+  if (isDaemonStopped) world.daemon.abort();
+  await nodeClock.advance(60_000);
+  return { sentBytes, received: await buffer(await accepted.promise).catch(() => '') };
+}
+
+test('a slow task that has ended its output gets the last bytes of a finished upload', async () => {
+  const { sentBytes, received } = await abandonedUpload({ hasTaskEnded: true });
+  expect(received.length).toBe(sentBytes);
+});
+
+test.for([
+  ['an aborted upload', { hasTaskEnded: false }],
+  ['a daemon that stops', { hasTaskEnded: true, isDaemonStopped: true }],
+] as const)('%s does not wait for a task that does not read', async ([, options]) => {
+  const { sentBytes, received } = await abandonedUpload(options);
+  expect(received.length).toBeLessThan(sentBytes);
 });
 
 test('a client that does not read stops its sender, and delays no other client', async () => {
