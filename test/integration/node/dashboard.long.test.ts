@@ -343,7 +343,9 @@ test.each(['read-only', 'monitor'])(
     ]) {
       await follow(page, ...links);
       await card('Details').waitFor();
-      expect(await page.getByRole('main').getByRole('button').allTextContents()).toEqual([]);
+      await page.getByRole('group', { name: 'Time range' }).waitFor();
+      const ranges = ['15 min', '1 h', '6 h', '24 h'];
+      expect(await page.getByRole('main').getByRole('button').allTextContents()).toEqual(ranges);
       expect(await card('Logs').count()).toBe(role === 'read-only' && links[1] === 'web' ? 1 : 0);
     }
     await follow(page, 'Stacks', 'blog');
