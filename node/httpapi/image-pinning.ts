@@ -1,12 +1,13 @@
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { splitImageReference } from '../../common/pure/image-reference.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { newPlacement, type Platform, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { JsonFields } from '../../proto/http/json-fields.ts';
 import type { Call } from './call.ts';
 import { decodeJson } from './engine-calls.ts';
 import { booleanParameter } from './query.ts';
 import type { RegistryLookups } from './registry-lookups.ts';
+import { platformsOf } from './release-images.ts';
 
 /**
  * From this minor API version on, clients resolve the image digest themselves, unless the user
@@ -17,6 +18,11 @@ const clientPinsSinceMinor = 30;
 export interface PinnedSpec {
   readonly spec: ServiceSpec;
   readonly warnings: readonly string[];
+}
+
+/** True if the client asks the server to do the lookup that the Docker CLI does for `--image`. */
+export function resolvesImage({ request }: Call): boolean {
+  return booleanParameter(request.query, 'resolveImage');
 }
 
 /** Pins a service's image to a digest, for old clients that leave this to the server, and for those that ask with `resolveImage`. */
@@ -35,16 +41,24 @@ export class ImagePinning {
    */
   async pin(call: Call, spec: ServiceSpec): Promise<PinnedSpec> {
     const container = spec.task?.container;
-    const isWanted =
-      call.minor < clientPinsSinceMinor || booleanParameter(call.request.query, 'resolveImage');
+    const isWanted = call.minor < clientPinsSinceMinor || resolvesImage(call);
     if (!isWanted || spec.task === undefined || container === undefined)
       return { spec, warnings: [] };
     // An image with a digest needs no lookup, and admission refuses a malformed one.
     if (!/^[\w.:/[\]-]+$/.test(container.image)) return { spec, warnings: [] };
     try {
-      const image = await this.#pinned(call, container.image, container.registryAuth);
+      const { image, platforms } = await this.#pinned(
+        call,
+        container.image,
+        container.registryAuth,
+      );
+      // The spec's platforms are those of the old image.
+      const placement =
+        resolvesImage(call) && platforms.length > 0
+          ? newPlacement({ ...spec.task.placement, platforms })
+          : spec.task.placement;
       return {
-        spec: { ...spec, task: { ...spec.task, container: { ...container, image } } },
+        spec: { ...spec, task: { ...spec.task, placement, container: { ...container, image } } },
         warnings: [],
       };
     } catch (error) {
@@ -55,7 +69,11 @@ export class ImagePinning {
     }
   }
 
-  async #pinned(call: Call, image: string, registryAuth: string): Promise<string> {
+  async #pinned(
+    call: Call,
+    image: string,
+    registryAuth: string,
+  ): Promise<{ readonly image: string; readonly platforms: readonly Platform[] }> {
     const { name, tag } = splitImageReference(image);
     const headers = registryAuth === '' ? [] : [['x-registry-auth', registryAuth] as const];
     const request = {
@@ -69,7 +87,7 @@ export class ImagePinning {
     const answer = await this.#registries.ask(lookup, image);
     const body = new JsonFields(decodeJson(answer));
     const digest = answer.status === 200 ? (body.child('Descriptor')?.text('digest') ?? '') : '';
-    if (digest !== '') return `${name}:${tag}@${digest}`;
+    if (digest !== '') return { image: `${name}:${tag}@${digest}`, platforms: platformsOf(body) };
     throw new ShoalError('engineRefused', body.text('message'));
   }
 }

@@ -46,7 +46,7 @@ function unpinned(image: string, why: string): ImageAnswer {
 }
 
 /** Attestations have the platform `unknown`. A 32-bit ARM node reports a variant such as `armv7l`, so that architecture is left out. */
-function platformsOf(body: JsonFields): Platform[] {
+export function platformsOf(body: JsonFields): Platform[] {
   return body
     .children('Platforms')
     .map((one) => newPlatform({ os: one.text('os'), architecture: one.text('architecture') }))

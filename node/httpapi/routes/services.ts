@@ -1,4 +1,5 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { registryOf } from '../../../common/pure/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import type { ClusterApi, ServiceView } from '../../../common/ports/cluster-api.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -16,7 +17,7 @@ import { authorizeRemoval, authorizeSpec, authorizeUpdate } from '../access/oper
 import { readJsonBody } from '../body.ts';
 import type { Call, Route, RouteHandler } from '../call.ts';
 import type { Response } from '../http.ts';
-import type { ImagePinning } from '../image-pinning.ts';
+import { type ImagePinning, resolvesImage } from '../image-pinning.ts';
 import type { ListReplies } from '../list-reply.ts';
 import { logReply } from '../log-stream.ts';
 import type { ApiParts } from '../parts.ts';
@@ -145,7 +146,10 @@ async function updateService(
   const from = authSourceParameter(request.query.get('registryAuthFrom') ?? '');
   // One read serves the login, the check and the update, because a name can pass to another service.
   const service = await api.getService(context, params['id'] ?? '');
-  const given = withAuth(spec, request.headers.get(authHeader) || storedAuth(service, from));
+  const given = withAuth(
+    spec,
+    request.headers.get(authHeader) || keptAuth(call, loginHolder(service, from), spec),
+  );
   const next = await authorizeUpdate(api, call, { service, version, spec: given, rollback });
   // A lookup for a rollback would send the stored login to the registry of an image that nothing has checked.
   const pinned = rollback ? { spec: next, warnings: [] } : await images.pin(call, next);
@@ -184,13 +188,24 @@ function authSourceParameter(value: string): string {
   throw new ShoalError('invalidArgument', 'unsupported registryAuthFrom value');
 }
 
-/** Returns the registry credentials of the spec that `registryAuthFrom` names. */
-function storedAuth(service: ServiceView, from: string): string {
-  if (from !== 'previous-spec') return authOf(service.spec);
+/** Returns the spec that `registryAuthFrom` names. */
+function loginHolder(service: ServiceView, from: string): ServiceSpec {
+  if (from !== 'previous-spec') return service.spec;
   if (service.previousSpec === undefined) {
     throw new ShoalError('internal', 'service does not have a previous spec');
   }
-  return authOf(service.previousSpec);
+  return service.previousSpec;
+}
+
+/** The stored login, which follows the image to any registry as in swarm mode, but not with `resolveImage`. */
+function keptAuth(call: Call, holder: ServiceSpec, next: ServiceSpec): string {
+  return resolvesImage(call) && registryOfSpec(holder) !== registryOfSpec(next)
+    ? ''
+    : authOf(holder);
+}
+
+function registryOfSpec(spec: ServiceSpec): string {
+  return registryOf(spec.task?.container?.image ?? '');
 }
 
 function authOf(spec: ServiceSpec): string {
