@@ -39,6 +39,14 @@ async function createServices({ bed }: Cluster): Promise<void> {
   await vi.waitUntil(measuredPoints, patiently);
 }
 
+/** A phone shows some links only after a press on More. */
+async function openSection(page: Page, name: string): Promise<void> {
+  const more = page.getByRole('button', { name: 'More pages' });
+  if (!(await page.getByRole('navigation').getByRole('link', { name }).isVisible()))
+    await more.click();
+  await follow(page, name);
+}
+
 /**
  * An admin operates the service `diary`, with its volume, and the job `report` from Chromium. It
  * uses the remote API of n2, which `dashboardSteps` has opened.
@@ -57,13 +65,6 @@ export function operateSteps(cluster: Cluster): void {
     expect(browser.complaints).toEqual([]);
   }
 
-  async function openSection(name: string): Promise<void> {
-    const more = page.getByRole('button', { name: 'More pages' });
-    if (!(await page.getByRole('navigation').getByRole('link', { name }).isVisible()))
-      await more.click();
-    await follow(page, name);
-  }
-
   /** Opens a shell in the task of `diary`, runs a command, and waits for the text in its output. */
   async function runInShell(command: string, output: string): Promise<void> {
     await follow(page, 'Services', 'diary');
@@ -76,10 +77,9 @@ export function operateSteps(cluster: Cluster): void {
   }
 
   beforeAll(async () => {
-    const { bed } = cluster;
     await createServices(cluster);
-    browser = await Chromium.start(bed.outside);
-    page = await browser.open(`https://${bed.host(2).address}:2376/`);
+    browser = await Chromium.start(cluster.bed.outside);
+    page = await browser.open(`https://${cluster.bed.host(2).address}:2376/`);
     await submitToken(page, await shoal('token create -q --role admin grace'));
   });
   afterAll(async () => {
@@ -104,7 +104,7 @@ export function operateSteps(cluster: Cluster): void {
 
     test('what a shell writes is still there after its volume has moved', async () => {
       await runInShell(`echo ${name} >/data/last; echo at-$(hostname)`, `at-${from}`);
-      await openSection('Volumes');
+      await openSection(page, 'Volumes');
       await follow(page, 'diary');
       await page.getByRole('button', { name: 'Move' }).click();
       await dialog().getByLabel('Destination').selectOption({ label: to });
@@ -118,7 +118,7 @@ export function operateSteps(cluster: Cluster): void {
     });
 
     test('a job runs and shows its log', async () => {
-      await openSection('Jobs');
+      await openSection(page, 'Jobs');
       await follow(page, 'report');
       const complete = page.getByRole('region', { name: 'Runs' }).getByText('Complete');
       await page.getByRole('button', { name: 'Run now' }).click();
