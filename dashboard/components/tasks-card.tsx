@@ -61,7 +61,7 @@ export function TasksCard({ cluster, tasks, of }: TasksCardProps): VNode {
       {rows.length === 0 ? (
         <Empty>{tasks.error ?? (tasks.data === undefined ? 'Loading…' : 'No tasks.')}</Empty>
       ) : (
-        <table>
+        <table class="tasks">
           <thead>
             <tr>
               <th>Task</th>
@@ -113,7 +113,7 @@ function TaskRow({ task, name, cluster, of, onShell }: TaskRowProps): VNode {
   const isLost = node?.State === 'down' && State === 'running';
   return (
     <tr>
-      <td>
+      <td class="name">
         {of === 'node' ? (
           <a href={hrefOf('services', task.ServiceID)}>{name}</a>
         ) : (
@@ -126,7 +126,7 @@ function TaskRow({ task, name, cluster, of, onShell }: TaskRowProps): VNode {
         <Badge health={isLost ? { tone: 'warn', label: 'Node down' } : taskHealth(State)} />
       </td>
       {of === 'service' && (
-        <td class="name">{node ? <a href={hrefOf('nodes', node.ID)}>{node.Hostname}</a> : '–'}</td>
+        <td>{node ? <a href={hrefOf('nodes', node.ID)}>{node.Hostname}</a> : '–'}</td>
       )}
       <td class="wide mono muted">{shortImage(task.Spec.ContainerSpec?.Image)}</td>
       <td class="wide muted">

@@ -41,7 +41,7 @@ const predicates: ReadonlyMap<string, Readonly<Record<Step, string>>> = new Map(
     'rolling update': {
       created: 'was created by the update',
       replaced: 'was replaced by the update',
-      stopped: 'had its outdated version stopped by the update',
+      stopped: 'was replaced by the update',
     },
     'task failed': { ...because('it failed'), stopped: 'was not restarted after it failed' },
     'task completed': { ...because('it exited'), stopped: '' },
@@ -156,5 +156,5 @@ function pluralOf(predicate: string): string {
     .replace(/^was /, 'were ')
     .replace(/^waits /, 'wait ')
     .replace(/ it (?=failed$|exited$)/, ' they ')
-    .replace(/(?<=(?:because|of|had) )its (?=node|volume|move|outdated)/, 'their ');
+    .replace(/(?<=(?:because|of) )its (?=node|volume|move)/, 'their ');
 }
