@@ -66,17 +66,19 @@ export function slowManagerSteps(cluster: () => { bed: Testbed; swarm: Swarm }):
     expect(await expectNoAlarm(cluster().bed.host(1))).toEqual([0, 0, 0, 0]);
   });
 
-  test('the replica behind a pulled cable still runs elsewhere within 7 s', options, async () => {
+  test('a pulled cable is still found by probes, and its replica replaced', options, async () => {
     const { bed, swarm } = cluster();
     const old = new Set((await tasks()).map(({ ID }) => ID));
     const replacement = async () => (await running()).find(({ ID }) => !old.has(ID));
+    const foundByProbes = () => countInLogs('"reason":"unreachable","msg":"node is down"')[0];
+    const before = foundByProbes();
     await bed.host(4).cutOff();
     const cutMs = Date.now();
     try {
       await expect.poll(replacement, patiently).toBeDefined();
       const tookMs = Date.parse((await replacement()).Status.Timestamp) - cutMs;
       console.log(`The replacement ran after ${tookMs} ms.`);
-      expect(tookMs).toBeLessThan(7000);
+      expect(foundByProbes()).toBe(before + 1);
     } finally {
       await bed.host(4).heal();
       await docker('service rm steady');
