@@ -186,7 +186,8 @@ export class Connections {
       : [rpcKeepAliveMs, rpcKeepAliveAnswerMs];
     let silentMs = 0;
     while (!connection.lost.signal.aborted && silentMs < idleMs + answerMs) {
-      const periodMs = silentMs === 0 ? idleMs : answerMs;
+      // A ping waits in the socket, so a peer that wakes at any time before the timeout answers it.
+      const periodMs = silentMs === 0 ? idleMs : rpcKeepAliveAnswerMs;
       await clock.sleep(periodMs, new AbortController().signal);
       silentMs = this.#answers(connection) ? 0 : silentMs + periodMs;
     }
