@@ -122,6 +122,8 @@ export class OwnAddress implements AddressTracker {
       }),
     ]);
     signal.throwIfAborted();
+    // The only manager is this node's own, which is still starting.
+    if (results.length === 0) return;
     const failures = results.flatMap((one) =>
       one.status === 'rejected' ? [one.reason as unknown] : [],
     );

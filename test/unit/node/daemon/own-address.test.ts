@@ -203,6 +203,12 @@ describe('the managers', () => {
     expect(log.lines.filter(({ level }) => level === 'warn')).toHaveLength(1);
   });
 
+  test('are not missed while the only one, on this node, is still starting', async () => {
+    await kept.change({ managers: kept.current.managers.slice(0, 1) });
+    await clock.advance(3 * addressHearMs);
+    expect(log.lines.filter(({ level }) => level === 'warn')).toEqual([]);
+  });
+
   test('cannot be told where the machine has no address: people are', async () => {
     own.handleSession(said('10.0.0.1'));
     addresses = [];
