@@ -202,9 +202,12 @@ test('a rotation outlives its leader, and nodes that missed two find the new roo
 test('a manager that was demoted while it expired returns as a worker; a removed node does not', async () => {
   await Promise.all([three.end('SIGKILL'), worker.end('SIGKILL')]);
   await settled([one, two]);
-  const { json } = await one.ask('GET', '/nodes/three');
-  const spec = { ...json.Spec, Role: 'worker' };
-  await one.ask('POST', `/nodes/three/update?version=${json.Version.Index}`, spec);
+  // The leader refuses while it has not heard from `two` very recently.
+  await one.until('it accepts the demotion', async () => {
+    const { json } = await one.ask('GET', '/nodes/three');
+    const path = `/nodes/three/update?version=${json.Version.Index}`;
+    return (await one.ask('POST', path, { ...json.Spec, Role: 'worker' })).status === 200;
+  });
   await one.until('it is a worker', async () => !(await one.nodes()).get('three')?.ManagerStatus);
   expect(await one.ask('DELETE', '/nodes/worker?force=1')).toMatchObject({ status: 200 });
   await restartAll(900 * daySeconds, [one, two]);
