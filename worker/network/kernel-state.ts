@@ -276,7 +276,9 @@ export class KernelState {
       links.filter(({ name }) => !keepsTunnel || name !== tunnelDevice),
     );
     await tools.script('ip', lines, signal);
-    count('link', lines.length + (await this.#hairpin(plan, links, signal)));
+    count('link', lines.length);
+    // This is no repair: the port of every new container starts without hairpin mode.
+    await this.#hairpin(plan, links, signal);
     count('sysctl', await this.#setSysctls(plan, signal));
     const isTableKept = table?.isIntact === true && table.owner === plan.nodeId;
     const actual = [
@@ -319,10 +321,8 @@ export class KernelState {
     changed(changes, plan);
   }
 
-  async #hairpin(plan: NodePlan, links: readonly Link[], signal: AbortSignal): Promise<number> {
-    const lines = hairpinLines(plan, links);
-    await this.#parts.tools.bestEffort(lines, signal);
-    return lines.length;
+  async #hairpin(plan: NodePlan, links: readonly Link[], signal: AbortSignal): Promise<void> {
+    await this.#parts.tools.bestEffort(hairpinLines(plan, links), signal);
   }
 
   async #setSysctls(plan: NodePlan, signal: AbortSignal): Promise<number> {
