@@ -112,7 +112,7 @@ test.for([
   const body = Buffer.from(JSON.stringify(options));
   await recordAccess(
     parts,
-    { request: {}, context: {} },
+    { request: {}, context: {}, caller: {} },
     { operation: 'execCreate', container: { name: 'web.1' }, body },
   );
   expect(log.lines).toMatchObject([{ fields: { access: `exec in web.1: ${program as string}` } }]);
