@@ -145,7 +145,6 @@ const byPattern: readonly (readonly [RegExp, string])[] = [
 /** Sentences for the texts of `accessReason`. A request is recorded before its outcome is known. */
 const byAccess: readonly (readonly [RegExp, string])[] = [
   [/^exec in (\S+): (.*)/s, 'asked to run {2} in task {1}'],
-  [/^close the terminal in (\S+)/, 'closed a terminal in task {1}'],
   [/^copy to ([^\s:]+):(.*)/s, 'asked to copy files to {2} in task {1}'],
   [/^copy from ([^\s:]+):(.*)/s, 'asked to copy {2} from task {1}'],
   [/^forward to (\S+): (.*)/s, 'opened a port forward to {2} of task {1}'],

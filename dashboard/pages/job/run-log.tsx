@@ -1,12 +1,12 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef } from 'preact/hooks';
 
 import type { JobRunInfo } from '../../../proto/http/jobs.ts';
 import { chunksOf, type Client } from '../../api/client.ts';
 import type { Task } from '../../api/docker-objects.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
 import { Card, Empty } from '../../components/card.tsx';
+import { LogBox, LogRow } from '../../components/log-box.tsx';
 import { taskName } from '../../components/tasks-card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
 import { capitalize, number } from '../../model/format.ts';
@@ -21,7 +21,6 @@ interface RunLogProps {
 
 const linesMax = 1000;
 const pollMs = 2000;
-const clock = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' });
 
 /** The log of one task of a run. It begins with the newest task, or for a failed run with the newest that has an error. */
 export function RunLogCard({ cluster, run, tasks }: RunLogProps): VNode {
@@ -63,33 +62,15 @@ function TaskLog({ task }: { readonly task: Task }): VNode {
     (client, signal) => readLog(client, task, signal),
     State === 'running' ? pollMs : undefined,
   );
-  const box = useRef<HTMLDivElement>(null);
-  const isAtEnd = useRef(true);
-  useLayoutEffect(() => {
-    if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
-  });
   return (
-    <div
-      ref={box}
-      class="logs"
-      role="log"
-      aria-label="Log lines"
-      aria-live="off"
-      tabIndex={0}
-      onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-        isAtEnd.current = scrollHeight - scrollTop - clientHeight < 24;
-      }}
-    >
+    <LogBox>
       {lines?.length === linesMax && <p>These are the last {number(linesMax)} lines.</p>}
-      {lines?.map(({ time, isError, text }, index) => (
-        <div key={index} class={isError ? 'stderr' : ''}>
-          <time title={time}>{time === '' ? '' : clock.format(Date.parse(time) || 0)}</time>
-          <bdi>{text}</bdi>
-        </div>
+      {lines?.map((line, index) => (
+        <LogRow key={index} line={line} />
       ))}
       {error !== undefined && <p>{capitalize(error)}</p>}
       {error === undefined && !lines?.length && <p>{lines ? 'No lines.' : 'Loading…'}</p>}
-    </div>
+    </LogBox>
   );
 }
 

@@ -1,11 +1,12 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
-import { useLayoutEffect, useRef, useState } from 'preact/hooks';
+import { useState } from 'preact/hooks';
 
 import type { Service, Task } from '../../api/docker-objects.ts';
 import { useLogs } from '../../api/use-logs.ts';
 import { Badge } from '../../components/badge.tsx';
 import { Card } from '../../components/card.tsx';
+import { LogBox, LogRow } from '../../components/log-box.tsx';
 import { matches, SearchBox } from '../../components/search-box.tsx';
 import { taskName } from '../../components/tasks-card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
@@ -18,19 +19,13 @@ interface LogsProps {
 }
 
 const pastLines = 300;
-const clock = new Intl.DateTimeFormat('en-GB', { timeStyle: 'medium' });
 
-/** Follows the service's logs. It scrolls along unless the user has scrolled up. */
+/** Follows the service's logs. */
 export function LogsCard({ cluster, service, replicas, tasks }: LogsProps): VNode {
   const [tail] = useState(Math.ceil(pastLines / Math.max(1, replicas)));
   const hasTty = service.Spec.TaskTemplate.ContainerSpec?.TTY === true;
   const { lines, problem } = useLogs(service.ID, hasTty, tail);
   const search = useSignal('');
-  const box = useRef<HTMLDivElement>(null);
-  const isAtEnd = useRef(true);
-  useLayoutEffect(() => {
-    if (isAtEnd.current) box.current?.scrollTo(0, box.current.scrollHeight);
-  });
   const names = new Map(tasks.map((task) => [task.ID, taskName(task, cluster)]));
   const nameOf = (taskId: string): string => names.get(taskId) ?? taskId.slice(0, 8);
   const shown = lines.filter(({ text, taskId }) => matches(search.value, text, nameOf(taskId)));
@@ -42,28 +37,14 @@ export function LogsCard({ cluster, service, replicas, tasks }: LogsProps): VNod
   );
   return (
     <Card title="Logs" aside={aside}>
-      <div
-        ref={box}
-        class="logs"
-        role="log"
-        aria-label="Log lines"
-        aria-live="off"
-        tabIndex={0}
-        onScroll={({ currentTarget: { scrollHeight, scrollTop, clientHeight } }) => {
-          isAtEnd.current = scrollHeight - scrollTop - clientHeight < 24;
-        }}
-      >
-        {shown.map(({ key, time, taskId, isError, text }) => (
-          <div key={key} class={isError ? 'stderr' : ''}>
-            <time title={time}>{time === '' ? '' : clock.format(Date.parse(time) || 0)}</time>
-            <b>{nameOf(taskId)}</b>
-            <bdi>{text}</bdi>
-          </div>
+      <LogBox>
+        {shown.map((line) => (
+          <LogRow key={line.key} line={line} task={nameOf(line.taskId)} />
         ))}
         {shown.length === 0 && (
           <p>{problem ?? (lines.length === 0 ? 'No lines yet.' : 'No line matches.')}</p>
         )}
-      </div>
+      </LogBox>
     </Card>
   );
 }
