@@ -5,6 +5,7 @@ import type { ConnectionServer } from '../common/ports/streams.ts';
 import { ShoalError } from '../common/pure/errors.ts';
 import { awaitSignal } from '../common/run/await-signal.ts';
 import { sleepAwake } from '../common/run/awake-sleep.ts';
+import { withDeadline } from '../common/run/deadline.ts';
 import { TaskGroup } from '../common/run/task-group.ts';
 import { Wakeup } from '../common/run/wakeup.ts';
 import { Table } from '../proto/gen/objects.ts';
@@ -18,7 +19,7 @@ import { EventPublisher } from './events/publisher.ts';
 import { ManagerMetrics } from './metrics/manager-metrics.ts';
 import type { ManagerParts } from './parts.ts';
 import type { SetRequest } from './proposer/port.ts';
-import type { GroupMessage } from './proposer/proposer.ts';
+import { leaderlessMs, type GroupMessage } from './proposer/proposer.ts';
 import { managersOf } from './rpc/peer-managers.ts';
 import type { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
@@ -126,6 +127,7 @@ export class Manager implements AsyncDisposable {
       this.#noteEvents();
       await this.#commitFirstSet(bootstrapSet(bootstrap), signal);
     } else if (recoversAs !== undefined) {
+      await this.#awaitOwnElection(signal);
       await this.#components.proposer.barrier(signal);
       await this.#commitFirstSet(
         recoverySet(this.view, { ...this.#parts, recoversAs }, this.#components.newSetId()),
@@ -169,17 +171,12 @@ export class Manager implements AsyncDisposable {
    */
   async handOver(signal: AbortSignal): Promise<void> {
     if (this.#leadership?.self !== true || !this.#components.membership.hasOthers) return;
-    const { promise, resolve } = Promise.withResolvers<void>();
-    const end = this.#components.proposer.onLeadership(({ self, leader }) => {
-      if (!self && leader !== undefined) resolve();
-    });
+    const led = this.#awaitLeadership(({ self, leader }) => !self && leader !== undefined, signal);
     this.#parts.consensus.post({ kind: 'transfer', to: 0 });
     try {
-      await awaitSignal(promise, signal);
+      await led;
     } catch {
       this.#parts.log.at('warn', 'leadership transfer timed out');
-    } finally {
-      end();
     }
   }
 
@@ -203,6 +200,25 @@ export class Manager implements AsyncDisposable {
     this.#components.membership.hear(message);
     if (message.kind !== 'members') return;
     if (message.confState.voters.includes(this.#parts.raftId)) this.#votes.resolve();
+  }
+
+  async #awaitLeadership(
+    isWanted: (now: Leadership) => boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { promise, resolve } = Promise.withResolvers<void>();
+    const end = this.#components.proposer.onLeadership((now) => {
+      if (isWanted(now)) resolve();
+    });
+    await awaitSignal(promise, signal).finally(end);
+  }
+
+  /** The proposer counts the log's replay as time without a leader, so after a long one it would refuse at once. */
+  async #awaitOwnElection(signal: AbortSignal): Promise<void> {
+    const error = (): Error =>
+      new ShoalError('lostQuorum', 'this manager did not become the leader');
+    const deadline = { clock: this.#parts.clock, durationMs: leaderlessMs, signal, error };
+    await withDeadline(deadline, (inner) => this.#awaitLeadership(({ self }) => self, inner));
   }
 
   /** Commits the first change set of a new or recovered cluster. */

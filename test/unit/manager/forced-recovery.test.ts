@@ -5,6 +5,7 @@ import type { RequestContext } from '../../../common/ports/cluster-api.ts';
 import { spec } from '../../lib/manager/control-rig.ts';
 import { ManagerGroup } from '../../lib/manager/manager-group.ts';
 import { peerFormerMs } from '../../../manager/consensus/transport/transport.ts';
+import { leaderlessMs } from '../../../manager/proposer/proposer.ts';
 
 /**
  * Creates a service through one manager, and returns whether it was acknowledged within `limitMs`.
@@ -44,6 +45,18 @@ async function recovered(): Promise<ManagerGroup> {
   await group.restart(3, { recovers: true });
   return group;
 }
+
+test('a recovery succeeds although the log takes long to read', async () => {
+  const group = await ManagerGroup.of(3);
+  await group.untilLeader();
+  for (const number of group.living) await group.kill(number);
+  const { disk } = group.members[0];
+  disk.hang();
+  void group.clock.sleep(2 * leaderlessMs, new AbortController().signal).then(() => disk.resume());
+  await group.restart(1, { recovers: true });
+  expect(await creates(group, 1, 'after')).toBe(true);
+  expect(group.failures).toEqual([]);
+});
 
 describe('managers of before a forced recovery', () => {
   test('come back as a majority, and serve no more once they hear of it', async () => {
