@@ -77,28 +77,32 @@ describe('a node joins', () => {
     expect(json).toMatchObject([{ Spec: { Name: 'web' } }]);
   });
 
-  test('and learns of managers that come later, so that it outlives the one that took it in', async () => {
-    const founder = await founded();
-    const worker = await another('two');
-    const { Worker, Manager } = await founder.tokens();
-    expect(await worker.join([founder.address], Worker)).toMatchObject({ status: 200 });
-    // Use three managers, so that two still form a quorum. Managers without a quorum accept no
-    // sessions.
-    for (const name of ['three', 'four']) {
-      const manager = await another(name);
-      expect(await manager.join([founder.address], Manager)).toMatchObject({ status: 200 });
-    }
-    await worker.until('it knows all', async () => {
-      const known = (await worker.swarm()).RemoteManagers ?? [];
-      return known.length === 3;
-    });
-    await founder.end('SIGTERM');
-    await worker.end('SIGKILL');
-    await worker.start();
-    await worker.until('a session with another', async () => {
-      return (await worker.swarm()).LocalNodeState === 'active';
-    });
-  });
+  test(
+    'and learns of managers that come later, so that it outlives the one that took it in',
+    { tags: ['long'] },
+    async () => {
+      const founder = await founded();
+      const worker = await another('two');
+      const { Worker, Manager } = await founder.tokens();
+      expect(await worker.join([founder.address], Worker)).toMatchObject({ status: 200 });
+      // Use three managers, so that two still form a quorum. Managers without a quorum accept no
+      // sessions.
+      for (const name of ['three', 'four']) {
+        const manager = await another(name);
+        expect(await manager.join([founder.address], Manager)).toMatchObject({ status: 200 });
+      }
+      await worker.until('it knows all', async () => {
+        const known = (await worker.swarm()).RemoteManagers ?? [];
+        return known.length === 3;
+      });
+      await founder.end('SIGTERM');
+      await worker.end('SIGKILL');
+      await worker.start();
+      await worker.until('a session with another', async () => {
+        return (await worker.swarm()).LocalNodeState === 'active';
+      });
+    },
+  );
 
   test('and is the same node after it was killed', async () => {
     const founder = await founded();
