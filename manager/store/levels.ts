@@ -32,6 +32,12 @@ const levels: readonly Level[] = [
     story:
       "Volumes with their homes, operations and backups; a service's volume settings; stacks and their releases; notifiers; the monitor role.",
   },
+  {
+    level: 4,
+    release: '0.4.0',
+    story:
+      "Restarts in place; the host names and image volumes of a stack's slots; vanished data; volume imports; the origin of a stack.",
+  },
 ];
 
 /** The level that introduced each feature. Code gates a feature by its name here, never by a number. */
@@ -87,6 +93,17 @@ export const featureLevel = {
   /** Every node resolves the host names of tasks. */
   hostNames: 3,
   volumes: 3,
+  /** The agent restarts the container of a release's task, which keeps its files. */
+  restartsInPlace: 4,
+  /** A slot of a release's service keeps its host name and the volumes that its image declares. */
+  slotIdentities: 4,
+  /** Extra replicas stay off the data of an exclusive service. */
+  singleWriters: 4,
+  /** A task waits when the data of its volume has vanished. */
+  vanishedData: 4,
+  /** A stack records the repository and commit that it was deployed from. */
+  stackOrigins: 4,
+  volumeImports: 4,
 } as const;
 
 export type Feature = keyof typeof featureLevel;
