@@ -339,6 +339,8 @@ export interface ContainerDetails {
   readonly LogConfig?: HostConfigBody['LogConfig'];
   /** The paths that the image declares as volumes; absent if there are none. */
   readonly Volumes?: readonly string[];
+  /** The names of the mounted volumes by path; absent without `Volumes`. */
+  readonly VolumeNames?: StringMap;
   /** The host port bindings, keyed by container port, such as `80/tcp`. */
   readonly Ports: Readonly<Record<string, readonly PortBinding[]>>;
   /** The container's endpoints, by network name. */
@@ -400,6 +402,8 @@ export interface ImageDetails {
    * that.
    */
   readonly PulledFrom?: readonly string[];
+  /** The paths that the image declares as volumes; absent if there are none. */
+  readonly Volumes?: readonly string[];
 }
 
 /** A human-readable progress line of an image pull. */

@@ -53,7 +53,7 @@ export interface DeviceVolume {
 
 /** The volumes of a node's engine and the files behind them. Methods throw `ShoalError`s with a message for users. */
 export interface VolumeHost {
-  /** The engine's volumes except anonymous ones, and the host paths that have a record. */
+  /** The engine's named volumes, and the anonymous volumes and host paths that have a record. */
   list(signal: AbortSignal): Promise<readonly HostVolume[]>;
   /** The volumes that have a `device` option or another driver, which `list` leaves out. */
   deviceVolumes(signal: AbortSignal): Promise<readonly DeviceVolume[]>;

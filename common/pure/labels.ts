@@ -155,6 +155,16 @@ const groups = {
       paths: { name: 'shoal.volumes.paths', values: 'bind-mounted paths, separated by commas' },
     },
   },
+  imageVolumes: {
+    page: 'deploy.md#what-a-container-keeps',
+    feature: 'slotIdentities',
+    labels: {
+      disposable: {
+        name: 'shoal.volumes.disposable',
+        values: 'paths that the image declares as volumes, separated by commas',
+      },
+    },
+  },
   backups: {
     page: 'volume-backups.md',
     feature: 'volumes',
@@ -309,6 +319,7 @@ export const VolumeLabel: Names<'volumes'> = namesOf('volumes');
 export const BackupLabel: Names<'backups'> = namesOf('backups');
 export const HostOptionLabel: Names<'hostOptions'> = namesOf('hostOptions');
 export const ComposeLabel: Names<'compose'> = namesOf('compose');
+export const disposableLabel: string = groups.imageVolumes.labels.disposable.name;
 export const filesLabel: string = groups.files.labels.files.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
 export const rebootLabel: string = groups.node.labels.reboot.name;

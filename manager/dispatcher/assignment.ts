@@ -16,6 +16,7 @@ import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { withLogin } from './task-login.ts';
 import { volumesToSeed } from '../homes/file-trees.ts';
+import { withIdentity } from './slot-identity.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -28,7 +29,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
   const isDeployed =
     view.row(Table.stacks, spec.labels.get(stackNamespaceLabel) ?? '') !== undefined;
   const rotation = view.cluster()?.spec.labels.get(rotateLogsLabel);
-  return newAssignment({
+  const assignment = newAssignment({
     taskId: task.id,
     serviceId,
     serviceName: spec.name,
@@ -52,6 +53,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     operatorVolumes: spec.operatorVolumes,
     volumesToSeed: volumesToSeed(view, task),
   });
+  return withIdentity(view, task, assignment);
 }
 
 function volumesOf(view: StoreView, task: TaskRow): AssignedVolume[] {

@@ -7,6 +7,7 @@ import type { StoreEvent } from '../store/events.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { concernsNode } from './assignment.ts';
 import type { StoreView } from '../store/view.ts';
+import { tasksWithNewIdentity } from './slot-identity.ts';
 import { registryNeededBy } from './task-login.ts';
 
 /**
@@ -63,6 +64,8 @@ export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
       const isNew = event.before?.home.generation !== event.after.home.generation;
       if (isNew) for (const task of tasksMounting(view(), event.key, nodeId)) feed.add(task.id);
     }
+    for (const task of tasksWithNewIdentity(view(), event))
+      if (task.nodeId === nodeId) feed.add(task.id);
     if (event.table !== Table.tasks) return undefined;
     const before = event.before;
     const after = event.after;

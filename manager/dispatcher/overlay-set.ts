@@ -14,6 +14,7 @@ import type { AttachmentRow } from '../store/tables/attachments.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { endpointSetOf, servesTraffic } from './endpoint-set.ts';
+import { defaultHostname } from './slot-identity.ts';
 
 /**
  * Length of the short container id that `docker ps` shows, which is also a DNS name of the
@@ -117,10 +118,10 @@ function hostNamesOf(view: StoreView, task: TaskRow): string[] {
   return [hostnameOf(view, task), shortId].filter((name) => name !== '');
 }
 
-/** The host name that the task's node gives the container; empty when the spec sets none. */
+/** The host name that the task's node gives the container; empty when the engine chooses it. */
 function hostnameOf(view: StoreView, task: TaskRow): string {
   const { name: serviceName, labels: serviceLabels, task: spec } = task.revision.spec;
-  const text = spec?.container?.hostname ?? '';
+  const text = spec?.container?.hostname || defaultHostname(view, task);
   if (!text.includes('{{')) return text;
   const { id: taskId, serviceId, nodeId } = task;
   const { hostname = '', platform } = view.node(nodeId)?.status.description ?? {};

@@ -1,5 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import type { NodeId, SetId } from '../../common/pure/ids.ts';
+import { asId, type NodeId, type SetId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { encodeOp } from '../../proto/gen/changeset.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
@@ -8,6 +8,7 @@ import { encodeNodeDescription } from '../../proto/gen/objects.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { homeOf, readOf } from '../store/ops.ts';
 import { nodeStatusReason } from '../timeline/reasons.ts';
+import { identityChange } from './slot-identity.ts';
 import { nodeStatusOp, planReports } from './status-reports.ts';
 import type { SeenStatus } from './status-reports.ts';
 
@@ -85,6 +86,7 @@ export class StatusWriter {
     reports: readonly TaskReport[],
     signal: AbortSignal,
   ): Promise<readonly string[]> {
+    await this.#recordIdentities(nodeId, reports, signal);
     for (let attempt = 1; attempt <= attemptsMax; attempt += 1) {
       const { ops, unknown } = planReports(this.#parts.proposer.view, nodeId, reports);
       if (ops.length === 0) return unknown;
@@ -94,6 +96,21 @@ export class StatusWriter {
       // or finds nothing left.
     }
     throw new ShoalError('conflict', 'the reported tasks keep changing; retry the report');
+  }
+
+  /** @throws ShoalError `outOfSequence` after a concurrent change; the agent then repeats its report */
+  async #recordIdentities(
+    nodeId: NodeId,
+    reports: readonly TaskReport[],
+    signal: AbortSignal,
+  ): Promise<void> {
+    for (const { taskId, identity } of reports) {
+      const { view } = this.#parts.proposer;
+      const task = identity && view.task(asId<'task'>(taskId));
+      if (identity === undefined || task?.nodeId !== nodeId) continue;
+      const { reads = [], ops } = identityChange(view, task, identity) ?? {};
+      if (ops) await this.#submit({ nodeId, reason: 'status report', term: 0, reads }, ops, signal);
+    }
   }
 
   /** Submits one change set. A conflict is an error only if the change set has a read condition. */

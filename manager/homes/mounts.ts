@@ -1,12 +1,13 @@
 import { isShoalError } from '../../common/pure/errors.ts';
 import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
-import { Table } from '../../proto/gen/objects.ts';
+import { type ImageVolume, Table } from '../../proto/gen/objects.ts';
 import { MountType, VolumePolicy, type Mount, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { shownSlot } from '../specs/job.ts';
 import { isJobSpec } from '../store/job.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { cleanPath, homedPaths, labelledPolicy, policyOf } from './policy.ts';
+import { firstKeptSlot, hasImageVolumes, imageVolumesOfSlot, imageVolumesOfTask } from './slots.ts';
 
 /** A mount of a local volume, or of a host path that `shoal.volumes.paths` names. */
 export interface LocalMount {
@@ -58,8 +59,39 @@ function localMounts(scope: MountScope, paths: readonly string[]): readonly Loca
 /** Lists what a task mounts. The mounts come from the task's spec, and the policy from its service's current spec. */
 export function usesOfTask(view: StoreView, task: TaskRow): readonly VolumeUse[] {
   const { serviceId, spec } = task.revision;
-  if ((spec.task?.container?.mounts.length ?? 0) === 0) return none;
-  return withoutDevices(view, usesUnder(task, view.service(serviceId)?.current.spec ?? spec));
+  const ofImage = imageUses(imageVolumesOfTask(view, task), task.slot);
+  if ((spec.task?.container?.mounts.length ?? 0) === 0) return ofImage;
+  const own = usesUnder(task, view.service(serviceId)?.current.spec ?? spec);
+  return [...withoutDevices(view, own), ...ofImage];
+}
+
+/** Lists what a slot's next task mounts under a spec, its image's volumes included. */
+export function usesOfNextTask(view: StoreView, scope: MountScope): readonly VolumeUse[] {
+  const { spec, slot } = scope;
+  const ofImage = imageUses(imageVolumesOfSlot(view, spec, slot), slot);
+  return [...withoutDevices(view, usesOfSpec(scope, spec)), ...ofImage];
+}
+
+/** An image's volume belongs to one slot, whatever the service's policy. */
+function imageUses(volumes: readonly ImageVolume[], slot: number): readonly VolumeUse[] {
+  if (volumes.length === 0) return none;
+  const bond = slot === 0 ? 'per-node' : 'exclusive';
+  return volumes.map(({ name }) => ({ name, isReadOnly: false, isOfSlot: true, bond }));
+}
+
+/** False when no task of the service is bound to a home. */
+export function mayHaveHomes(view: StoreView, spec: ServiceSpec | undefined): boolean {
+  return spec !== undefined && (spec.volumes !== undefined || hasImageVolumes(view, spec));
+}
+
+/** True when a slot's old task must have ended before its new one starts. */
+export function stopsFirst(view: StoreView, spec: ServiceSpec): boolean {
+  return isExclusive(spec) || hasImageVolumes(view, spec);
+}
+
+/** The slot that a service runs with one replica. */
+export function mainSlotOf(view: StoreView, spec: ServiceSpec): number {
+  return firstSlotOf(spec) ?? (firstKeptSlot(view, spec) || spec.volumes?.firstSlot) ?? 1;
 }
 
 /** Lists what a task mounts under the policy of `current`. */
@@ -80,7 +112,7 @@ export function usesOfSlot({ id, current }: ServiceRow, slot: number): readonly 
 
 /** The uses that tie the task to a home, if the volume has one. */
 export function boundUses(view: StoreView, task: TaskRow): readonly VolumeUse[] {
-  if (view.service(task.serviceId)?.current.spec.volumes === undefined) return [];
+  if (!mayHaveHomes(view, view.service(task.serviceId)?.current.spec)) return [];
   return usesOfTask(view, task).filter(isBound);
 }
 

@@ -1,4 +1,5 @@
 import { asId } from '../../common/pure/ids.ts';
+import { isAnonymousName } from '../../common/pure/image-volumes.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { shownSlot } from '../specs/job.ts';
 import { mountsKey } from '../store/buckets.ts';
@@ -6,7 +7,8 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { isBound, usesOfSlot, usesOfTask, withoutDevices, type VolumeUse } from './mounts.ts';
+import { isBound, mainSlotOf, usesOfNextTask, usesOfTask, type VolumeUse } from './mounts.ts';
+import { hasImageVolumes, servicesWithImageVolumes } from './slots.ts';
 
 /** A slot of a service's current spec, with what it mounts. */
 export interface SlotUses {
@@ -19,9 +21,11 @@ export function volumeRow(view: StoreView, name: string): VolumeRow | undefined 
   return view.row(Table.volumes, name);
 }
 
-/** The services whose current spec has a volume or bind mount. */
+/** The services whose current spec has a volume or bind mount, or whose image declares a volume. */
 export function servicesWithMounts(view: StoreView): readonly ServiceRow[] {
-  return view.rowsBy(Table.services, mountsKey);
+  return [
+    ...new Set([...view.rowsBy(Table.services, mountsKey), ...servicesWithImageVolumes(view)]),
+  ];
 }
 
 /**
@@ -29,19 +33,15 @@ export function servicesWithMounts(view: StoreView): readonly ServiceRow[] {
  * contains the slot, it lists those of every other slot that has a live task too.
  */
 export function slotUsesOf(view: StoreView, service: ServiceRow): readonly SlotUses[] {
-  const { mode, volumes } = service.current.spec;
-  const slot = mode?.mode?.kind === 'replicatedJob' ? 0 : (volumes?.firstSlot ?? 1);
-  const first = { service, slot, uses: withoutDevices(view, usesOfSlot(service, slot)) };
-  if (!first.uses.some(({ isOfSlot }) => isOfSlot)) return [first];
+  const { spec } = service.current;
+  const usesOf = (slot: number): SlotUses => {
+    return { service, slot, uses: usesOfNextTask(view, { serviceId: service.id, spec, slot }) };
+  };
+  const first = usesOf(spec.mode?.mode?.kind === 'replicatedJob' ? 0 : mainSlotOf(view, spec));
+  if (!first.uses.some(({ isOfSlot }) => isOfSlot) && !hasImageVolumes(view, spec)) return [first];
   const slots = new Set(view.tasksOfService(service.id).filter(isLive).map(shownSlot));
   if (slots.size === 0) return [first];
-  return [...slots]
-    .toSorted((left, right) => left - right)
-    .map((number) => ({
-      service,
-      slot: number,
-      uses: withoutDevices(view, usesOfSlot(service, number)),
-    }));
+  return [...slots].toSorted((left, right) => left - right).map(usesOf);
 }
 
 /** The slots of all services that mount the volume, with any policy. */
@@ -81,6 +81,7 @@ export function volumeGroup(view: StoreView, volume: VolumeRow): readonly Volume
 
 /** A quick test that spares most services the expansion of their mounts. */
 export function mayMount({ current }: ServiceRow, name: string): boolean {
+  if (isAnonymousName(name) || name.startsWith(`${current.spec.name}.`)) return true;
   const mounts = current.spec.task?.container?.mounts ?? [];
   return mounts.some(
     ({ source }) => source === name || source.includes('{{') || name.startsWith('/'),

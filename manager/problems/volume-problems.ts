@@ -13,7 +13,7 @@ import {
   orMove,
   type VolumeHold,
 } from '../homes/holds.ts';
-import { firstSlotOf, isBound, needsHome, usesOfTask } from '../homes/mounts.ts';
+import { mayHaveHomes, firstSlotOf, isBound, needsHome, usesOfTask } from '../homes/mounts.ts';
 import { describeVolume, labelledPolicy, policyLabel, policyOf } from '../homes/policy.ts';
 import {
   servicesWithMounts,
@@ -58,7 +58,7 @@ function findingsOfVolume(view: StoreView, row: VolumeRow, nowMs: number): reado
 }
 
 function findingsOfService(view: StoreView, service: ServiceRow): readonly Finding[] {
-  if (service.current.spec.volumes === undefined) return [];
+  if (!mayHaveHomes(view, service.current.spec)) return [];
   const homeless = slotUsesOf(view, service)
     .flatMap(({ uses }) => uses)
     .filter((use) => needsHome(use) && volumeRow(view, use.name) === undefined);

@@ -1,5 +1,6 @@
 import { Table } from '../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../proto/gen/specs.ts';
+import { imageVolumesOfStack } from '../homes/slots.ts';
 import { compareText } from '../store/order.ts';
 import type { StoreView } from '../store/view.ts';
 import { servicesOfStack, stackOf } from './stack.ts';
@@ -15,6 +16,7 @@ export function volumesOfStack(
   added: readonly ServiceSpec[] = [],
 ): readonly string[] {
   const names = new Set(view.row(Table.stacks, stack)?.memory.volumes);
+  for (const name of imageVolumesOfStack(view, stack)) names.add(name);
   const specs = [...servicesOfStack(view, stack).map(({ current }) => current.spec), ...added];
   const mounts = specs.flatMap(({ task }) => task?.container?.mounts ?? []);
   const external = new Set<string>();

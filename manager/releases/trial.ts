@@ -3,7 +3,7 @@ import { asId } from '../../common/pure/ids.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { adoptionOf } from '../homes/adoption.ts';
 import { isReporting, nodeName } from '../homes/copies.ts';
-import { isBound, needsHome, usesOfSpec, withoutDevices } from '../homes/mounts.ts';
+import { isBound, needsHome, mainSlotOf, usesOfNextTask, usesOfSpec } from '../homes/mounts.ts';
 import { describeVolume, isHostPath } from '../homes/policy.ts';
 import { volumeRow } from '../homes/users.ts';
 import { Candidate } from '../scheduler/candidate.ts';
@@ -127,7 +127,7 @@ function memoryOf({ members }: Group): number {
 }
 
 function boundVolumes(view: StoreView, { id, spec }: TrialService, slot: number): string[] {
-  const uses = withoutDevices(view, usesOfSpec({ serviceId: id, spec, slot }, spec));
+  const uses = usesOfNextTask(view, { serviceId: id, spec, slot });
   return uses.filter(isBound).map(({ name }) => name);
 }
 
@@ -140,7 +140,7 @@ function groupsOf(view: StoreView, services: readonly TrialService[]): readonly 
   const hasHome = (name: string): boolean =>
     volumeRow(view, name) !== undefined || written.some((use) => use.name === name);
   for (const service of services) {
-    const own = boundVolumes(view, service, service.spec.volumes?.firstSlot ?? 1).filter(hasHome);
+    const own = boundVolumes(view, service, mainSlotOf(view, service.spec)).filter(hasHome);
     const joined = groups.filter(({ volumes }) => volumes.some((name) => own.includes(name)));
     const members = [...joined.flatMap((group) => group.members), service];
     const volumes = [...new Set([...joined.flatMap((group) => group.volumes), ...own])];
@@ -241,7 +241,7 @@ function place(
   const all = [...loads].map(([row, load]) => new Candidate({ ...score, row }, load, demand));
   const mode = spec.mode?.mode;
   const replicas = Math.min(replicasUnder(spec, view.service(asId(id))) ?? 1, replicasMax);
-  const first = boundVolumes(view, service, spec.volumes?.firstSlot ?? 1);
+  const first = boundVolumes(view, service, mainSlotOf(view, spec));
   const isAllTied = boundVolumes(view, service, Number.MAX_SAFE_INTEGER - 1).some((name) =>
     first.includes(name),
   );

@@ -1,11 +1,12 @@
 import { asId } from '../../common/pure/ids.ts';
+import { isAnonymousName } from '../../common/pure/image-volumes.ts';
 import type { Op } from '../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, VolumeOperationState } from '../../proto/gen/objects.ts';
 import { adoptionOf, newerCopy } from '../homes/adoption.ts';
 import { beginSeries } from '../homes/backups.ts';
 import { activeOperation, putHome, putOperation, readVolume, setHome } from '../homes/changes.ts';
 import { copyOn, homeNode, isReporting, nodeName } from '../homes/copies.ts';
-import { needsHome, usesOfTask } from '../homes/mounts.ts';
+import { mayHaveHomes, needsHome, usesOfTask } from '../homes/mounts.ts';
 import { isHostPath } from '../homes/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../homes/users.ts';
 import { readNode } from '../orchestrator/slot/drafts.ts';
@@ -45,7 +46,9 @@ export class VolumeDecider implements Decider {
     if (event.table === Table.nodes || event.table === Table.volumes)
       return [...this.allKeys(view)].flat();
     if (event.table === Table.services) {
-      const hasSettings = [event.before, event.after].some((row) => row?.current.spec.volumes);
+      const hasSettings = [event.before, event.after].some((row) =>
+        mayHaveHomes(view, row?.current.spec),
+      );
       const isChange = event.kind !== 'update' || event.facets.includes(Facet.spec);
       if (!hasSettings || !isChange) return [];
       return [
@@ -55,13 +58,13 @@ export class VolumeDecider implements Decider {
     }
     const task = taskOf(event);
     const spec = task && view.service(task.serviceId)?.current.spec;
-    return task !== undefined && spec?.volumes !== undefined ? [serviceKey(task.serviceId)] : [];
+    return task !== undefined && mayHaveHomes(view, spec) ? [serviceKey(task.serviceId)] : [];
   }
 
   *allKeys(view: StoreView): Iterable<readonly string[]> {
     yield* keyPages(view.eachRow(Table.volumes), ({ id }) => volumePrefix + id);
     yield* keyPages(servicesWithMounts(view), ({ id, current }) =>
-      current.spec.volumes === undefined ? undefined : serviceKey(id),
+      mayHaveHomes(view, current.spec) ? serviceKey(id) : undefined,
     );
   }
 
@@ -119,7 +122,13 @@ function release(view: StoreView, name: string): Draft | undefined {
 /** True when the home is unchanged since its claim. A copy that has vanished may return with its disk. */
 function isUnused({ id, home, operation, placementVersion, rowVersion }: VolumeRow): boolean {
   const isFirst = home.generation === 1 && placementVersion === rowVersion;
-  return isFirst && !home.established && operation === undefined && !isHostPath(id);
+  return (
+    isFirst &&
+    !home.established &&
+    operation === undefined &&
+    !isHostPath(id) &&
+    !isAnonymousName(id)
+  );
 }
 
 /** True when the node's inventory is complete and does not list the volume. */

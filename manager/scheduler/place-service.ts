@@ -1,6 +1,7 @@
 import { newUnplacedTasks, type UnplacedTasks } from '../../proto/gen/objects.ts';
 import { needsHome, usesOfTask } from '../homes/mounts.ts';
 import { returnNodeOf, writesLocally } from '../homes/reboot.ts';
+import { hasImageVolumes } from '../homes/slots.ts';
 import type { Hold } from '../specs/dependencies.ts';
 import type { Budget } from '../store/decider.ts';
 import type { SpecRevisionRow, TaskRow } from '../store/rows.ts';
@@ -75,6 +76,7 @@ export function placeService(
 /** True when tasks of the group may have to run on a particular node. */
 function mayBeTied({ view, service }: ServiceScope, group: UnplacedGroup, first: TaskRow): boolean {
   if (isSticky(service) || usesOfTask(view, first).length > 0) return true;
+  if (hasImageVolumes(view, first.revision.spec)) return true;
   const returns = (task: TaskRow): boolean => returnNodeOf(view, task) !== undefined;
   return writesLocally(first.revision.spec) && Iterator.from(group.tasks.rows()).some(returns);
 }

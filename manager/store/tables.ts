@@ -15,6 +15,7 @@ import { pushedImages } from './tables/pushed-images.ts';
 import { registryLogins } from './tables/registry-logins.ts';
 import { configs, secrets } from './tables/secrets.ts';
 import { services } from './tables/services.ts';
+import { slots } from './tables/slots.ts';
 import { releaseParts, stacks } from './tables/stacks.ts';
 import { tasks } from './tables/tasks.ts';
 import { volumes } from './tables/volumes.ts';
@@ -40,6 +41,7 @@ interface Registry {
   readonly releaseParts: typeof releaseParts;
   readonly fileTrees: typeof fileTrees;
   readonly notifiers: typeof notifiers;
+  readonly slots: typeof slots;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -63,6 +65,7 @@ const registry: Registry = {
   releaseParts,
   fileTrees,
   notifiers,
+  slots,
   services,
   tasks,
 };

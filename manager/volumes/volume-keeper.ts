@@ -3,6 +3,7 @@ import type { Log } from '../../common/ports/log.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId, type NodeId, type SetId } from '../../common/pure/ids.ts';
+import { isAnonymousName } from '../../common/pure/image-volumes.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
@@ -218,6 +219,8 @@ export class VolumeKeeper {
     const node = homeNode(this.#parts.proposer.view, volume);
     if (!isReporting(node) || node.status.description?.volumes === undefined) return false;
     const copy = copyOn(node, id);
+    if (copy === undefined && isAnonymousName(id))
+      return home.generation === 1 && !home.established;
     if (copy === undefined) return isHostPath(id);
     return copy.record?.lineage !== home.lineage || copy.record.generation < home.generation;
   }

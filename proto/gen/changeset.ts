@@ -59,9 +59,11 @@ import {
   readServicePlacement,
   readServiceRebalance,
   readServiceScale,
+  readSlotIdentity,
   readStack,
   readStackMemory,
   readStackReleases,
+  readStoredSlot,
   readTask,
   readTaskAddress,
   readTaskDesired,
@@ -83,9 +85,11 @@ import {
   type ServicePlacement,
   type ServiceRebalance,
   type ServiceScale,
+  type SlotIdentity,
   type Stack,
   type StackMemory,
   type StackReleases,
+  type StoredSlot,
   Table,
   type Task,
   type TaskAddress,
@@ -131,9 +135,11 @@ import {
   writeServicePlacement,
   writeServiceRebalance,
   writeServiceScale,
+  writeSlotIdentity,
   writeStack,
   writeStackMemory,
   writeStackReleases,
+  writeStoredSlot,
   writeTask,
   writeTaskAddress,
   writeTaskDesired,
@@ -577,7 +583,8 @@ export type CreateObject =
   | { readonly kind: 'stack'; readonly value: Stack }
   | { readonly kind: 'releasePart'; readonly value: ReleasePart }
   | { readonly kind: 'fileTree'; readonly value: FileTree }
-  | { readonly kind: 'notifier'; readonly value: Notifier };
+  | { readonly kind: 'notifier'; readonly value: Notifier }
+  | { readonly kind: 'slot'; readonly value: StoredSlot };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -721,13 +728,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'slot': {
+      const mark = writer.begin(962);
+      writeStoredSlot(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -851,6 +864,12 @@ export function readCreate(reader: Reader): Create {
         reader.leave(outerEnd);
         break;
       }
+      case 962: {
+        const outerEnd = reader.enter('slot');
+        value.object = { kind: 'slot', value: readStoredSlot(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, createFields, unknown);
     }
@@ -956,7 +975,8 @@ export type PutValue =
   | { readonly kind: 'releaseStep'; readonly value: ReleaseStep }
   | { readonly kind: 'fileTreeSpec'; readonly value: FileTreeSpec }
   | { readonly kind: 'serviceScale'; readonly value: ServiceScale }
-  | { readonly kind: 'notifierState'; readonly value: NotifierState };
+  | { readonly kind: 'notifierState'; readonly value: NotifierState }
+  | { readonly kind: 'slotIdentity'; readonly value: SlotIdentity };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1224,13 +1244,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'slotIdentity': {
+      const mark = writer.begin(962);
+      writeSlotIdentity(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1477,6 +1503,12 @@ export function readPut(reader: Reader): Put {
       case 882: {
         const outerEnd = reader.enter('notifierState');
         value.value = { kind: 'notifierState', value: readNotifierState(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 962: {
+        const outerEnd = reader.enter('slotIdentity');
+        value.value = { kind: 'slotIdentity', value: readSlotIdentity(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -981,6 +981,8 @@ export interface Assignment {
   readonly rotatesLogs: boolean;
   /** Requests may be waiting for the task, so the node runs its health check at once instead of after the first interval. */
   readonly checksEarly: boolean;
+  /** Present if the slot keeps its host name and its image's volumes. The node then reports a `FoundIdentity`. */
+  readonly identity: AssignedIdentity | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1009,6 +1011,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     volumesToSeed: fields.volumesToSeed ?? noItems,
     rotatesLogs: fields.rotatesLogs ?? false,
     checksEarly: fields.checksEarly ?? false,
+    identity: fields.identity,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1075,10 +1078,15 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   for (const item of value.volumesToSeed) writer.string(242, item);
   if (value.rotatesLogs) writer.bool(384, value.rotatesLogs);
   if (value.checksEarly) writer.bool(800, value.checksEarly);
+  if (value.identity !== undefined) {
+    const mark = writer.begin(962);
+    writeAssignedIdentity(writer, value.identity);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 120];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1103,6 +1111,7 @@ export function readAssignment(reader: Reader): Assignment {
     volumesToSeed: noItems,
     rotatesLogs: false,
     checksEarly: false,
+    identity: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1192,6 +1201,12 @@ export function readAssignment(reader: Reader): Assignment {
       case 800:
         value.checksEarly = reader.bool('checksEarly');
         break;
+      case 962: {
+        const outerEnd = reader.enter('identity');
+        value.identity = readAssignedIdentity(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
     }
@@ -1269,6 +1284,136 @@ export function readAssignedVolume(reader: Reader): AssignedVolume {
         break;
       default:
         unknown = reader.skip(tag, assignedVolumeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The node creates the container only when `kept_paths` matches the image and `is_at_home` is set. */
+export interface AssignedIdentity {
+  /** The targets of the mounts that the managers have added to the spec. */
+  readonly keptPaths: readonly string[];
+  /** The image's volumes that stay anonymous. */
+  readonly disposablePaths: readonly string[];
+  readonly isAtHome: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A AssignedIdentity of `fields`, with defaults for the rest. */
+export function newAssignedIdentity(fields: Partial<AssignedIdentity> = {}): AssignedIdentity {
+  const value: AssignedIdentity = {
+    keptPaths: fields.keptPaths ?? noItems,
+    disposablePaths: fields.disposablePaths ?? noItems,
+    isAtHome: fields.isAtHome ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAssignedIdentity(value: AssignedIdentity): Uint8Array {
+  const writer = new Writer();
+  writeAssignedIdentity(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAssignedIdentity(bytes: Uint8Array): AssignedIdentity {
+  return readAssignedIdentity(new Reader(bytes, 'AssignedIdentity'));
+}
+
+export function writeAssignedIdentity(writer: Writer, value: AssignedIdentity): void {
+  for (const item of value.keptPaths) writer.string(10, item);
+  for (const item of value.disposablePaths) writer.string(18, item);
+  if (value.isAtHome) writer.bool(24, value.isAtHome);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const assignedIdentityFields: readonly number[] = [1, 2, 3];
+
+export function readAssignedIdentity(reader: Reader): AssignedIdentity {
+  const value: Draft<AssignedIdentity> = {
+    keptPaths: noItems,
+    disposablePaths: noItems,
+    isAtHome: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.keptPaths = reader.added('keptPaths', value.keptPaths, reader.string('keptPaths'));
+        break;
+      case 18:
+        value.disposablePaths = reader.added('disposablePaths', value.disposablePaths, reader.string('disposablePaths'));
+        break;
+      case 24:
+        value.isAtHome = reader.bool('isAtHome');
+        break;
+      default:
+        unknown = reader.skip(tag, assignedIdentityFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface FoundIdentity {
+  /** Empty until the container exists. */
+  readonly hostname: string;
+  /** The image's volumes that the slot has to keep: the container's volume by path, or empty until the container exists. */
+  readonly volumes: ReadonlyMap<string, string>;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FoundIdentity of `fields`, with defaults for the rest. */
+export function newFoundIdentity(fields: Partial<FoundIdentity> = {}): FoundIdentity {
+  const value: FoundIdentity = {
+    hostname: fields.hostname ?? '',
+    volumes: fields.volumes ?? noEntries,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFoundIdentity(value: FoundIdentity): Uint8Array {
+  const writer = new Writer();
+  writeFoundIdentity(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFoundIdentity(bytes: Uint8Array): FoundIdentity {
+  return readFoundIdentity(new Reader(bytes, 'FoundIdentity'));
+}
+
+export function writeFoundIdentity(writer: Writer, value: FoundIdentity): void {
+  if (value.hostname !== '') writer.string(10, value.hostname);
+  writer.stringMap(18, value.volumes);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const foundIdentityFields: readonly number[] = [1, 2];
+
+export function readFoundIdentity(reader: Reader): FoundIdentity {
+  const value: Draft<FoundIdentity> = {
+    hostname: '',
+    volumes: noEntries,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.hostname = reader.string('hostname');
+        break;
+      case 18:
+        value.volumes = reader.stringEntry('volumes', value.volumes);
+        break;
+      default:
+        unknown = reader.skip(tag, foundIdentityFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -2499,6 +2644,7 @@ export function readReportStatusRequest(reader: Reader): ReportStatusRequest {
 export interface TaskReport {
   readonly taskId: string;
   readonly status: TaskStatus | undefined;
+  readonly identity: FoundIdentity | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2508,6 +2654,7 @@ export function newTaskReport(fields: Partial<TaskReport> = {}): TaskReport {
   const value: TaskReport = {
     taskId: fields.taskId ?? '',
     status: fields.status,
+    identity: fields.identity,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2531,15 +2678,21 @@ export function writeTaskReport(writer: Writer, value: TaskReport): void {
     writeTaskStatus(writer, value.status);
     writer.finish(mark);
   }
+  if (value.identity !== undefined) {
+    const mark = writer.begin(962);
+    writeFoundIdentity(writer, value.identity);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskReportFields: readonly number[] = [1, 2];
+const taskReportFields: readonly number[] = [1, 2, 120];
 
 export function readTaskReport(reader: Reader): TaskReport {
   const value: Draft<TaskReport> = {
     taskId: '',
     status: undefined,
+    identity: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2551,6 +2704,12 @@ export function readTaskReport(reader: Reader): TaskReport {
       case 18: {
         const outerEnd = reader.enter('status');
         value.status = readTaskStatus(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 962: {
+        const outerEnd = reader.enter('identity');
+        value.identity = readFoundIdentity(reader);
         reader.leave(outerEnd);
         break;
       }

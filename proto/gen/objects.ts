@@ -56,6 +56,7 @@ export const Table = {
   releaseParts: 21,
   fileTrees: 22,
   notifiers: 110,
+  slots: 120,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -102,6 +103,8 @@ export function tableName(table: number): string {
       return 'fileTrees';
     case 110:
       return 'notifiers';
+    case 120:
+      return 'slots';
     default:
       return String(table);
   }
@@ -4097,6 +4100,256 @@ export function readStackMemory(reader: Reader): StackMemory {
         break;
       default:
         unknown = reader.skip(tag, stackMemoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A slot of a stack's service. It has a row only if it has an image's volume or an inherited host name. */
+export interface StoredSlot {
+  /** `<service name>.<slot>`, or `<service name>.<node id>` for a global service. */
+  readonly id: string;
+  readonly createdAtMs: number;
+  /** The status facet, written from the reports of the slot's node. */
+  readonly identity: SlotIdentity | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StoredSlot of `fields`, with defaults for the rest. */
+export function newStoredSlot(fields: Partial<StoredSlot> = {}): StoredSlot {
+  const value: StoredSlot = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    identity: fields.identity,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStoredSlot(value: StoredSlot): Uint8Array {
+  const writer = new Writer();
+  writeStoredSlot(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStoredSlot(bytes: Uint8Array): StoredSlot {
+  return readStoredSlot(new Reader(bytes, 'StoredSlot'));
+}
+
+export function writeStoredSlot(writer: Writer, value: StoredSlot): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'StoredSlot.createdAtMs');
+  if (value.identity !== undefined) {
+    const mark = writer.begin(26);
+    writeSlotIdentity(writer, value.identity);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const storedSlotFields: readonly number[] = [1, 2, 3];
+
+export function readStoredSlot(reader: Reader): StoredSlot {
+  const value: Draft<StoredSlot> = {
+    id: '',
+    createdAtMs: 0,
+    identity: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('identity');
+        value.identity = readSlotIdentity(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, storedSlotFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface SlotIdentity {
+  readonly stack: string;
+  /** The service's name in the cluster. */
+  readonly service: string;
+  /** 0 for a global service. */
+  readonly slot: number;
+  /** The host name that the engine gave a container before level 4; empty for the default. */
+  readonly hostname: string;
+  readonly volumes: readonly ImageVolume[];
+  /** Cluster time at which the first task with these volumes was created. Older tasks do not mount them. */
+  readonly sinceMs: number;
+  /** The host name or a volume comes from a container that was created before level 4. */
+  readonly isInherited: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SlotIdentity of `fields`, with defaults for the rest. */
+export function newSlotIdentity(fields: Partial<SlotIdentity> = {}): SlotIdentity {
+  const value: SlotIdentity = {
+    stack: fields.stack ?? '',
+    service: fields.service ?? '',
+    slot: fields.slot ?? 0,
+    hostname: fields.hostname ?? '',
+    volumes: fields.volumes ?? noItems,
+    sinceMs: fields.sinceMs ?? 0,
+    isInherited: fields.isInherited ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSlotIdentity(value: SlotIdentity): Uint8Array {
+  const writer = new Writer();
+  writeSlotIdentity(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSlotIdentity(bytes: Uint8Array): SlotIdentity {
+  return readSlotIdentity(new Reader(bytes, 'SlotIdentity'));
+}
+
+export function writeSlotIdentity(writer: Writer, value: SlotIdentity): void {
+  if (value.stack !== '') writer.string(10, value.stack);
+  if (value.service !== '') writer.string(18, value.service);
+  if (value.slot !== 0) writer.uint64(24, value.slot, 'SlotIdentity.slot');
+  if (value.hostname !== '') writer.string(34, value.hostname);
+  for (const item of value.volumes) {
+    const mark = writer.begin(42);
+    writeImageVolume(writer, item);
+    writer.finish(mark);
+  }
+  if (value.sinceMs !== 0) writer.uint64(48, value.sinceMs, 'SlotIdentity.sinceMs');
+  if (value.isInherited) writer.bool(56, value.isInherited);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const slotIdentityFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readSlotIdentity(reader: Reader): SlotIdentity {
+  const value: Draft<SlotIdentity> = {
+    stack: '',
+    service: '',
+    slot: 0,
+    hostname: '',
+    volumes: noItems,
+    sinceMs: 0,
+    isInherited: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.stack = reader.string('stack');
+        break;
+      case 18:
+        value.service = reader.string('service');
+        break;
+      case 24:
+        value.slot = reader.uint64('slot');
+        break;
+      case 34:
+        value.hostname = reader.string('hostname');
+        break;
+      case 42: {
+        const outerEnd = reader.enter('volumes');
+        value.volumes = reader.added('volumes', value.volumes, readImageVolume(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 48:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      case 56:
+        value.isInherited = reader.bool('isInherited');
+        break;
+      default:
+        unknown = reader.skip(tag, slotIdentityFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The volume for a path that only the image declares. */
+export interface ImageVolume {
+  readonly target: string;
+  readonly name: string;
+  /** False once the image no longer declares the path. The name stays, for a rollback. */
+  readonly isDeclared: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImageVolume of `fields`, with defaults for the rest. */
+export function newImageVolume(fields: Partial<ImageVolume> = {}): ImageVolume {
+  const value: ImageVolume = {
+    target: fields.target ?? '',
+    name: fields.name ?? '',
+    isDeclared: fields.isDeclared ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImageVolume(value: ImageVolume): Uint8Array {
+  const writer = new Writer();
+  writeImageVolume(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImageVolume(bytes: Uint8Array): ImageVolume {
+  return readImageVolume(new Reader(bytes, 'ImageVolume'));
+}
+
+export function writeImageVolume(writer: Writer, value: ImageVolume): void {
+  if (value.target !== '') writer.string(10, value.target);
+  if (value.name !== '') writer.string(18, value.name);
+  if (value.isDeclared) writer.bool(24, value.isDeclared);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imageVolumeFields: readonly number[] = [1, 2, 3];
+
+export function readImageVolume(reader: Reader): ImageVolume {
+  const value: Draft<ImageVolume> = {
+    target: '',
+    name: '',
+    isDeclared: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.target = reader.string('target');
+        break;
+      case 18:
+        value.name = reader.string('name');
+        break;
+      case 24:
+        value.isDeclared = reader.bool('isDeclared');
+        break;
+      default:
+        unknown = reader.skip(tag, imageVolumeFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -123,7 +123,7 @@ export interface AgentParts extends ManagerWatchParts {
 export class Agent implements AsyncDisposable {
   readonly #parts: AgentParts;
   readonly #group: TaskGroup;
-  readonly #reporter = new Reporter();
+  readonly #reporter = new Reporter((taskId) => this.#tasks.identityOf(taskId));
   readonly #watch: ManagerWatch;
   readonly #tasks: TaskSet;
   readonly #applier: EndpointApplier;

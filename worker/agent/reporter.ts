@@ -38,6 +38,11 @@ export interface ReporterRun {
 export class Reporter {
   readonly #waiting = new Map<string, TaskStatus>();
   readonly #pushed = new Wakeup();
+  readonly #identityOf: (taskId: string) => TaskReport['identity'];
+
+  constructor(identityOf: (taskId: string) => TaskReport['identity']) {
+    this.#identityOf = identityOf;
+  }
 
   /** Queues a task status, replacing any older queued status of the same task. */
   push(taskId: string, status: TaskStatus): void {
@@ -81,7 +86,7 @@ export class Reporter {
     const batch: TaskReport[] = [];
     let bytes = 0;
     for (const [taskId, status] of this.#waiting) {
-      const report = newTaskReport({ taskId, status });
+      const report = newTaskReport({ taskId, status, identity: this.#identityOf(taskId) });
       bytes += encodeTaskReport(report).length;
       if (batch.length > 0 && bytes > limits.rpcBatchBytes) break;
       batch.push(report);

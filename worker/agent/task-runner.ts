@@ -7,7 +7,7 @@ import { noticeIn, waitingForFiles } from '../../common/pure/tree-mounts.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import type { Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
+import type { Assignment, FoundIdentity, NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
@@ -19,7 +19,13 @@ import type { ActionFailure, StateChange } from '../task/step.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
 import { StopRetry, stopPatienceMs } from './stop-retry.ts';
 import type { TaskSecrets } from './task-secrets.ts';
-import { anonymousVolumes } from '../task/anonymous-volumes.ts';
+import {
+  anonymousVolumes,
+  foundIdentity,
+  isSettled,
+  leavesVolumes,
+  type IdentitySource,
+} from '../task/image-volumes.ts';
 
 /** Stop grace period when the spec sets none, in milliseconds (swarm mode's default). */
 const defaultStopGraceMs = 10_000;
@@ -72,6 +78,9 @@ export class TaskRunner {
   readonly #kicked = new Wakeup();
   #isRemoved = false;
   #isPulling = false;
+  #identity: FoundIdentity | undefined;
+  /** The assignment under which `#identity` was last reported. */
+  #identified: Assignment | undefined;
   /**
    * Launch permit, held from before the container is created until it has started or has to wait
    * for something else.
@@ -102,6 +111,10 @@ export class TaskRunner {
 
   get status(): TaskStatus {
     return this.#status;
+  }
+
+  get identity(): FoundIdentity | undefined {
+    return this.#identity;
   }
 
   /** Wakes the runner because the task's assignment or container may have changed. */
@@ -189,6 +202,7 @@ export class TaskRunner {
   async #step(signal: AbortSignal): Promise<void> {
     const container = this.#earlyChecks.apply(await this.#inspect(signal));
     if (this.#isRemoved) return;
+    if (container !== undefined && this.#identified !== this.#assignment) this.#identify(container);
     this.#notes.observe(this.#status, container);
     const step = stepTask({
       desired: this.#assignment.desiredState,
@@ -207,7 +221,7 @@ export class TaskRunner {
       const isKept = container !== undefined && step.action !== 'remove';
       await (isKept ? secrets.blank(this.#assignment) : secrets.release(this.#assignment));
     }
-    if (step.action === 'remove') await this.#remove(signal);
+    if (step.action === 'remove') await this.#remove(container, signal);
     if (step.action === 'none' || step.action === 'remove') {
       if (this.#status.state === TaskState.starting) await this.#watchChecks(signal);
       else if (container?.health === 'unknown') await this.#lookAgainSoon(signal);
@@ -336,6 +350,7 @@ export class TaskRunner {
     } finally {
       this.#isPulling = false;
     }
+    if (this.#assignment.identity !== undefined) await this.#awaitImageVolumes(signal);
     if (!this.#status.message.startsWith(waitingForFiles)) this.#progress('preparing');
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
     await this.#guarded('prepare', signal, async () => {
@@ -346,6 +361,29 @@ export class TaskRunner {
         this.#notice = notice;
       });
     });
+  }
+
+  /** Waits until the managers have given each of the image's volumes a name, and a home on this node. */
+  async #awaitImageVolumes(signal: AbortSignal): Promise<void> {
+    const source = {
+      imageVolumes: await this.#parts.executor.imageVolumes(this.#assignment, signal),
+    };
+    while (!isSettled(this.#assignment, foundIdentity(this.#assignment, source))) {
+      this.#identify(source);
+      this.#progress("waiting for the managers to place the image's volumes");
+      const deadline = { clock: this.#parts.clock, durationMs: checkPollMs, signal };
+      await withDeadline(deadline, (inner) => this.#kicked.wait(inner));
+      signal.throwIfAborted();
+    }
+    this.#identified = this.#assignment;
+  }
+
+  /** Reports the host name and the volumes that the task's slot is to keep. */
+  #identify(source: IdentitySource): void {
+    const assignment = (this.#identified = this.#assignment);
+    if (assignment.identity === undefined || this.#status.state > TaskState.running) return;
+    this.#identity = foundIdentity(assignment, source);
+    this.#setStatus({ ...this.#status });
   }
 
   /**
@@ -406,15 +444,19 @@ export class TaskRunner {
         });
       }
     }
-    await this.#remove(signal);
+    await this.#remove(container, signal);
     await this.#parts.secrets.release(this.#assignment);
     return true;
   }
 
-  async #remove(signal: AbortSignal): Promise<void> {
+  async #remove(container: ContainerView | undefined, signal: AbortSignal): Promise<void> {
     const turn = await this.#parts.removals.take(signal);
     try {
-      await this.#parts.executor.remove(this.#assignment.taskId, signal);
+      await this.#parts.executor.remove(
+        this.#assignment.taskId,
+        signal,
+        leavesVolumes(this.#assignment, container),
+      );
     } finally {
       turn.end();
     }

@@ -32,6 +32,9 @@ export interface ContainerView {
   readonly ports: TaskStatus['ports'];
   /** The paths that the image declares as volumes; absent if there are none. */
   readonly imageVolumes?: readonly string[];
+  /** The names of the mounted volumes by path; absent without `imageVolumes`. */
+  readonly volumeNames?: Readonly<Record<string, string>>;
+  readonly hostname?: string | undefined;
 }
 
 /**
@@ -67,6 +70,8 @@ export interface Executor {
     progress: (message: string) => void,
     signal: AbortSignal,
   ): Promise<void>;
+  /** The paths that the task's image declares as volumes, after `pull`. */
+  imageVolumes(assignment: Assignment, signal: AbortSignal): Promise<readonly string[]>;
   /**
    * Creates the task's networks and container, after `pull`. An image that was removed in the
    * meantime is pulled again. `notify` receives what the user should know although the task starts. Idempotent.
@@ -90,8 +95,11 @@ export interface Executor {
    * has exited. A missing container is not an error.
    */
   stop(taskId: string, graceMs: number, signal: AbortSignal): Promise<void>;
-  /** Force-removes the task's container. A missing container is not an error. */
-  remove(taskId: string, signal: AbortSignal): Promise<void>;
+  /**
+   * Force-removes the task's container. A missing container is not an error.
+   * @param leavesVolumes keeps its anonymous volumes; by default, if a slot may have inherited them
+   */
+  remove(taskId: string, signal: AbortSignal, leavesVolumes?: boolean): Promise<void>;
   /** Lists every container with this node's labels, to adopt tasks and to find orphans. */
   list(signal: AbortSignal): Promise<readonly ContainerView[]>;
   /**

@@ -51,7 +51,8 @@ function declaredClasses(service: ComposeService, place: Place): Map<string, Pat
   for (const [path, value] of Object.entries(mounts ?? {}) as [string, unknown][]) {
     const clean = (/^\.\.?(?:\/|$)/.test(path) ? path : `./${path}`).replace(/\/+$/, '');
     if (value === 'config' || value === 'data' || value === 'empty') classes.set(clean, value);
-    else place.at(path).refused('it must be config, data or empty');
+    else if (value !== 'disposable')
+      place.at(path).refused('it must be config, data, empty or disposable');
   }
   return classes;
 }

@@ -1,5 +1,11 @@
 import { nearestWord } from '../../../common/pure/edit-distance.ts';
-import { RouteLabel, serviceLabels, VolumeLabel } from '../../../common/pure/labels.ts';
+import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import {
+  disposableLabel,
+  RouteLabel,
+  serviceLabels,
+  VolumeLabel,
+} from '../../../common/pure/labels.ts';
 import type { Place } from './findings.ts';
 
 /** A service's `x-shoal`. */
@@ -22,7 +28,7 @@ const labelOfKey: ReadonlyMap<string, string> = new Map([
   ['route', RouteLabel.host],
 ]);
 
-/** Keys that are no labels. `mounts` belongs to the classification of the project's paths. */
+/** Keys that are no labels. `mounts` classifies paths. */
 const otherKeys = ['templates', 'mounts'];
 
 /** Reads `x-shoal`, the typed form of the `shoal.*` labels. The manager checks the values. */
@@ -49,10 +55,22 @@ export function readExtension(given: unknown, place: Place): Extension {
     } else labels.set(label, items.join(','));
   };
   visit(given, []);
+  const disposable = disposablePaths(given['mounts'], place.at('mounts'));
+  if (disposable.length > 0) labels.set(disposableLabel, disposable.join(','));
   const { templates = false } = given;
   if (!['true', 'false'].includes(JSON.stringify(templates).replaceAll('"', '')))
     place.at('templates').refused('it must be true or false');
   return { labels, hasTemplates: templates === true || templates === 'true' };
+}
+
+function disposablePaths(mounts: unknown, place: Place): readonly string[] {
+  const entries = isMapping(mounts) ? Object.entries(mounts) : [];
+  const paths = entries.flatMap(([path, value]) => (value === 'disposable' ? [path] : []));
+  for (const path of paths.filter((one) => !/^\/[^,]+$/.test(one)))
+    place
+      .at(path)
+      .refused('only an absolute path in the container, without a comma, can be disposable');
+  return paths.map(containerPathOf);
 }
 
 function isMapping(value: unknown): value is Readonly<Record<string, unknown>> {

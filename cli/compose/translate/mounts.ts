@@ -1,4 +1,4 @@
-import { ComposeLabel, VolumeLabel } from '../../../common/pure/labels.ts';
+import { disposableLabel, ComposeLabel, VolumeLabel } from '../../../common/pure/labels.ts';
 import { isTmpfsOption } from '../../../common/pure/tmpfs-options.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
@@ -6,6 +6,7 @@ import type { ComposeMount } from '../model.ts';
 import type { Place } from './findings.ts';
 import { anonymousVolumeName, literal } from './names.ts';
 import type { ServiceScope } from './scope.ts';
+import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 
 /** Paths that every node has, and that hold no data of the service. */
 const systemPath =
@@ -30,11 +31,15 @@ interface Translated {
   readonly hasData?: boolean;
 }
 
-/** Translates `volumes` and `tmpfs`. */
-export function translateMounts(scope: ServiceScope): Mounts {
+/** Translates `volumes` and `tmpfs`. `own` has the user's labels. */
+export function translateMounts(scope: ServiceScope, own: ReadonlyMap<string, string>): Mounts {
+  const disposable = own.get(disposableLabel)?.split(',') ?? [];
   const { service, place } = scope;
   const all = (service.volumes ?? []).map((mount, index) => {
-    const one = translateMount(scope, mount, place.at('volumes', index));
+    const here = place.at('volumes', index);
+    const one = disposable.includes(containerPathOf(mount.target))
+      ? disposableMount(mount, here)
+      : translateMount(scope, mount, here);
     return { ...one, hasData: (one.hasData ?? one.hasHome) && mount.read_only !== true };
   });
   const tmpfs = (service.tmpfs ?? []).map((text, index) =>
@@ -45,6 +50,17 @@ export function translateMounts(scope: ServiceScope): Mounts {
     hasHome: all.some(({ hasHome }) => hasHome),
     hasData: all.some(({ hasData }) => hasData),
   };
+}
+
+function disposableMount(
+  { type, source, target, read_only }: ComposeMount,
+  place: Place,
+): Translated {
+  if (type !== 'volume' || source)
+    place.refused(
+      `${target} is declared disposable, which only an anonymous volume or an image's VOLUME can be`,
+    );
+  return { mount: { Type: type, Target: literal(target), ReadOnly: read_only }, hasHome: false };
 }
 
 function translateMount(scope: ServiceScope, mount: ComposeMount, place: Place): Translated {

@@ -1,5 +1,5 @@
-import { crc32 } from '../../../common/pure/crc.ts';
-import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { volumeNameAt } from '../../../common/pure/image-volumes.ts';
+import { nameChecksum } from '../../../common/pure/name-checksum.ts';
 
 const maxNameLength = 63;
 
@@ -11,29 +11,21 @@ export function objectName(name: string): string {
   const isValid = name.length <= maxNameLength && /^[a-z\d](?:[\w-]*[a-z\d])?$/i.test(name);
   if (isValid) return name;
   const stem = name.replace(/[^\w-]/g, '-').replace(/^[-_]+/, '');
-  return `${stem.slice(0, maxNameLength - 9) || 'x'}-${checksum(name)}`;
+  return `${stem.slice(0, maxNameLength - 9) || 'x'}-${nameChecksum(name)}`;
 }
 
 /** The name of the volume that keeps a service's anonymous volume from one release to the next. */
 export function anonymousVolumeName(stack: string, service: string, target: string): string {
-  const last = target
-    .replace(/\/+$/, '')
-    .replace(/.*\//, '')
-    .replace(/[^\w.-]/g, '-');
-  return `${stack}_${service}_${last}-${checksum(target)}`;
+  return volumeNameAt(`${stack}_${service}`, target);
 }
 
 /** The name of the volume that stands for a path of the project, such as `./data`. */
 export function pathVolumeName(stack: string, path: string): string {
   const stem = path.replace(/^[./]+/, '').replace(/[^\w.-]/g, '-');
-  return `${stack}_${stem.slice(-60) || 'project'}-${checksum(path)}`;
+  return `${stack}_${stem.slice(-60) || 'project'}-${nameChecksum(path)}`;
 }
 
 /** Escapes a value for a field in which the cluster expands Go templates. */
 export function literal(text: string): string {
   return text.replaceAll('{{', '{{"{{"}}');
-}
-
-function checksum(text: string): string {
-  return crc32(encodeUtf8(text)).toString(16).padStart(8, '0');
 }

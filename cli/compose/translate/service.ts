@@ -69,7 +69,7 @@ export function translateService(scope: ServiceScope): ReleaseService {
     ...extension.labels,
   ]);
   const mode = translateMode(scope, own);
-  const { mounts, hasHome, hasData } = translateMounts(scope);
+  const { mounts, hasHome, hasData } = translateMounts(scope, own);
   const ports = translatePorts(scope);
   if (labels.has(ComposeLabel.portAddresses) && own.has(ComposeLabel.portAddresses))
     place

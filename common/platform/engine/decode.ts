@@ -96,10 +96,13 @@ export function readContainerCreated(body: unknown): ContainerCreated {
 export function readContainer(body: unknown): ContainerDetails {
   const network = member(body, 'NetworkSettings');
   const logs = member(member(body, 'HostConfig'), 'LogConfig');
-  const Volumes = Object.keys(mapOf(member(body, 'Config'), 'Volumes', () => true));
+  const Volumes = declaredVolumes(body);
+  const names = listOf(body, 'Mounts').map(
+    (one) => [textOf(one, 'Destination'), textOf(one, 'Name')] as const,
+  );
   return {
     Id: textOf(body, 'Id'),
-    ...(Volumes.length === 0 ? {} : { Volumes }),
+    ...(Volumes.length === 0 ? {} : { Volumes, VolumeNames: Object.fromEntries(names) }),
     Name: textOf(body, 'Name'),
     Image: textOf(member(body, 'Config'), 'Image'),
     Hostname: textOf(member(body, 'Config'), 'Hostname'),
@@ -109,6 +112,10 @@ export function readContainer(body: unknown): ContainerDetails {
     Ports: mapOf(network, 'Ports', readBindings),
     Networks: mapOf(network, 'Networks', readEndpoint),
   };
+}
+
+function declaredVolumes(body: unknown): readonly string[] {
+  return Object.keys(mapOf(member(body, 'Config'), 'Volumes', () => true));
 }
 
 function readState(state: unknown, healthcheck: unknown): ContainerStateDetails {
@@ -204,7 +211,9 @@ export function readImage(body: unknown, apiVersion: string): ImageDetails {
     member(body, 'Descriptor') !== undefined &&
     isOlder(`1.${imageIdentitySinceMinor - 1}`, apiVersion);
   const pulls = listOf(member(body, 'Identity'), 'Pull');
+  const Volumes = declaredVolumes(body);
   return {
+    ...(Volumes.length === 0 ? {} : { Volumes }),
     ...(hasIdentity ? { PulledFrom: pulls.map((pull) => textOf(pull, 'Repository')) } : {}),
     Id: textOf(body, 'Id'),
     Architecture: textOf(body, 'Architecture'),

@@ -87,6 +87,7 @@ function describe(
     case Table.releaseParts:
     case Table.fileTrees:
     case Table.notifiers:
+    case Table.slots:
       return undefined;
   }
 }

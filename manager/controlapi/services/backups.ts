@@ -5,7 +5,7 @@ import { BackupLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { backupLabel, backupSettingsOf } from '../../homes/backup-labels.ts';
 import { backupRepository, promisedRetention, storedBackups } from '../../homes/backups.ts';
-import { isBound, usesOfSpec } from '../../homes/mounts.ts';
+import { isBound, usesOfNextTask } from '../../homes/mounts.ts';
 import { describeVolume } from '../../homes/policy.ts';
 import { formatRetention, lowersRetention, type Retention } from '../../homes/retention.ts';
 import { slotUsesOf, volumeRow } from '../../homes/users.ts';
@@ -78,7 +78,7 @@ function volumesOf(
     ...Array.from({ length: replicas }, (_, index) => index + 1),
     ...(before ? slotUsesOf(view, before).map(({ slot }) => slot) : []),
   ]);
-  const uses = [...slots].flatMap((slot) => usesOfSpec({ serviceId, spec, slot }, spec));
+  const uses = [...slots].flatMap((slot) => usesOfNextTask(view, { serviceId, spec, slot }));
   return [...new Set(uses.filter(isBound).map(({ name }) => name))];
 }
 

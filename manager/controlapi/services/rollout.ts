@@ -3,6 +3,7 @@ import { labelError, RolloutLabel, RouteLabel } from '../../../common/pure/label
 import { Facet, Table } from '../../../proto/gen/objects.ts';
 import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isExclusive } from '../../homes/mounts.ts';
+import { hasImageVolumes } from '../../homes/slots.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 import { promoted } from '../../orchestrator/update/canary.ts';
 import { openCanary } from '../../specs/open-canary.ts';
@@ -31,7 +32,7 @@ export function withRollout(view: StoreView, spec: ServiceSpec, row?: ServiceRow
   checkLabelLevel(view, name);
   if (spec.route === undefined)
     throw labelError(`label ${name} needs an HTTP route: set ${RouteLabel.host}`);
-  const obstacle = rollout.canaryShare > 0 ? obstacleToCanary(spec) : undefined;
+  const obstacle = rollout.canaryShare > 0 ? obstacleToCanary(view, spec, current) : undefined;
   if (obstacle !== undefined)
     throw labelError(
       `label ${name} cannot be used with ${obstacle}, because the canary runs beside an old task`,
@@ -48,7 +49,13 @@ function checkOpenCanary({ current, lifecycle }: ServiceRow, spec: ServiceSpec):
     );
 }
 
-function obstacleToCanary(spec: ServiceSpec): string | undefined {
+function obstacleToCanary(
+  view: StoreView,
+  spec: ServiceSpec,
+  current: ServiceSpec | undefined,
+): string | undefined {
+  if (current !== undefined && !isSameVersion(current, spec) && hasImageVolumes(view, spec))
+    return "an image's VOLUME that x-shoal.mounts does not declare disposable";
   if (isExclusive(spec)) return 'an exclusive volume';
   const hasHostPort = spec.endpoint?.ports.some(
     ({ publishMode, publishedPort }) => publishMode === PublishMode.host && publishedPort > 0,

@@ -4,6 +4,7 @@ import { fileKinds, fileReferences } from '../../../common/pure/file-references.
 import { limits } from '../../../common/pure/limits.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { NetworkSpec } from '../../../proto/gen/specs.ts';
+import { imageVolumesOfStack } from '../../homes/slots.ts';
 import {
   keptReleases,
   latestRelease,
@@ -87,7 +88,8 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
       ops: [putReleases(stack, { history: [] })],
     };
   const remembered = releases.history.length + memory.pathClasses.size + memory.volumes.length;
-  return remembered > 0 ? undefined : { ...draft, ops: [deleteOp(Table.stacks, stack.id)] };
+  if (remembered + imageVolumesOfStack(view, stack.id).length > 0) return undefined;
+  return { ...draft, ops: [deleteOp(Table.stacks, stack.id)] };
 }
 
 /** True when `docker stack rm` has left nothing but the releases, which would keep their images for ever. */

@@ -218,7 +218,7 @@ function downtimeOf(
   before: ServiceRow,
   spec: ServiceSpec,
 ): ServicePlan['downtime'] {
-  const { order, parallelism } = settingsOf(spec, undefined);
+  const { order, parallelism } = settingsOf(view, spec, undefined);
   if (isJobSpec(spec) || !isServing(view, before) || order === UpdateOrder.startFirst)
     return 'none';
   return view.tasksOfService(before.id).filter(isLive).length > parallelism ? 'rolling' : 'brief';

@@ -17,6 +17,7 @@ import { errorText, type PlanDraft } from './draft.ts';
 import { Handovers } from './handovers.ts';
 import { inDependencyOrder } from './order.ts';
 import { checkData } from './plan-data.ts';
+import { checkImageVolumes } from './plan-image-volumes.ts';
 import type { ImageChoice } from './plan-images.ts';
 import {
   hashOfText,
@@ -124,6 +125,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;
     draft.errors.push({ Message });
   }
+  checkImageVolumes(draft, stored, members);
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const outcomes = trySchedule(
     draft.view,

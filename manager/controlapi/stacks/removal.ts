@@ -2,6 +2,7 @@ import type { ReleaseCaller } from '../../../common/ports/stack-api.ts';
 import type { VolumeApi } from '../../../common/ports/volume-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import type { Op } from '../../../proto/gen/changeset.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackRemoval } from '../../../proto/http/stacks.ts';
 import { copiesOf, isDown } from '../../homes/copies.ts';
@@ -9,8 +10,8 @@ import { pendingSeed } from '../../homes/file-trees.ts';
 import { volumeRow } from '../../homes/users.ts';
 import { otherOwnerOf, volumesOfStack } from '../../releases/stack-volumes.ts';
 import { putReleases, servicesOfStack, shortName, stackOf } from '../../releases/stack.ts';
-import { homeOf, putOp } from '../../store/ops.ts';
-import type { StackRow } from '../../store/tables/stacks.ts';
+import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
+import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
 import { isOver } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../services/service.ts';
@@ -72,6 +73,8 @@ export async function removeStack(
         RemovedVolumes.push(name);
     }
     const KeptVolumes = existing.filter((name) => !RemovedVolumes.includes(name));
+    for (const op of withVolumes ? forgetVolumes(view, stack, KeptVolumes) : [])
+      await lock.write(() => stagingChange([op]));
     await lock.write((_, row) => {
       const isGone = withVolumes && KeptVolumes.length === 0;
       const pathClasses = isGone ? new Map<string, string>() : row.memory.pathClasses;
@@ -84,6 +87,16 @@ export async function removeStack(
     return { Services, RemovedVolumes, KeptVolumes, Warnings };
   };
   return await lock.hold(prepare, work, submitAnyway);
+}
+
+/** Drops the removed volumes from the stack's slots. An inherited host name stays, because a host path may have data under it. */
+function forgetVolumes(view: StoreView, stack: string, kept: readonly string[]): readonly Op[] {
+  return view.rowsBy(Table.slots, stackKey(stack)).map(({ id, identity }) => {
+    const volumes = identity.volumes.filter(({ name }) => kept.includes(name));
+    if (volumes.length === 0 && identity.hostname === '') return deleteOp(Table.slots, id);
+    const value = { ...identity, volumes };
+    return putOp({ ...homeOf.slotIdentity, key: id }, { kind: 'slotIdentity', value });
+  });
 }
 
 function isStored(view: StoreView, name: string): boolean {

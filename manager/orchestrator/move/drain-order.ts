@@ -8,6 +8,7 @@ import {
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
 import { isExclusive } from '../../homes/mounts.ts';
+import { hasImageVolumes } from '../../homes/slots.ts';
 import { tieOf } from '../../homes/tie.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -38,6 +39,7 @@ export function whyNoExtraTask(view: StoreView, service: ServiceRow): string | u
   if (hasBehaviour(spec, ComposeLabel.sticky)) return `label ${ComposeLabel.sticky}`;
   if (spec.task?.restart?.condition === RestartCondition.restartNone)
     return 'restart condition is none';
+  if (hasImageVolumes(view, spec)) return 'a volume of its image';
   if (spec.update?.order === UpdateOrder.startFirst && !isExclusive(spec)) return undefined;
   return storageOf(spec) ?? ((replicasOf(service) ?? 0) > 1 ? undefined : 'single replica');
 }
@@ -62,7 +64,7 @@ export function whyStopsFirst(view: StoreView, task: TaskRow): string | undefine
     return storageOf(task.revision.spec);
   if (task.reportedState !== TaskState.running) return 'not running';
   const isStopFirst =
-    settingsOf(service.current.spec, service.lifecycle).order === UpdateOrder.stopFirst;
+    settingsOf(view, service.current.spec, service.lifecycle).order === UpdateOrder.stopFirst;
   const isUpdated =
     new Freshness(view, service).isStale(task) &&
     keptRevision(view, service, task.revision) === undefined;

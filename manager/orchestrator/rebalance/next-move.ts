@@ -57,7 +57,7 @@ export function nextMove(input: RebalanceInput, now: DecideTime): RebalanceStep 
   }
   if (service.current.version !== rebalance.specVersion)
     return skipRest(rebalance.moves, 'the service was updated');
-  const { delayMs } = settingsOf(service.current.spec, undefined);
+  const { delayMs } = settingsOf(view, service.current.spec, undefined);
   const waitMs = remainingMs({ sinceMs: rebalance.moves[at - 1]?.sinceMs ?? 0, delayMs }, now);
   if (waitMs > 0) return { kind: 'wait', wakeAtMs: now.nowMs + waitMs };
   const unsettled = whyUnsettled(view, service);

@@ -1,5 +1,6 @@
 import { Facet, Table, TaskState } from '../../../proto/gen/objects.ts';
 import { firstSlotOf } from '../../homes/mounts.ts';
+import { firstKeptSlot } from '../../homes/slots.ts';
 import {
   noDecision,
   placeholderId,
@@ -69,7 +70,7 @@ export class ReplicatedDecider implements Decider {
     const missing = replicas - occupied.size;
     if (missing === 0) return noDecision;
     const count = spendUpTo(budget, Math.abs(missing));
-    const first = firstSlotOf(service.current.spec);
+    const first = firstSlotOf(service.current.spec) ?? firstKeptSlot(view, service.current.spec);
     const numbers =
       missing > 0 ? occupied.lowestFree(count, first) : occupied.surplus(count, first);
     const slots = numbers.map((number) => slotIn(view, serviceId, { number, nodeId: noNode }));

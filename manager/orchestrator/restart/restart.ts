@@ -1,7 +1,8 @@
 import { Facet, newTaskMove, Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import { readVolume } from '../../homes/changes.ts';
-import { usesOfTask } from '../../homes/mounts.ts';
+import { mayHaveHomes, usesOfTask } from '../../homes/mounts.ts';
+import { tasksOfSlotRow } from '../../homes/slots.ts';
 import { slotsBoundTo, tasksMounting } from '../../homes/users.ts';
 import {
   noDecision,
@@ -49,6 +50,7 @@ export class RestartDecider implements Decider {
     if (event.table === Table.nodes) return slotsOnNode(event, view);
     if (event.table === Table.volumes) return slotsOfVolume(event, view);
     if (event.table === Table.services) return slotsWithVolumes(event, view);
+    if (event.table === Table.slots) return leavingSlots(view, tasksOfSlotRow(view, event.after));
     if (event.table !== Table.tasks) return [];
     const task = event.after ?? event.before;
     return task !== undefined && concernsRestart(event, task) ? [slotKeyOf(task)] : [];
@@ -121,7 +123,7 @@ function slotsWithVolumes(
   { before, after, facets }: ServiceEvent,
   view: StoreView,
 ): readonly string[] {
-  const hasSettings = [before, after].some((row) => row?.current.spec.volumes !== undefined);
+  const hasSettings = [before, after].some((row) => mayHaveHomes(view, row?.current.spec));
   if (after === undefined || !hasSettings || !facets.includes(Facet.spec)) return [];
   return leavingSlots(view, view.tasksOfService(after.id));
 }

@@ -157,7 +157,7 @@ interface Work extends Omit<UpdateInput, 'look'> {
 }
 
 function proceed(given: Work, now: DecideTime): UpdatePlan {
-  const settings = settingsOf(given.service.current.spec, given.status);
+  const settings = settingsOf(given.view, given.service.current.spec, given.status);
   // A canary is monitored for as long as it lasts.
   const monitorMs = openCanary(given.status) ? Infinity : settings.monitorMs;
   const { status, culprit } = noteFailures(given, { ...settings, monitorMs });

@@ -5,7 +5,8 @@ import {
   type ServiceSpec,
   type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
-import { isExclusive } from '../../homes/mounts.ts';
+import { stopsFirst } from '../../homes/mounts.ts';
+import type { StoreView } from '../../store/view.ts';
 import { isRollback } from './update-status.ts';
 
 /** The effective update or rollback settings, with defaults filled in. */
@@ -29,6 +30,7 @@ const monitorMsDefault = 5000;
  * defaults are swarm mode's. A service with an exclusive volume always stops first.
  */
 export function settingsOf(
+  view: StoreView,
   spec: ServiceSpec,
   status: ServiceLifecycle | undefined,
 ): UpdateSettings {
@@ -38,7 +40,7 @@ export function settingsOf(
   // returns later.
   const wasComplete = status !== undefined && status.completedAtMs > 0;
   const failureAction = failureActionOf(config, !isBack && !wasComplete);
-  const exclusive = isExclusive(spec) && { order: UpdateOrder.stopFirst };
+  const exclusive = stopsFirst(view, spec) && { order: UpdateOrder.stopFirst };
   return { ...timing(config), failureAction, ...exclusive };
 }
 

@@ -1,6 +1,7 @@
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
+import { tasksOfSlotRow } from '../../homes/slots.ts';
 import {
   noDecision,
   placeholderId,
@@ -69,6 +70,9 @@ export class UpdateDecider implements Decider {
   /** Services whose update the event may start or advance. */
   #keysOfProgress(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.services) return concernsUpdate(event) ? [serviceKey(event.key)] : [];
+    // A new image may turn out to declare a volume, which changes the update's order.
+    if (event.table === Table.slots)
+      return tasksOfSlotRow(view, event.after).map(({ serviceId }) => serviceKey(serviceId));
     if (event.table === Table.nodes) {
       // A node that reconnects may still run a global service's task with an outdated spec.
       const globals = this.derivedIndex.globals.in(view).map(({ id }) => serviceKey(id));

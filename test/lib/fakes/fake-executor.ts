@@ -102,6 +102,13 @@ export class FakeExecutor implements Executor {
     await this.#enter('pull', taskId, signal);
   }
 
+  /** What every image declares. */
+  declaredVolumes: readonly string[] = [];
+
+  async imageVolumes(): Promise<readonly string[]> {
+    return this.declaredVolumes;
+  }
+
   async prepare(
     { taskId }: Assignment,
     progress: (message: string) => void,

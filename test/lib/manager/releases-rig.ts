@@ -5,6 +5,8 @@ import { systemCalendar } from '../../../common/platform/calendar.ts';
 import { ControlApi } from '../../../manager/controlapi/control-api.ts';
 import { ReleaseDecider } from '../../../manager/controlapi/stacks/release-decider.ts';
 import { standardDeciders } from '../../../manager/deciders.ts';
+import { assignmentOf } from '../../../manager/dispatcher/assignment.ts';
+import { identityChange } from '../../../manager/dispatcher/slot-identity.ts';
 import { newestLevel } from '../../../manager/store/levels.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { PendingView } from '../../../manager/store/pending-view.ts';
@@ -21,6 +23,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { newClusterSpec, newNetworkSpec, newPlatform } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { foundIdentity, isSettled } from '../../../worker/task/image-volumes.ts';
 import { DeciderRig } from '../deciders/decider-rig.ts';
 import { noCa } from '../fakes/no-signer.ts';
 import { context, ControlRig } from './control-rig.ts';
@@ -66,6 +69,8 @@ export class ReleasesRig extends DeciderRig {
   losesLeaders = false;
   /** Is called whenever a container has started. */
   onReport = () => undefined;
+  /** The paths that each image, such as `db:1`, declares as volumes. */
+  imageVolumes = {};
   readonly api;
   /** The figures that the leader has heard. */
   traffic = new TrafficTable();
@@ -250,6 +255,15 @@ export class ReleasesRig extends DeciderRig {
     this.fixture.change({ actor: `node:${task.nodeId}`, reason: 'status report', ops });
   }
 
+  /** Reports a task's container, or its image, as its node would. Returns true if the container may be created. */
+  identify(task, source = { imageVolumes: this.imageVolumes[labelOf(task).split(' ')[1]] }) {
+    const assignment = assignmentOf(this.view, task);
+    const found = foundIdentity(assignment, source);
+    const change = identityChange(this.view, task, found);
+    if (change !== undefined) this.fixture.change({ actor: `node:${task.nodeId}`, ...change });
+    return isSettled(assignment, found);
+  }
+
   /** Returns whether a node has reported something. */
   #playNodes() {
     const { revision } = this.view;
@@ -258,6 +272,7 @@ export class ReleasesRig extends DeciderRig {
         this.#reportStatus(task, { state: TaskState.shutdown, appliedAtMs: this.fixture.wallMs });
       if (task.desiredState !== TaskState.running || task.reportedState >= TaskState.starting)
         continue;
+      if (!this.identify(task)) continue;
       this.started.push(labelOf(task));
       const isJob = this.view.service(task.serviceId)?.job !== undefined;
       const outcomes = {

@@ -31,7 +31,11 @@ export function containerView(details: ContainerDetails): ContainerView {
       .map(({ IPAddress: address }) => address)
       .filter((address) => address !== ''),
     ports: boundPorts(details.Ports),
-    ...(details.Volumes && { imageVolumes: details.Volumes }),
+    hostname: details.Hostname,
+    ...(details.Volumes && {
+      imageVolumes: details.Volumes,
+      volumeNames: details.VolumeNames ?? {},
+    }),
   };
 }
 

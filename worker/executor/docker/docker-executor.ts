@@ -33,6 +33,7 @@ import { withFileMounts } from './file-mounts.ts';
 import { ImagePlatforms } from './image-platforms.ts';
 import { Images, type ImagesParts } from './images.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
+import { mayLeaveVolumes } from '../../task/image-volumes.ts';
 import { LogRotation } from './log-rotation.ts';
 import { taskName } from './names.ts';
 import type { ResolverRedirects } from './resolver-redirects.ts';
@@ -162,6 +163,14 @@ export class DockerExecutor implements Executor {
     await this.#ensureImage(assignment, true, progress, signal);
   }
 
+  async imageVolumes(assignment: Assignment, signal: AbortSignal): Promise<readonly string[]> {
+    const image = assignment.spec?.container?.image ?? '';
+    // The image may have been removed since it was last seen.
+    this.#images.forget(image);
+    const pushedId = await this.#ensureImage(assignment, false, () => undefined, signal);
+    return (await this.#parts.engine.inspectImage(pushedId ?? image, signal)).Volumes ?? [];
+  }
+
   async prepare(
     assignment: Assignment,
     progress: (message: string) => void,
@@ -233,10 +242,13 @@ export class DockerExecutor implements Executor {
     });
   }
 
-  async remove(taskId: string, signal: AbortSignal): Promise<void> {
+  async remove(taskId: string, signal: AbortSignal, leavesVolumes?: boolean): Promise<void> {
+    const volumes = !(
+      leavesVolumes ?? mayLeaveVolumes((await this.#details(taskId, signal))?.Labels)
+    );
     await this.#ifPresent(taskId, signal, async (containerId) => {
       await this.#parts.engine
-        .removeContainer(containerId, { force: true, volumes: true }, signal)
+        .removeContainer(containerId, { force: true, volumes }, signal)
         .catch((error: unknown) => {
           // A conflict means that a removal is already in progress, so the container goes away
           // anyway.

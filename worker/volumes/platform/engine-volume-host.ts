@@ -21,6 +21,7 @@ import type {
 } from '../../../common/ports/volume-host.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
 import { showsHost } from '../../../common/pure/volume-options.ts';
 import { isHostPath } from '../users.ts';
 import { explained, unless } from './file-errors.ts';
@@ -33,7 +34,6 @@ import {
 } from './record-file.ts';
 
 const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
-const anonymousName = /^[0-9a-f]{64}$/;
 /** The errors of a daemon that is not root, or whose engine runs on another host. */
 const outOfReach = ['ENOENT', 'ENOTDIR', 'EACCES', 'EPERM'];
 const reconnectBackoff = { firstMs: 250, maxMs: 2_000 };
@@ -66,7 +66,7 @@ export class EngineVolumeHost implements VolumeHost {
     for (const volume of await this.#parts.volumes.listLocal(signal)) {
       signal.throwIfAborted();
       const { name, mountpoint: directory, labels } = volume;
-      if (!isPlain(volume) || anonymousName.test(name)) continue;
+      if (!isPlain(volume) || (isAnonymousName(name) && !(await hasRecord(directory)))) continue;
       const unread = { name, directory, labels, record: undefined, isEmpty: false };
       found.push(await describe(volume).catch(ifUnreadable(unread)));
     }
@@ -279,6 +279,13 @@ function ifUnreadable(unread: HostVolume): (error: unknown) => HostVolume {
     if (isShoalError(error, 'storageFailed')) return unread;
     throw error;
   };
+}
+
+async function hasRecord(directory: string): Promise<boolean> {
+  return await access(recordBeside(directory)).then(
+    () => true,
+    () => false,
+  );
 }
 
 function recordBeside(directory: string): string {

@@ -78,6 +78,19 @@ describe('data', () => {
     expect(findings).toEqual(['changed services.app.volumes.1']);
   });
 
+  test('only an anonymous volume or a path of the image can be disposable', () => {
+    const declaring = (path, mount) =>
+      translate({ volumes: [mount], 'x-shoal': { mounts: { [path]: 'disposable' } } }, { volumes });
+    const { container, order, label } = declaring('/data/', { type: 'volume', target: '/data' });
+    expect([container.mounts[0].source, order, label('volumes.disposable')]).toEqual([
+      '',
+      'start-first',
+      '/data',
+    ]);
+    expect(declaring('/data', data).findings).toEqual(['refused services.app.volumes.0']);
+    expect(declaring('./data', data).messages[0]).toContain('only an absolute path');
+  });
+
   test('an anonymous volume gets a stable name, because Compose keeps its data', () => {
     const { container } = translate({ volumes: [{ type: 'volume', target: '/var/lib/mysql' }] });
     expect(container.mounts[0].source).toMatchInlineSnapshot(`"shop_app_mysql-37974990"`);

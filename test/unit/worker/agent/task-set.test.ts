@@ -4,7 +4,11 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { newAssignment, newNodeNetwork } from '../../../../proto/gen/dispatcher.ts';
+import {
+  newAssignedIdentity,
+  newAssignment,
+  newNodeNetwork,
+} from '../../../../proto/gen/dispatcher.ts';
 import type { Assignment } from '../../../../proto/gen/dispatcher.ts';
 import { newTaskAddress, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../../../proto/gen/objects.ts';
@@ -83,6 +87,20 @@ describe('a task', () => {
     expect(rig.reported).toEqual(['a 320 preparing', 'a 448 starting', 'a 512 started']);
     expect(rig.executor.calls).toEqual(['prepare a', 'start a']);
     expect(rig.statuses.get('a')).toMatchObject({ containerId: 'container-of-a', pid: 1001 });
+  });
+
+  test("gets its container only when its image's volumes have a home on this node", async () => {
+    rig.executor.declaredVolumes = ['/data/', '/cache'];
+    const assign = (fields) =>
+      rig.assign('a', TaskState.running, {
+        identity: newAssignedIdentity({ disposablePaths: ['/cache'], ...fields }),
+      });
+    await assign({ isAtHome: true });
+    expect([...rig.tasks.identityOf('a').volumes]).toEqual([['/data', '']]);
+    await assign({ keptPaths: ['/data'] });
+    expect(rig.executor.calls).toEqual([]);
+    await assign({ keptPaths: ['/data'], isAtHome: true });
+    expect(rig.executor.calls).toEqual(['prepare a', 'start a']);
   });
 
   test('that is shut down before it started leaves no container, even one that comes late', async () => {

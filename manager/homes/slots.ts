@@ -1,0 +1,142 @@
+// What a slot of a deployed service keeps although its spec does not say so: its host name, and the volumes that its image declares.
+import { anonymousVolumesIn, containerPathOf } from '../../common/pure/image-volumes.ts';
+import { disposableLabel } from '../../common/pure/labels.ts';
+import { nameChecksum } from '../../common/pure/name-checksum.ts';
+import { Table, type ImageVolume } from '../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
+import { mountsKey, nameKey } from '../store/buckets.ts';
+import { isJobSpec } from '../store/job.ts';
+import { nodeHasFeature, hasFeature } from '../store/levels.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import type { SlotRow } from '../store/tables/slots.ts';
+import { stackKey } from '../store/tables/stacks.ts';
+import { isLive } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+
+const hostnameLengthMax = 63;
+const none: readonly never[] = [];
+
+/** True for a service of `shoal deploy`, unless it is a job. */
+export function keepsSlots(view: StoreView, spec: ServiceSpec): boolean {
+  const stack = spec.labels.get(stackNamespaceLabel);
+  if (stack === undefined || !hasFeature(view, 'slotIdentities') || isJobSpec(spec)) return false;
+  return view.row(Table.stacks, stack) !== undefined;
+}
+
+/** `shop_db.1`. A global service has the node's id in place of the number. */
+export function slotIdOf({ revision, slot, nodeId }: TaskRow): string {
+  return `${revision.spec.name}.${slot || nodeId}`;
+}
+
+/** The slot's host name if the spec sets none: the one that it has inherited, or one such as `shop-db-1`. Data may be filed under it: never change the rule. */
+export function slotHostname(view: StoreView, task: TaskRow): string {
+  const inherited = view.row(Table.slots, slotIdOf(task))?.identity.hostname;
+  if (inherited) return inherited;
+  const place = task.slot || view.node(task.nodeId)?.status.description?.hostname || task.nodeId;
+  const name = `${task.revision.spec.name}-${place}`.toLowerCase().replaceAll(/[^a-z\d]/g, '-');
+  if (name.length <= hostnameLengthMax) return name;
+  return `${name.slice(0, hostnameLengthMax - 9)}-${nameChecksum(name)}`;
+}
+
+/** The image's volumes whose data may end with each task. */
+export function disposablePaths({ labels }: ServiceSpec): readonly string[] {
+  const paths = labels.get(disposableLabel)?.split(',') ?? [];
+  return paths.map((path) => containerPathOf(path.trim()));
+}
+
+/** The image's volumes that a task mounts, as far as a node has reported them. */
+export function imageVolumesOfTask(view: StoreView, task: TaskRow): readonly ImageVolume[] {
+  const { spec } = task.revision;
+  const row = keepsSlots(view, spec) ? view.row(Table.slots, slotIdOf(task)) : undefined;
+  if (row === undefined || task.createdAtMs < row.identity.sinceMs) return none;
+  return mountedBy(row, spec, view.service(task.serviceId)?.current.spec ?? spec);
+}
+
+/** The image's volumes that a slot's next task mounts if it has this spec. */
+export function imageVolumesOfSlot(
+  view: StoreView,
+  spec: ServiceSpec,
+  slot: number,
+): readonly ImageVolume[] {
+  if (!keepsSlots(view, spec) || spec.mode?.mode?.kind === 'global') return none;
+  const row = view.row(Table.slots, `${spec.name}.${slot}`);
+  return row === undefined ? none : mountedBy(row, spec, spec);
+}
+
+/** The image's volumes of the service's first slot. */
+export function imageVolumesOf(view: StoreView, spec: ServiceSpec): readonly ImageVolume[] {
+  const row = firstRowOf(view, spec);
+  return row === undefined ? none : mountedBy(row, spec, spec);
+}
+
+/** True when any slot of the service mounts an image's volume. */
+export function hasImageVolumes(view: StoreView, spec: ServiceSpec): boolean {
+  return rowsOf(view, spec).some((row) => mountedBy(row, spec, spec).length > 0);
+}
+
+/** The slot that scaling creates first and removes last, so that a single replica always has the same data and host name. */
+export function firstKeptSlot(view: StoreView, spec: ServiceSpec): number | undefined {
+  if (!keepsSlots(view, spec)) return undefined;
+  return firstRowOf(view, spec)?.identity.slot ?? (spec.volumes && 1);
+}
+
+/** The lowest slot that an older release left running, which need not be 1; otherwise the lowest. */
+function firstRowOf(view: StoreView, spec: ServiceSpec): SlotRow | undefined {
+  return rowsOf(view, spec).toSorted((left, right) => rankOf(left) - rankOf(right))[0];
+}
+
+/** Leaves out the rows from before a change of the service's mode. */
+function rowsOf(view: StoreView, spec: ServiceSpec): readonly SlotRow[] {
+  if (!keepsSlots(view, spec)) return none;
+  const isGlobal = spec.mode?.mode?.kind === 'global';
+  const rows = view.rowsBy(Table.slots, nameKey(spec.name));
+  return rows.filter(({ identity }) => (identity.slot === 0) === isGlobal);
+}
+
+function rankOf({ identity: { slot, isInherited } }: SlotRow): number {
+  return isInherited ? slot - Number.MAX_SAFE_INTEGER : slot;
+}
+
+function mountedBy(row: SlotRow, spec: ServiceSpec, current: ServiceSpec): readonly ImageVolume[] {
+  const { mounts = [], trees = [] } = spec.task?.container ?? {};
+  const others = [
+    ...[...mounts, ...trees].map(({ target }) => containerPathOf(target)),
+    ...disposablePaths(current),
+  ];
+  return row.identity.volumes.filter((one) => one.isDeclared && !others.includes(one.target));
+}
+
+export function tasksOfSlotRow(view: StoreView, row: SlotRow | undefined): readonly TaskRow[] {
+  const service = row && serviceOfSlot(view, row);
+  return row && service ? view.tasksOfSlot(service.id, row.identity.slot) : none;
+}
+
+function serviceOfSlot(view: StoreView, { identity }: SlotRow): ServiceRow | undefined {
+  return view.rowsBy(Table.services, nameKey(identity.service))[0];
+}
+
+/** The services that have a slot with an image's volume, each as often as it has such slots. */
+export function servicesWithImageVolumes(view: StoreView): readonly ServiceRow[] {
+  return view.rowsBy(Table.slots, mountsKey).flatMap((row) => serviceOfSlot(view, row) ?? []);
+}
+
+/** The names of all image volumes that a stack's slots have had. */
+export function imageVolumesOfStack(view: StoreView, stack: string): readonly string[] {
+  const rows = view.rowsBy(Table.slots, stackKey(stack));
+  return rows.flatMap(({ identity }) => identity.volumes.map(({ name }) => name));
+}
+
+/** The image's volumes that end with a running task, because its node or a manager is older than 0.4.0. */
+export function unkeptPathsOf(
+  view: StoreView,
+  { id, job }: ServiceRow,
+): { readonly paths: string; readonly sinceMs: number } | undefined {
+  for (const task of job === undefined ? view.tasksOfService(id) : []) {
+    const paths = isLive(task) ? anonymousVolumesIn(task.message) : undefined;
+    const { levelMax = 0 } = view.node(task.nodeId)?.status.description ?? {};
+    const isKept = hasFeature(view, 'slotIdentities') && nodeHasFeature(levelMax, 'slotIdentities');
+    if (paths !== undefined && !isKept) return { paths, sinceMs: task.runningSinceMs };
+  }
+  return undefined;
+}

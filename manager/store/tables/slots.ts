@@ -1,0 +1,38 @@
+import {
+  Facet,
+  newSlotIdentity,
+  type SlotIdentity,
+  type StoredSlot,
+} from '../../../proto/gen/objects.ts';
+import { mountsKey, nameKey } from '../buckets.ts';
+import { featureLevel } from '../levels.ts';
+import { plainTable } from '../plain-table.ts';
+import type { BaseRow, TableDescription } from '../table-description.ts';
+import { stackKey } from './stacks.ts';
+
+/** What a slot of a stack's service passes from task to task. It outlives the service, as a volume does. */
+export interface SlotRow extends BaseRow {
+  readonly identity: SlotIdentity;
+  readonly statusVersion: number;
+  readonly unknown: Uint8Array | undefined;
+}
+
+export const slots: TableDescription<SlotRow, StoredSlot> = plainTable({
+  kind: 'slot',
+  level: featureLevel.slotIdentities,
+  facets: [
+    {
+      facet: Facet.status,
+      kind: 'slotIdentity',
+      field: 'identity',
+      property: 'identity',
+      versionProperty: 'statusVersion',
+      empty: newSlotIdentity,
+    },
+  ],
+  keys: ({ identity: { stack, service, volumes } }) => [
+    stackKey(stack),
+    nameKey(service),
+    ...(volumes.length > 0 ? [mountsKey] : []),
+  ],
+});

@@ -1,0 +1,177 @@
+// The host names of a stack's slots, and the volumes that only an image declares.
+import { describe, expect, it } from 'vitest';
+import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { activeOperation } from '../../../../manager/homes/changes.ts';
+import { volumeHoldOf } from '../../../../manager/homes/gate.ts';
+import { isLive } from '../../../../manager/store/task-state.ts';
+import {
+  newVolumeCopy,
+  newVolumeInventory,
+  NodeState,
+  Table,
+} from '../../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../../proto/gen/specs.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const volume = 'shop_app.1_files-872fa104';
+const anonymous = 'a'.repeat(64);
+const inherited = {
+  hostname: '0123456789ab',
+  imageVolumes: ['/files'],
+  volumeNames: { '/files': anonymous },
+};
+const disposable = { 'x-shoal': { mounts: { '/files/': 'disposable' } } };
+
+function rigWith(...images) {
+  const imageVolumes = Object.fromEntries(images.map((image) => [image, ['/files/']]));
+  return Object.assign(new ReleasesRig(), { imageVolumes });
+}
+
+const tasksOf = (rig) => rig.view.tasksOfService(rig.named('app').id).filter(isLive);
+
+/** `NODE HOSTNAME VOLUME` of each task. */
+const containers = (rig) =>
+  tasksOf(rig).map((task) => {
+    const { hostname, mounts } = assignmentOf(rig.view, task).spec.container;
+    return [task.nodeId, hostname, ...mounts.map(({ source }) => source)].join(' ').trim();
+  });
+
+describe("an image's volume", () => {
+  it('stays with its slot through an update, which stops first, and a removal of the stack', async () => {
+    const rig = rigWith('app:1', 'app:2');
+    await rig.deploy({ app: {} });
+    expect(containers(rig)).toEqual([`n1 shop-app-1 ${volume}`]);
+    expect((await rig.plan({ app: {} })).Unchanged).toBe(true);
+    rig.onReport = () => expect(rig.running()).toHaveLength(1);
+    const { Plan, State } = await rig.deploy({ app: { image: 'app:2' } });
+    expect([State, Plan.Services]).toMatchObject([
+      'succeeded',
+      [{ Node: 'n1', Downtime: 'brief' }],
+    ]);
+    expect(Plan.Warnings[0].Message).toContain('keeps its own data in /files');
+    expect((await rig.api.stacks.remove(rig.caller, 'shop', false)).KeptVolumes).toEqual([volume]);
+    rig.run(120_000);
+    rig.onReport = () => undefined;
+    await rig.deploy({ aaa: {}, app: {} });
+    expect(containers(rig)).toEqual([`n1 shop-app-1 ${volume}`]);
+  });
+
+  it('does not tie replicas together, and the first replica is removed last', async () => {
+    const rig = rigWith('app:1');
+    await rig.deploy({ app: { scale: 2 } });
+    expect(containers(rig).toSorted()).toEqual([
+      `n1 shop-app-1 ${volume}`,
+      `n2 shop-app-2 ${volume.replace('.1', '.2')}`,
+    ]);
+    rig.nodeSpec('n1', {
+      availability: NodeAvailability.drain,
+      labels: new Map([['shoal.keep-volumes', 'true']]),
+    });
+    rig.run(1000);
+    rig.scale(rig.named('app').id, 1);
+    rig.run(1000);
+    expect(tasksOf(rig).map(({ slot }) => slot)).toEqual([1]);
+  });
+
+  it('moves with a drain', async () => {
+    const rig = rigWith('app:1');
+    await rig.deploy({ app: {} });
+    rig.nodeSpec('n1', { availability: NodeAvailability.drain });
+    rig.run(1000);
+    expect(activeOperation(rig.view.row(Table.volumes, volume)).toNodeId).toBe('n2');
+    expect(rig.started).toHaveLength(1);
+  });
+
+  it('holds its task on a lost node, until it is declared disposable', async () => {
+    const rig = rigWith('app:1');
+    await rig.deploy({ app: {} });
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.run(60_000);
+    expect(volumeHoldOf(rig.view, tasksOf(rig)[0]).kind).toBe('home-unavailable');
+    expect((await rig.deploy({ app: disposable })).State).toBe('succeeded');
+    expect(containers(rig)).toEqual(['n2 shop-app-1']);
+  });
+
+  it('is mounted only while the image declares it, and is found again by a later image', async () => {
+    const rig = rigWith('app:2', 'app:5');
+    const seen = [];
+    for (const version of [1, 2, 3, 4, 5]) {
+      expect((await rig.deploy({ app: { image: `app:${version}` } })).State).toBe('succeeded');
+      seen.push(...containers(rig));
+      // The scheduler now prefers the other node.
+      if (version === 3) {
+        const placement = { constraints: [`node.id==${tasksOf(rig)[0].nodeId}`] };
+        await rig.deploy({ busy: { deploy: { replicas: 5, placement } } }, { name: 'other' });
+      }
+    }
+    expect(seen.map((one) => one.endsWith(volume))).toEqual([false, true, false, false, true]);
+    expect(seen[4]).toBe(seen[1]);
+    expect(rig.started.filter((one) => one.startsWith('app'))).toHaveLength(5);
+  });
+
+  it('follows a copy that a node already has', async () => {
+    const rig = rigWith('app:1');
+    const copies = [newVolumeCopy({ name: volume })];
+    rig.nodeDescription('n2', { volumes: newVolumeInventory({ copies }) });
+    expect((await rig.deploy({ app: {} })).State).toBe('succeeded');
+    expect([containers(rig), rig.started]).toEqual([[`n2 shop-app-1 ${volume}`], ['app app:1']]);
+  });
+
+  it('is not replaced by a named volume without a question', async () => {
+    const rig = rigWith('app:1');
+    await rig.deploy({ app: {} });
+    const app = { volumes: [{ type: 'volume', source: 'data', target: '/files' }] };
+    const { Questions } = await rig.plan({ app }, { volumes: { data: { name: 'shop_data' } } });
+    expect(Questions[0].Text).toContain(`gets shop_data at /files, in place of ${volume}`);
+  });
+
+  it('of a global service stays on each node', async () => {
+    const rig = rigWith('app:1', 'app:2');
+    for (const image of ['app:1', 'app:2'])
+      await rig.deploy({ app: { image, deploy: { mode: 'global' } } });
+    const name = volume.replace('.1', '.0');
+    expect(containers(rig).toSorted()).toEqual([
+      `n1 shop-app-n1 ${name}`,
+      `n2 shop-app-n2 ${name}`,
+    ]);
+    expect(rig.running()).toEqual(['app app:2', 'app app:2']);
+  });
+});
+
+describe('a container from before level 4', () => {
+  it('keeps running, and passes on its host name and anonymous volume, also from a slot other than 1', async () => {
+    const rig = rigWith('app:2');
+    await rig.deploy({ app: { scale: 2 } });
+    rig.identify(
+      tasksOf(rig).find(({ slot }) => slot === 2),
+      inherited,
+    );
+    rig.run(1000);
+    expect((await rig.plan({ app: { scale: 2 } })).Unchanged).toBe(true);
+    expect(rig.started).toHaveLength(2);
+    await rig.api.stacks.remove(rig.caller, 'shop', false);
+    rig.run(1000);
+    await rig.deploy({ app: { image: 'app:2' } });
+    expect(containers(rig)).toEqual([`n2 0123456789ab ${anonymous}`]);
+  });
+
+  it("cannot claim another service's name or volume", async () => {
+    const rig = rigWith();
+    await rig.deploy({ app: {} });
+    rig.identify(tasksOf(rig)[0], {
+      ...inherited,
+      hostname: 'db',
+      volumeNames: { '/files': 'pgdata' },
+    });
+    expect(containers(rig)).toEqual([`n1 shop-app-1 ${volume}`]);
+  });
+});
+
+it.each([
+  [{ hostname: 'own' }, 'n1 own'],
+  [{ network_mode: 'host', networks: undefined }, 'n1'],
+])('%j gets no default host name', async (app, container) => {
+  const rig = rigWith();
+  await rig.deploy({ app });
+  expect(containers(rig)).toEqual([container]);
+});
