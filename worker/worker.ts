@@ -53,6 +53,7 @@ import { HistoryRecorder } from './usage/history-recorder.ts';
 import { UsageSampler } from './usage/usage-sampler.ts';
 import { nodeVolumes, type NodeVolumes, type VolumePorts } from './volumes/node-volumes.ts';
 import { tasksWithTrees } from './volumes/trees/settled-copies.ts';
+import { mayRestart } from './task/restart.ts';
 
 /** The capabilities that every worker of this release has, regardless of its host. */
 const capabilities = [
@@ -170,7 +171,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     clock,
     random: random.fork('agent'),
     log,
-    logs: new LogServer({ engine, inspect: executor.inspect.bind(executor), clock, log }),
+    logs: newLogServer(parts, journal, executor),
     attachments: new NodeAttachments({
       engine,
       bridges: networks,
@@ -269,6 +270,21 @@ function newHistory(
     gauges,
     tasks: () => journal.content.assignments.values(),
     inspect: (taskId, signal) => executor.inspect(taskId, signal),
+  });
+}
+
+function newLogServer(
+  { engine, clock, log }: WorkerParts,
+  journal: Journal,
+  executor: DockerExecutor,
+): LogServer {
+  return new LogServer({
+    engine,
+    inspect: executor.inspect.bind(executor),
+    mayRestart: (id) =>
+      mayRestart(journal.content.assignments.get(id), journal.content.statuses.get(id)?.status),
+    clock,
+    log,
   });
 }
 

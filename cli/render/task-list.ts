@@ -75,7 +75,7 @@ function taskCells(task: TaskView, { name, names, options }: RowContext): readon
     options.isWhole ? task.image : familiarImage(task.image),
     names.nodes.get(task.nodeId) ?? task.nodeId,
     capitalize(task.desiredState),
-    stateText(task, options.nowMs),
+    stateText(task, options.nowMs) + restartsText(task),
     errorText(withHealthNote(task.error, task.message), options.isWhole),
     task.ports.map(taskPortText).join(','),
   ];
@@ -84,6 +84,12 @@ function taskCells(task: TaskView, { name, names, options }: RowContext): readon
 function stateText(task: TaskView, nowMs: number): string {
   const state = capitalize(task.state);
   return task.changedMs === 0 ? state : `${state} ${humanAgo(task.changedMs, nowMs)}`;
+}
+
+function restartsText({ restarts = 0, lastExitCode }: TaskView): string {
+  if (restarts === 0) return '';
+  const exit = lastExitCode === undefined ? '' : `, last exit ${String(lastExitCode)}`;
+  return ` (${String(restarts)} ${restarts === 1 ? 'restart' : 'restarts'}${exit})`;
 }
 
 function errorText(error: string, isWhole: boolean): string {

@@ -59,6 +59,9 @@ export interface TaskView {
   /** Why the task failed or waits; empty otherwise. */
   readonly error: string;
   readonly message: string;
+  /** How often its container was restarted in place, and the exit code before the last restart. */
+  readonly restarts?: number | undefined;
+  readonly lastExitCode?: number | undefined;
   readonly ports: readonly PortView[];
   /** When the task was created, in milliseconds since the Unix epoch; 0 if unknown. */
   readonly createdMs: number;
@@ -175,6 +178,8 @@ export function readTask(value: Json): TaskView {
     desiredState: textAt(value, 'DesiredState'),
     error: textAt(value, 'Status', 'Err'),
     message: textAt(value, 'Status', 'Message'),
+    restarts: numberAt(value, 'Status', 'Restarts', 'Count'),
+    lastExitCode: numberAt(value, 'Status', 'Restarts', 'LastExitCode'),
     ports: listAt(value, 'Status', 'PortStatus', 'Ports').map(readPort),
     createdMs: timeAt(value, 'CreatedAt'),
     changedMs: timeAt(value, 'Status', 'Timestamp'),

@@ -63,6 +63,7 @@ export interface Task extends Versioned {
     readonly Timestamp: string;
     readonly Message?: string;
     readonly Err?: string;
+    readonly Restarts?: { readonly Count: number; readonly LastExitCode?: number };
   };
 }
 

@@ -107,7 +107,7 @@ interface TaskRowProps extends Omit<TasksCardProps, 'tasks'> {
 
 function TaskRow({ task, name, cluster, of, onShell }: TaskRowProps): VNode {
   const node = cluster.nodeById.get(task.NodeID ?? '');
-  const { State, Err, Message = '', Timestamp } = task.Status;
+  const { State, Err, Message = '', Timestamp, Restarts } = task.Status;
   const check = /health check output .*/.exec(Message)?.[0];
   // A node that is down cannot report that its tasks have ended.
   const isLost = node?.State === 'down' && State === 'running';
@@ -121,6 +121,12 @@ function TaskRow({ task, name, cluster, of, onShell }: TaskRowProps): VNode {
         )}
         {Err !== undefined && <div class="detail">{Err}</div>}
         {check !== undefined && <div class="detail">{check}</div>}
+        {Restarts !== undefined && Restarts.Count > 0 && (
+          <div class="detail">
+            Restarts: {Restarts.Count}
+            {Restarts.LastExitCode !== undefined && `, last exit ${Restarts.LastExitCode}`}
+          </div>
+        )}
       </td>
       <td>
         <Badge health={isLost ? { tone: 'warn', label: 'Node down' } : taskHealth(State)} />

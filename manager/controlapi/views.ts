@@ -13,7 +13,7 @@ import { shownStatus } from '../store/node-status.ts';
 import { previousRevision } from './services/update.ts';
 import { cronOf } from '../specs/cron-labels.ts';
 import { latestRun } from '../specs/job.ts';
-import { isLive } from '../store/task-state.ts';
+import { isLive, isUp } from '../store/task-state.ts';
 
 export function clusterView(row: ClusterRow): ClusterView {
   return { meta: meta(row, row.specVersion), spec: row.spec, lifecycle: row.lifecycle };
@@ -87,9 +87,7 @@ export function serviceStatus(
   row: ServiceRow,
   { all, liveNodes }: ServiceTasks,
 ): ServiceStatusView {
-  const running = all.filter(
-    (task) => task.reportedState === TaskState.running && liveNodes.has(task.nodeId),
-  );
+  const running = all.filter((task) => isUp(task) && liveNodes.has(task.nodeId));
   const wanted = all.filter((task) => task.desiredState === TaskState.running);
   return {
     runningTasks: running.length,

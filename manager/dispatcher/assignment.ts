@@ -17,6 +17,7 @@ import type { StoreView } from '../store/view.ts';
 import { withLogin } from './task-login.ts';
 import { volumesToSeed } from '../homes/file-trees.ts';
 import { withIdentity } from './slot-identity.ts';
+import { inPlaceOf } from './in-place.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -48,6 +49,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     rotatesLogs: rotation === 'all' || (isDeployed && rotation !== 'none'),
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     checksEarly: spec.scaling?.min === 0,
+    inPlace: inPlaceOf(view, task),
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],
     operatorVolumes: spec.operatorVolumes,
@@ -101,13 +103,14 @@ export function nodeNetworkOf({ id, spec, allocation }: NetworkRow): NodeNetwork
 
 /**
  * True if a task change must be sent to the task's node. Status changes are not: the node reported
- * them.
+ * them. An exit is the exception, for `inPlaceOf`.
  */
 export function concernsNode(before: TaskRow, after: TaskRow): boolean {
   return (
     before.desiredState !== after.desiredState ||
     before.nodeId !== after.nodeId ||
     isPlaced(before) !== isPlaced(after) ||
+    before.restart?.exits !== after.restart?.exits ||
     before.addresses !== after.addresses ||
     before.revision !== after.revision
   );

@@ -92,7 +92,7 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
 
 /**
  * True if the task may receive new connections. A running task with an error may not: its agent is
- * stopping it, for example because it is unhealthy.
+ * stopping it, for example because it is unhealthy, or restarting it in place.
  */
 export function servesTraffic(task: TaskRow): boolean {
   return isWell(task) && task.desiredState === TaskState.running;

@@ -9,6 +9,8 @@ import { concernsNode } from './assignment.ts';
 import type { StoreView } from '../store/view.ts';
 import { tasksWithNewIdentity } from './slot-identity.ts';
 import { registryNeededBy } from './task-login.ts';
+import { changesInPlace } from './in-place.ts';
+import { restartsInPlace } from '../homes/in-place.ts';
 
 /**
  * The keys of the objects that changed since a stream last sent an update. Each stream has its own
@@ -55,6 +57,10 @@ export class Feed<Key> {
  */
 export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
   const feed: Feed<TaskId> = new Feed((event) => {
+    if (changesInPlace(event, nodeId)) {
+      for (const task of view().tasksOfNode(nodeId))
+        if (restartsInPlace(view(), task)) feed.add(task.id);
+    }
     if (event.table === Table.registryLogins) {
       const registry = (event.after ?? event.before)?.spec.registry;
       for (const task of view().tasksOfNode(nodeId))

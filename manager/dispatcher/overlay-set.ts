@@ -4,7 +4,6 @@ import { ComposeLabel } from '../../common/pure/labels.ts';
 import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';
 import { newEndpointSet, newNetworkMember, newServiceNetwork } from '../../proto/gen/dispatcher.ts';
 import type { EndpointSet, NetworkMember, ServiceNetwork } from '../../proto/gen/dispatcher.ts';
-import { TaskState } from '../../proto/gen/objects.ts';
 import { EndpointMode } from '../../proto/gen/specs.ts';
 import { balancingOf } from '../specs/balancing-labels.ts';
 import { hasBehaviour } from '../specs/behaviours.ts';
@@ -13,8 +12,8 @@ import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import type { AttachmentRow } from '../store/tables/attachments.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { endpointSetOf, servesTraffic } from './endpoint-set.ts';
 import { defaultHostname } from './slot-identity.ts';
+import { endpointSetOf, servesTraffic, isWell } from './endpoint-set.ts';
 
 /**
  * Length of the short container id that `docker ps` shows, which is also a DNS name of the
@@ -102,9 +101,7 @@ function memberOf(view: StoreView, task: TaskRow): NetworkMember {
     name: `${name}.${String(shownSlot(task) || task.nodeId)}.${task.id}`,
     addresses: task.addresses,
     serving: servesTraffic(task),
-    resolvesToSelf:
-      task.reportedState < TaskState.running &&
-      hasBehaviour(task.revision.spec, ComposeLabel.ownName),
+    resolvesToSelf: !isWell(task) && hasBehaviour(task.revision.spec, ComposeLabel.ownName),
     nameservers: spec?.container?.dns?.nameservers ?? [],
     hostNames: servesTraffic(task) && namesNetworks(task.revision) ? hostNamesOf(view, task) : [],
   });

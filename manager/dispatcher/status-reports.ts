@@ -10,6 +10,8 @@ import { homeOf, putOp } from '../store/ops.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { hasFeature } from '../store/levels.ts';
+import { exitTimesMax } from '../../common/pure/restart-rules.ts';
 
 /** The store operations that result from a node's task status report. */
 export interface ReportPlan {
@@ -52,7 +54,7 @@ export function planReports(
       continue;
     }
     if (report.status === undefined) continue;
-    const value = bounded(report.status, view.clusterMs);
+    const value = bounded(withRestart(view, task, report.status), view.clusterMs);
     if (isNews(task, value)) {
       ops.push(putOp({ ...homeOf.taskStatus, key: task.id }, { kind: 'taskStatus', value }));
     }
@@ -70,6 +72,21 @@ function bounded(status: TaskStatus, clusterMs: number): TaskStatus {
   };
 }
 
+/** Bounds the record of restarts in place, or drops it if the cluster's level lacks it, as after the restore of an old backup. */
+function withRestart(view: StoreView, task: TaskRow, status: TaskStatus): TaskStatus {
+  const { restart } = status;
+  if (restart === undefined) return status;
+  if (!hasFeature(view, 'restartsInPlace')) return { ...status, restart: undefined };
+  // A power cut may have cost the node its record that the task was RUNNING.
+  const isBehind = status.state === TaskState.starting && task.reportedState === TaskState.running;
+  const error = restart.error.slice(0, limits.taskTextLength);
+  return {
+    ...status,
+    state: isBehind ? TaskState.running : status.state,
+    restart: { ...restart, error, latest: restart.latest.slice(-exitTimesMax) },
+  };
+}
+
 function isNews(task: TaskRow, status: TaskStatus): boolean {
   if (!reportedStates.has(status.state)) return false;
   if (status.state !== task.reportedState) {
@@ -81,6 +98,8 @@ function isNews(task: TaskRow, status: TaskStatus): boolean {
     status.message !== task.message ||
     status.error !== task.error ||
     status.containerId !== task.containerId ||
+    status.restart?.phase !== task.restart?.phase ||
+    status.restart?.exits !== task.restart?.exits ||
     status.localRestarts !== task.localRestarts
   );
 }

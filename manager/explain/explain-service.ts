@@ -10,7 +10,7 @@ import { latestRun } from '../specs/job.ts';
 import { isJobSpec } from '../store/job.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import { isTerminal } from '../store/task-state.ts';
+import { isTerminal, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted, nodeName, taskName } from '../timeline/names.ts';
 import { dataPlaceOf, homeNotes } from './data-place.ts';
@@ -23,6 +23,7 @@ import {
   waitScope,
   type Wait,
   type WaitScope,
+  nodeWait,
 } from './waits.ts';
 import { maxExplainGroups, maxExplainTasks } from './limits.ts';
 
@@ -113,7 +114,10 @@ function waitingIn(scope: WaitScope, { tasks }: Slot): readonly Waiting[] {
     return tasks.filter(isWanted).flatMap((task) => {
       if (isComplete(task) && isJobSpec(task.revision.spec)) return [];
       if (!isRunning(task)) return [{ task, slot: tasks, wait: waitOf(scope, task, tasks) }];
-      const wait = volumeWait(scope.view, task) ?? crashLoopWait(scope, task, tasks);
+      const wait =
+        volumeWait(scope.view, task) ??
+        nodeWait(scope.view, task) ??
+        crashLoopWait(scope, task, tasks);
       return wait === undefined ? [] : [{ task, slot: tasks, wait }];
     });
   }
@@ -167,7 +171,9 @@ function progressOf(
     slots.filter(({ tasks }) => tasks.some(test)).length;
   if (!isJobSpec(spec)) {
     const wanted = replicasOf(service) ?? slots.length;
-    const running = count((task) => isRunning(task) && volumeWait(view, task) === undefined);
+    const running = count(
+      (task) => isRunning(task) && (volumeWait(view, task) ?? nodeWait(view, task)) === undefined,
+    );
     return { isDone: running === wanted, text: `${running} of ${counted(wanted, 'task')} running` };
   }
   const run = latestRun(service);
@@ -178,7 +184,7 @@ function progressOf(
 }
 
 function isRunning(task: TaskRow): boolean {
-  return task.reportedState === TaskState.running && isWanted(task);
+  return isUp(task) && isWanted(task);
 }
 
 function isComplete(task: TaskRow): boolean {

@@ -9,9 +9,12 @@ import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
 import { remainingMs } from '../orchestrator/slot/decision-time.ts';
 import { placementHold, type Hold } from '../specs/dependencies.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
-import { isPlaced, isTerminal, isUnplaced, taskState } from '../store/task-state.ts';
+import { isPlaced, isTerminal, isUnplaced, taskState, isRestarting } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
+import { isStoppedForReboot, lastExitOf } from '../specs/exits.ts';
+import { isDown } from '../homes/copies.ts';
+import { restartsInPlace } from '../homes/in-place.ts';
 
 export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
 
@@ -53,6 +56,8 @@ export function waitOf(
   const forVolume = volumeWait(view, task);
   if (forVolume !== undefined) return forVolume;
   if (!isPlaced(task)) return hold && { Cause: 'dependency', Blocked: false, Message: hold.reason };
+  const inPlace = nodeWait(view, task) ?? inPlaceWait(task);
+  if (inPlace !== undefined) return inPlace;
   const earlier = slot.filter((other) => other !== task);
   if (task.desiredState === TaskState.ready) {
     const delay = { sinceMs: task.delaySinceMs, delayMs: task.delayMs };
@@ -78,6 +83,21 @@ export function volumeWait(view: StoreView, task: TaskRow): Wait | undefined {
   };
 }
 
+/** Describes a task that keeps its container on a node that is down. */
+export function nodeWait(view: StoreView, task: TaskRow): Wait | undefined {
+  if (!isDown(view.node(task.nodeId)) || !restartsInPlace(view, task)) return undefined;
+  const Message = `waits for its node ${nodeNameOf(view, task.nodeId)}, which is down`;
+  return { Cause: 'restart', Blocked: true, Message };
+}
+
+function inPlaceWait(task: TaskRow): Wait | undefined {
+  if (!isRestarting(task)) return undefined;
+  if (isStoppedForReboot(task))
+    return { Cause: 'restart', Blocked: true, Message: `is ${task.error}` };
+  const text = `is restarting (${withHealthNote(task.message, '')}): ${task.error}`;
+  return { Cause: 'restart', Blocked: false, Message: withHealthNote(text, task.message) };
+}
+
 /** A task in a crash loop runs for a moment each time. Undefined for any other running task. */
 export function crashLoopWait(
   { view, clusterMs }: WaitScope,
@@ -85,7 +105,9 @@ export function crashLoopWait(
   slot: readonly TaskRow[],
 ): Wait | undefined {
   if (!isInCrashLoop(task, clusterMs)) return undefined;
-  const Message = `has just been restarted in a crash loop${lastEnd(view, slot)}`;
+  const exit = lastExitOf(task);
+  const end = exit === undefined ? lastEnd(view, slot) : `; it last ${endOf(view, exit)}`;
+  const Message = `has just been restarted in a crash loop${end}`;
   return { Cause: 'restart', Blocked: false, Message };
 }
 

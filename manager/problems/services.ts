@@ -30,6 +30,7 @@ import {
   suggestedChange,
   type StuckScope,
 } from './stuck-tasks.ts';
+import { lastExitOf } from '../specs/exits.ts';
 
 const hourMs = 3_600_000;
 const slowUpdateMs = hourMs;
@@ -287,6 +288,7 @@ function lastFailure(
 ): { readonly text: string; readonly atMs?: number } {
   const [task] = view
     .tasksOfService(service.id)
+    .map((one) => (hasFailed(one) ? one : (lastExitOf(one) ?? one)))
     .filter((one) => hasFailed(one) && isAmong(one))
     .toSorted((left, right) => right.createdAtMs - left.createdAtMs);
   if (task === undefined) return { text: '' };

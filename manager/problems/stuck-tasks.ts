@@ -2,14 +2,14 @@ import { TaskState } from '../../proto/gen/objects.ts';
 import { explainService, waitingTasks, type Waiting } from '../explain/explain-service.ts';
 import { endOf, type WaitScope } from '../explain/waits.ts';
 import { isDown } from '../homes/copies.ts';
-import { hasCrashed, isInCrashLoop } from '../orchestrator/restart/backoff.ts';
+import { hasBackedOff, hasCrashed, isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
-import { restartDelayMs } from '../orchestrator/restart/policy.ts';
 import type { TaskRow } from '../store/rows.ts';
-import { isPlaced, taskError } from '../store/task-state.ts';
+import { isPlaced, taskError, isUp, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNameOf, taskName } from '../timeline/names.ts';
 import type { Finding } from './finding.ts';
+import { isStoppedForReboot, lastExitOf } from '../specs/exits.ts';
 
 /** How long a task may take to run, when nothing has failed. */
 const patienceMs = 300_000;
@@ -35,11 +35,7 @@ export interface StuckScope extends WaitScope {
 
 /** True for a task that runs on a node that is not down, and is not between two crashes. */
 export function isServing(view: StoreView, task: TaskRow, nowMs: number): boolean {
-  return (
-    task.reportedState === TaskState.running &&
-    !isDown(view.node(task.nodeId)) &&
-    !isInCrashLoop(task, nowMs)
-  );
+  return isUp(task) && !isDown(view.node(task.nodeId)) && !isInCrashLoop(task, nowMs);
 }
 
 /** Returns the service's stuck tasks, the longest stuck first. */
@@ -79,10 +75,13 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   const { task, wait } = waiting;
   const failures = latestFailures(scope, waiting);
   const node = view.node(task.nodeId);
+  const waitsSinceMs = isStoppedForReboot(task)
+    ? task.appliedAtMs
+    : (lastExitOf(task)?.appliedAtMs ?? task.createdAtMs);
   const sinceMs =
     node !== undefined && isDown(node)
       ? node.updatedAtMs
-      : Math.min(task.createdAtMs, failures[0]?.updatedAtMs ?? Infinity);
+      : Math.min(waitsSinceMs, failures[0]?.updatedAtMs ?? Infinity);
   const stuck = (text: string, remedy = seeExplain(scope)): StuckTask => ({
     task,
     sinceMs,
@@ -91,7 +90,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
     lacksNode: false,
   });
   const seeLogs = `see "shoal service logs ${service.current.spec.name}"`;
-  const isLate = clusterMs - task.createdAtMs > (scope.isOut ? downPatienceMs : patienceMs);
+  const isLate = clusterMs - waitsSinceMs > (scope.isOut ? downPatienceMs : patienceMs);
   if (wait === undefined) {
     const error = taskError(task, view);
     // Any other text is that of a hold which has just ended.
@@ -107,7 +106,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   }
   const last = failures.at(-1);
   if (last !== undefined && hasFailed(last)) {
-    const isLoop = task.delayMs > restartDelayMs(task);
+    const isLoop = hasBackedOff(task);
     const text = `${isLoop ? 'is in a crash loop, and last ' : ''}${endOf(view, last)}`;
     return stuck(text, last.reportedState === TaskState.failed ? seeLogs : undefined);
   }
@@ -118,6 +117,11 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
 
 /** The tasks of the slot that failed or were lost since it last ran steadily, oldest first. */
 function latestFailures({ view }: WaitScope, { task, slot }: Waiting): readonly TaskRow[] {
+  const exit = isTerminal(task) ? undefined : lastExitOf(task);
+  if (exit !== undefined) {
+    const updatedAtMs = exit.updatedAtMs - (task.restart?.loopMs ?? 0);
+    return hasFailed(exit) ? [{ ...exit, updatedAtMs }] : [];
+  }
   const isLost = (one: TaskRow): boolean =>
     isPlaced(one) && one.reportedState <= TaskState.running && isDown(view.node(one.nodeId));
   const earlier = slot.filter((one) => one !== task || hasFailed(one));

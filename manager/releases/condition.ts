@@ -9,10 +9,14 @@ import { volumeHoldOf } from '../homes/gate.ts';
 import { openCanary } from '../specs/open-canary.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import { isTerminal, taskError } from '../store/task-state.ts';
+import { isTerminal, taskError, isPlaced, isRestarting } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted } from '../timeline/names.ts';
 import { tallyText } from '../traffic/rollout-words.ts';
+import { lastExitOf, upSinceMs } from '../specs/exits.ts';
+import { exitsSince } from '../../common/pure/restart-rules.ts';
+import { isDown } from '../homes/copies.ts';
+import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 
 /** How long a task without a health check must run to count as working. */
 export const steadyMs = 5000;
@@ -39,6 +43,8 @@ export interface Condition {
 export interface Watch {
   /** Only the failures of tasks that were created after this revision count as a crash loop. */
   readonly sinceRevision: number;
+  /** Older tasks count with the exits after this time that their node has restarted in place. */
+  readonly sinceMs?: number;
   readonly nowMs: number;
 }
 
@@ -51,7 +57,7 @@ export function failed(message: string, tasks: readonly TaskRow[] = []): Conditi
 }
 
 function starting(message: string, tasks: readonly TaskRow[]): Condition {
-  const taskIds = newestFirst(tasks).map(({ id }) => id);
+  const taskIds = [...new Set(newestFirst(tasks).map(({ id }) => id))];
   const flags = { isStarted: false, isUp: false };
   return { ...flags, state: 'starting', message, taskIds: taskIds.slice(0, tasksNamed) };
 }
@@ -73,9 +79,7 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   const wanted = replicasOf(service) ?? Math.max(1, slots.length);
   const completed = ended.filter(({ reportedState }) => reportedState === TaskState.complete);
   if (wanted > 0 && completed.length >= wanted && stale.length === 0) return done;
-  const crashes = tasks.filter(
-    (task) => task.rowVersion > watch.sinceRevision && isFresh(task) && hasCrashed(task),
-  );
+  const crashes = tasks.filter(isFresh).flatMap((task) => crashesOf(task, watch));
   const dead = ended.filter((task) => isTerminal(task) && !completed.includes(task));
   // A canary that its traffic has failed is stopped, so its ending is not the cause.
   if (dead.length > 0 && !(isPaused(service.lifecycle) && service.lifecycle?.traffic?.fault))
@@ -86,10 +90,10 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
     return starting(service.lifecycle.message, []);
   const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
-  const running = fresh.filter(isServing);
+  const running = fresh.filter((task) => isServing(task) && !isDown(view.node(task.nodeId)));
   const missing = wanted - completed.length;
   if (running.length >= missing && stale.length === 0) return steadiness(service, running, watch);
-  const others = fresh.filter((task) => !isServing(task));
+  const others = [...new Set(fresh).difference(new Set(running))];
   const count = `${running.length} of ${counted(missing, 'task')} running`;
   const isStarted = stale.length === 0 && fresh.filter(hasStarted).length >= missing;
   const why = crashes.length > 0 ? `the last one ${endingOf(crashes)}` : obstacleOf(view, others);
@@ -119,14 +123,16 @@ function holdsReplica(slot: Slot): boolean {
 }
 
 function steadiness(service: ServiceRow, running: readonly TaskRow[], { nowMs }: Watch): Condition {
-  const sinceMs = running.reduce((last, task) => Math.max(last, task.runningSinceMs), 0);
-  const readyAtMs = hasHealthCheck(service.current.spec) ? 0 : sinceMs + steadyMs;
+  const sinceMs = running.reduce((last, task) => Math.max(last, upSinceMs(task)), 0);
+  // A container in a crash loop is up for a moment each time, and may even pass its check.
+  const isShaky = running.some((task) => task.restart !== undefined && isInCrashLoop(task, nowMs));
+  const readyAtMs = hasHealthCheck(service.current.spec) && !isShaky ? 0 : sinceMs + steadyMs;
   const watched = {
     ...starting('running; watching for a crash', running),
     isStarted: true,
     isUp: true,
   };
-  if (nowMs < readyAtMs) return { ...watched, readyAtMs };
+  if (nowMs < readyAtMs) return { ...watched, isUp: !isShaky, readyAtMs };
   return isInProgress(service.lifecycle) ? watched : ready;
 }
 
@@ -152,7 +158,7 @@ function hasHealthCheck({ task }: ServiceSpec): boolean {
   return kind !== 'NONE';
 }
 
-/** A running task with an error is being stopped as unhealthy. */
+/** A running task with an error is being stopped as unhealthy, or restarted in place. */
 function isServing(task: TaskRow): boolean {
   return isWanted(task) && task.reportedState === TaskState.running && task.error === '';
 }
@@ -167,6 +173,16 @@ function hasStarted({ reportedState, revision }: TaskRow): boolean {
 function hasCrashed({ reportedState: state, desiredState }: TaskRow): boolean {
   if (desiredState === TaskState.remove) return false;
   return state === TaskState.failed || state === TaskState.rejected || state === TaskState.complete;
+}
+
+/** One ended task for each time that the task's container has ended during the watch, the latest first. */
+function crashesOf(task: TaskRow, { sinceRevision, sinceMs = Infinity }: Watch): TaskRow[] {
+  const isNew = task.rowVersion > sinceRevision;
+  const final = isNew && hasCrashed(task) ? [task] : [];
+  const exit = lastExitOf(task);
+  if (exit === undefined || !hasCrashed(exit)) return final;
+  const length = Math.min(exitsSince(task.restart, isNew ? 0 : sinceMs), crashesMax);
+  return [...final, ...Array.from({ length }, () => exit)];
 }
 
 function isCrashLoop(crashes: readonly TaskRow[]): boolean {
@@ -185,6 +201,8 @@ function endingOf(tasks: readonly TaskRow[]): string {
 /** What keeps the first of the tasks from running, or an empty text. */
 function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): string {
   if (task === undefined) return '';
+  if (isPlaced(task) && isDown(view.node(task.nodeId))) return 'its node is down';
+  if (isRestarting(task)) return `it is restarting (${withoutEnvDetails(task.error)})`;
   if (task.reportedState === TaskState.starting && hasHealthCheck(task.revision.spec))
     return ['its health check has not passed', task.error].filter(Boolean).join(': ');
   if (task.reportedState === TaskState.preparing) return 'preparing its image';

@@ -101,7 +101,7 @@ function judge(view: StoreView, { part, service, runsJobs, nowMs }: Subject): Co
   if (service.job !== undefined && isScheduled(service.current.spec)) return ready;
   if (service.job !== undefined && !runsJobs) return done;
   const sinceRevision = part.statusVersion || part.rowVersion;
-  return conditionOf(view, service, { sinceRevision, nowMs });
+  return conditionOf(view, service, { sinceRevision, sinceMs: part.updatedAtMs, nowMs });
 }
 
 function holds({ condition: wanted, required }: PartDependency, on?: PartProgress): boolean {

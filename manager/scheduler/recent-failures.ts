@@ -1,12 +1,6 @@
 import { TaskState } from '../../proto/gen/objects.ts';
 import type { TaskRow } from '../store/rows.ts';
-
-/**
- * As in swarm mode, a node ranks last for a service after `failuresMax` failures within `windowMs`.
- * A single rejected task has the same effect.
- */
-const failuresMax = 5;
-const windowMs = 300_000;
+import { exitsSince, failuresMax, failureWindowMs } from '../../common/pure/restart-rules.ts';
 
 /** Tasks of one service that failed on one node. */
 interface NodeFailures {
@@ -83,7 +77,7 @@ export class RecentFailures {
   }
 
   #isRecent(atMs: number): boolean {
-    return this.#nowMs - atMs <= windowMs;
+    return this.#nowMs - atMs <= failureWindowMs;
   }
 
   /**
@@ -91,7 +85,7 @@ export class RecentFailures {
    */
   #pass(nowMs: number): void {
     this.#nowMs = Math.max(this.#nowMs, nowMs);
-    if (this.#nowMs - this.#cleanedAtMs <= windowMs) return;
+    if (this.#nowMs - this.#cleanedAtMs <= failureWindowMs) return;
     this.#cleanedAtMs = this.#nowMs;
     for (const [serviceId, nodes] of this.#services) {
       for (const [nodeId, { last }] of nodes) {
@@ -116,11 +110,16 @@ function wasRejected({ reportedState, message }: TaskRow): boolean {
 function withFailure(known: NodeFailures | undefined, task: TaskRow): NodeFailures {
   const specVersion = task.revision.version;
   const failure = { taskId: task.id, atMs: task.appliedAtMs, isRejection: wasRejected(task) };
+  const inPlace = Math.min(
+    task.restart?.failures ?? 0,
+    exitsSince(task.restart, task.timestampMs - failureWindowMs),
+  );
+  const failures = Array.from({ length: Math.min(inPlace + 1, failuresMax) }, () => failure);
   if (known === undefined || known.specVersion < specVersion) {
-    return { specVersion, last: [failure] };
+    return { specVersion, last: failures };
   }
   const isKnown = known.last.some(({ taskId }) => taskId === task.id);
   if (isKnown || known.specVersion > specVersion) return known;
-  const last = [...known.last, failure].toSorted((left, right) => right.atMs - left.atMs);
+  const last = [...known.last, ...failures].toSorted((left, right) => right.atMs - left.atMs);
   return { specVersion, last: last.slice(0, failuresMax) };
 }

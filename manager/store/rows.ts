@@ -14,6 +14,7 @@ import type {
   TaskAddress,
   TaskMove,
   TaskState,
+  TaskRestart,
 } from '../../proto/gen/objects.ts';
 import type {
   GenericResource,
@@ -168,6 +169,7 @@ export interface TaskRow {
   readonly ports: readonly PortConfig[];
   readonly appliedAtMs: number;
   readonly localRestarts: number;
+  readonly restart: TaskRestart | undefined;
   readonly runningSinceMs: number;
   // Versions of the row and its facets.
   readonly rowVersion: number;

@@ -158,6 +158,7 @@ export function statusOf(task: TaskRow): TaskStatus {
     ports: task.ports,
     appliedAtMs: task.appliedAtMs,
     localRestarts: task.localRestarts,
+    restart: task.restart,
     runningSinceMs: task.runningSinceMs,
     ...kept(task.unknown?.status),
   };
@@ -203,6 +204,7 @@ function setStatus(task: TaskDraft, value: TaskStatus): void {
   task.ports = value.ports.length === 0 ? nothing : value.ports;
   task.appliedAtMs = value.appliedAtMs;
   task.localRestarts = value.localRestarts;
+  task.restart = value.restart;
   task.runningSinceMs = value.runningSinceMs;
   setUnknown(task, 'status', value.unknown);
 }
@@ -268,6 +270,7 @@ function emptyTask(id: string, revision: SpecRevisionRow): TaskDraft {
     ports: nothing,
     appliedAtMs: 0,
     localRestarts: 0,
+    restart: undefined,
     runningSinceMs: 0,
     rowVersion: 0,
     desiredVersion: 0,
@@ -313,6 +316,7 @@ function copyTask(task: TaskRow): TaskDraft {
     ports: task.ports,
     appliedAtMs: task.appliedAtMs,
     localRestarts: task.localRestarts,
+    restart: task.restart,
     runningSinceMs: task.runningSinceMs,
     rowVersion: task.rowVersion,
     desiredVersion: task.desiredVersion,

@@ -24,6 +24,21 @@ export function isPlaced(task: TaskRow): boolean {
   return task.nodeId !== '' && task.placedAtMs > 0;
 }
 
+/** True from the exit of a container that its node restarts in place until it is healthy again. */
+export function isRestarting(task: TaskRow): boolean {
+  return task.restart !== undefined && task.error !== '' && !isTerminal(task);
+}
+
+/** True while the task's container runs. The stored state alone does not say so, because it never goes back. */
+export function isUp(task: TaskRow): boolean {
+  return task.reportedState === TaskState.running && !isRestarting(task);
+}
+
+/** The state that users see. Unlike the stored one, it returns to STARTING during a restart in place. */
+export function shownState(task: TaskRow): TaskState {
+  return isRestarting(task) ? TaskState.starting : taskState(task);
+}
+
 /** True when the task will never run again. */
 export function isTerminal(task: TaskRow): boolean {
   return task.reportedState > TaskState.running;

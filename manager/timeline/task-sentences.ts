@@ -2,10 +2,12 @@
 import { asId } from '../../common/pure/ids.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
 import { compareText } from '../store/order.ts';
-import { isPlaced } from '../store/task-state.ts';
+import { isPlaced, isTerminal, isUp } from '../store/task-state.ts';
 import type { History } from './history.ts';
 import { counted, listed } from './names.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
+import { awaitsRestart } from '../specs/exits.ts';
+import type { TaskRow } from '../store/rows.ts';
 
 /** The subject of a sentence about tasks, and the text after its predicate. */
 export interface TaskClause {
@@ -118,15 +120,26 @@ export function reportFacts(history: History, record: TimelineRecord): readonly 
   return rows.flatMap(({ id }) => {
     const task = history.view.task(asId<'task'>(id));
     if (task === undefined || !isPlaced(task)) return [];
-    const ending = task.statusVersion === line.revision ? endings[task.reportedState] : undefined;
+    const ending =
+      task.statusVersion === line.revision
+        ? (endings[task.reportedState] ?? restartText(task))
+        : undefined;
     if (ending === undefined && task.runningSinceMs !== clusterMs) return [];
-    const detail = ending === undefined ? '' : task.error.replace(/^task: (?=non-zero)/, '');
+    const { error } = isUp(task) ? (task.restart ?? task) : task;
+    const detail = ending === undefined ? '' : error.replace(/^task: (?=non-zero)/, '');
     const name = history.originOf(id)?.name ?? '';
     const node = history.nameOf('nodes', task.nodeId);
     const named = [{ name, node: name.endsWith(`.${node}`) ? '' : node }];
     const tasks = { named, unnamed: 0, detail };
     return [{ serviceId: task.serviceId, text: ending ?? 'started', tasks }];
   });
+}
+
+function restartText(task: TaskRow): string | undefined {
+  if (task.restart === undefined || isTerminal(task)) return undefined;
+  return awaitsRestart(task)
+    ? 'waits for a restart'
+    : `was restarted ${counted(task.localRestarts, 'time')}`;
 }
 
 /** Builds `task web.1 started on n1` or `tasks web.1 (on n1) and web.2 (on n2) started`. */

@@ -981,6 +981,8 @@ export interface Assignment {
   readonly rotatesLogs: boolean;
   /** Requests may be waiting for the task, so the node runs its health check at once instead of after the first interval. */
   readonly checksEarly: boolean;
+  /** Present if the node starts the same container again when it ends. */
+  readonly inPlace: InPlaceRestarts | undefined;
   /** Present if the slot keeps its host name and its image's volumes. The node then reports a `FoundIdentity`. */
   readonly identity: AssignedIdentity | undefined;
   /** Unknown fields, preserved as encoded bytes. */
@@ -1011,6 +1013,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     volumesToSeed: fields.volumesToSeed ?? noItems,
     rotatesLogs: fields.rotatesLogs ?? false,
     checksEarly: fields.checksEarly ?? false,
+    inPlace: fields.inPlace,
     identity: fields.identity,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -1078,6 +1081,11 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   for (const item of value.volumesToSeed) writer.string(242, item);
   if (value.rotatesLogs) writer.bool(384, value.rotatesLogs);
   if (value.checksEarly) writer.bool(800, value.checksEarly);
+  if (value.inPlace !== undefined) {
+    const mark = writer.begin(882);
+    writeInPlaceRestarts(writer, value.inPlace);
+    writer.finish(mark);
+  }
   if (value.identity !== undefined) {
     const mark = writer.begin(962);
     writeAssignedIdentity(writer, value.identity);
@@ -1086,7 +1094,7 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 120];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 110, 120];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1111,6 +1119,7 @@ export function readAssignment(reader: Reader): Assignment {
     volumesToSeed: noItems,
     rotatesLogs: false,
     checksEarly: false,
+    inPlace: undefined,
     identity: undefined,
   };
   let unknown: number[] | undefined;
@@ -1201,6 +1210,12 @@ export function readAssignment(reader: Reader): Assignment {
       case 800:
         value.checksEarly = reader.bool('checksEarly');
         break;
+      case 882: {
+        const outerEnd = reader.enter('inPlace');
+        value.inPlace = readInPlaceRestarts(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 962: {
         const outerEnd = reader.enter('identity');
         value.identity = readAssignedIdentity(reader);
@@ -1209,6 +1224,84 @@ export function readAssignment(reader: Reader): Assignment {
       }
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What a node needs to apply a task's restart policy itself. */
+export interface InPlaceRestarts {
+  /** The attempts that earlier tasks of the slot have used. */
+  readonly earlierAttempts: number;
+  /** The delay before the task's first start, which a crash loop doubles. */
+  readonly delayMs: number;
+  /** Another node could run the task, so one without data ends if it keeps failing. */
+  readonly mayLeave: boolean;
+  /** The node is drained for a reboot. It stops the container, and keeps it. */
+  readonly suspended: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A InPlaceRestarts of `fields`, with defaults for the rest. */
+export function newInPlaceRestarts(fields: Partial<InPlaceRestarts> = {}): InPlaceRestarts {
+  const value: InPlaceRestarts = {
+    earlierAttempts: fields.earlierAttempts ?? 0,
+    delayMs: fields.delayMs ?? 0,
+    mayLeave: fields.mayLeave ?? false,
+    suspended: fields.suspended ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeInPlaceRestarts(value: InPlaceRestarts): Uint8Array {
+  const writer = new Writer();
+  writeInPlaceRestarts(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeInPlaceRestarts(bytes: Uint8Array): InPlaceRestarts {
+  return readInPlaceRestarts(new Reader(bytes, 'InPlaceRestarts'));
+}
+
+export function writeInPlaceRestarts(writer: Writer, value: InPlaceRestarts): void {
+  if (value.earlierAttempts !== 0) writer.uint32(8, value.earlierAttempts, 'InPlaceRestarts.earlierAttempts');
+  if (value.delayMs !== 0) writer.uint64(16, value.delayMs, 'InPlaceRestarts.delayMs');
+  if (value.mayLeave) writer.bool(24, value.mayLeave);
+  if (value.suspended) writer.bool(32, value.suspended);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const inPlaceRestartsFields: readonly number[] = [1, 2, 3, 4];
+
+export function readInPlaceRestarts(reader: Reader): InPlaceRestarts {
+  const value: Draft<InPlaceRestarts> = {
+    earlierAttempts: 0,
+    delayMs: 0,
+    mayLeave: false,
+    suspended: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.earlierAttempts = reader.uint32('earlierAttempts');
+        break;
+      case 16:
+        value.delayMs = reader.uint64('delayMs');
+        break;
+      case 24:
+        value.mayLeave = reader.bool('mayLeave');
+        break;
+      case 32:
+        value.suspended = reader.bool('suspended');
+        break;
+      default:
+        unknown = reader.skip(tag, inPlaceRestartsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -508,6 +508,29 @@ export function taskStateName(taskState: number): string {
   }
 }
 
+export const RestartPhase = {
+  /** The container is stopped. */
+  restartWaiting: 0,
+  /** The container runs, and its health check has no verdict yet. */
+  restartStarting: 1,
+  restartDone: 2,
+} as const;
+export type RestartPhase = (typeof RestartPhase)[keyof typeof RestartPhase];
+
+/** Key of `restartPhase` in `RestartPhase`; the number itself when this version does not know it. */
+export function restartPhaseName(restartPhase: number): string {
+  switch (restartPhase) {
+    case 0:
+      return 'restartWaiting';
+    case 1:
+      return 'restartStarting';
+    case 2:
+      return 'restartDone';
+    default:
+      return String(restartPhase);
+  }
+}
+
 export interface Cluster {
   readonly id: string;
   readonly createdAtMs: number;
@@ -7014,10 +7037,15 @@ export interface TaskStatus {
   readonly ports: readonly PortConfig[];
   /** Cluster time at which the status was applied. */
   readonly appliedAtMs: number;
-  /** Restarts that the node made by itself while no manager could be reached. */
+  /** How often the node has started the task's container again. */
   readonly localRestarts: number;
   /** Cluster time at which RUNNING was applied first; 0 = never. */
   readonly runningSinceMs: number;
+  /**
+   * Present once the container has ended and the node has kept it for a restart in place. The task then
+   * keeps its state, and has an `error` until the container is healthy again.
+   */
+  readonly restart: TaskRestart | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7036,6 +7064,7 @@ export function newTaskStatus(fields: Partial<TaskStatus> = {}): TaskStatus {
     appliedAtMs: fields.appliedAtMs ?? 0,
     localRestarts: fields.localRestarts ?? 0,
     runningSinceMs: fields.runningSinceMs ?? 0,
+    restart: fields.restart,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7068,10 +7097,15 @@ export function writeTaskStatus(writer: Writer, value: TaskStatus): void {
   if (value.appliedAtMs !== 0) writer.uint64(72, value.appliedAtMs, 'TaskStatus.appliedAtMs');
   if (value.localRestarts !== 0) writer.uint32(80, value.localRestarts, 'TaskStatus.localRestarts');
   if (value.runningSinceMs !== 0) writer.uint64(88, value.runningSinceMs, 'TaskStatus.runningSinceMs');
+  if (value.restart !== undefined) {
+    const mark = writer.begin(882);
+    writeTaskRestart(writer, value.restart);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 110];
 
 export function readTaskStatus(reader: Reader): TaskStatus {
   const value: Draft<TaskStatus> = {
@@ -7086,6 +7120,7 @@ export function readTaskStatus(reader: Reader): TaskStatus {
     appliedAtMs: 0,
     localRestarts: 0,
     runningSinceMs: 0,
+    restart: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7127,8 +7162,190 @@ export function readTaskStatus(reader: Reader): TaskStatus {
       case 88:
         value.runningSinceMs = reader.uint64('runningSinceMs');
         break;
+      case 882: {
+        const outerEnd = reader.enter('restart');
+        value.restart = readTaskRestart(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, taskStatusFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The exits of a container that its node restarts in place. The exit that ends the task is not among them. */
+export interface TaskRestart {
+  readonly phase: RestartPhase;
+  /** The last exit. `error` is empty if the container has not failed. */
+  readonly exitCode: number;
+  readonly error: string;
+  /** The delay after the last exit, which a crash loop doubles. */
+  readonly delayMs: number;
+  /** All exits. A stop for a reboot is none. */
+  readonly exits: number;
+  /** The latest exits, oldest first. */
+  readonly latest: readonly ContainerExit[];
+  /** The failures since the last exit with 0. */
+  readonly failures: number;
+  /** The shortest time for which the container was up before an exit. */
+  readonly shortestRunMs: number;
+  /** The time from the first exit of a crash loop to the last one. */
+  readonly loopMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TaskRestart of `fields`, with defaults for the rest. */
+export function newTaskRestart(fields: Partial<TaskRestart> = {}): TaskRestart {
+  const value: TaskRestart = {
+    phase: fields.phase ?? RestartPhase.restartWaiting,
+    exitCode: fields.exitCode ?? 0,
+    error: fields.error ?? '',
+    delayMs: fields.delayMs ?? 0,
+    exits: fields.exits ?? 0,
+    latest: fields.latest ?? noItems,
+    failures: fields.failures ?? 0,
+    shortestRunMs: fields.shortestRunMs ?? 0,
+    loopMs: fields.loopMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTaskRestart(value: TaskRestart): Uint8Array {
+  const writer = new Writer();
+  writeTaskRestart(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTaskRestart(bytes: Uint8Array): TaskRestart {
+  return readTaskRestart(new Reader(bytes, 'TaskRestart'));
+}
+
+export function writeTaskRestart(writer: Writer, value: TaskRestart): void {
+  if (value.phase !== RestartPhase.restartWaiting) writer.int32(8, value.phase, 'TaskRestart.phase');
+  if (value.exitCode !== 0) writer.int32(16, value.exitCode, 'TaskRestart.exitCode');
+  if (value.error !== '') writer.string(26, value.error);
+  if (value.delayMs !== 0) writer.uint64(32, value.delayMs, 'TaskRestart.delayMs');
+  if (value.exits !== 0) writer.uint32(40, value.exits, 'TaskRestart.exits');
+  for (const item of value.latest) {
+    const mark = writer.begin(50);
+    writeContainerExit(writer, item);
+    writer.finish(mark);
+  }
+  if (value.failures !== 0) writer.uint32(56, value.failures, 'TaskRestart.failures');
+  if (value.shortestRunMs !== 0) writer.uint64(64, value.shortestRunMs, 'TaskRestart.shortestRunMs');
+  if (value.loopMs !== 0) writer.uint64(72, value.loopMs, 'TaskRestart.loopMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const taskRestartFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+
+export function readTaskRestart(reader: Reader): TaskRestart {
+  const value: Draft<TaskRestart> = {
+    phase: RestartPhase.restartWaiting,
+    exitCode: 0,
+    error: '',
+    delayMs: 0,
+    exits: 0,
+    latest: noItems,
+    failures: 0,
+    shortestRunMs: 0,
+    loopMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.phase = reader.int32('phase') as RestartPhase;
+        break;
+      case 16:
+        value.exitCode = reader.int32('exitCode');
+        break;
+      case 26:
+        value.error = reader.string('error');
+        break;
+      case 32:
+        value.delayMs = reader.uint64('delayMs');
+        break;
+      case 40:
+        value.exits = reader.uint32('exits');
+        break;
+      case 50: {
+        const outerEnd = reader.enter('latest');
+        value.latest = reader.added('latest', value.latest, readContainerExit(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 56:
+        value.failures = reader.uint32('failures');
+        break;
+      case 64:
+        value.shortestRunMs = reader.uint64('shortestRunMs');
+        break;
+      case 72:
+        value.loopMs = reader.uint64('loopMs');
+        break;
+      default:
+        unknown = reader.skip(tag, taskRestartFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ContainerExit {
+  /** Wall time on the node. */
+  readonly atMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ContainerExit of `fields`, with defaults for the rest. */
+export function newContainerExit(fields: Partial<ContainerExit> = {}): ContainerExit {
+  const value: ContainerExit = {
+    atMs: fields.atMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeContainerExit(value: ContainerExit): Uint8Array {
+  const writer = new Writer();
+  writeContainerExit(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeContainerExit(bytes: Uint8Array): ContainerExit {
+  return readContainerExit(new Reader(bytes, 'ContainerExit'));
+}
+
+export function writeContainerExit(writer: Writer, value: ContainerExit): void {
+  if (value.atMs !== 0) writer.uint64(8, value.atMs, 'ContainerExit.atMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const containerExitFields: readonly number[] = [1];
+
+export function readContainerExit(reader: Reader): ContainerExit {
+  const value: Draft<ContainerExit> = {
+    atMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.atMs = reader.uint64('atMs');
+        break;
+      default:
+        unknown = reader.skip(tag, containerExitFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -309,7 +309,7 @@ export class Agent implements AsyncDisposable {
   #adopt(): void {
     const { assignments, statuses } = this.#parts.journal.content;
     for (const [taskId, assignment] of assignments)
-      this.#tasks.assign(assignment, statuses.get(taskId)?.status);
+      this.#tasks.adopt(assignment, statuses.get(taskId)?.status);
   }
 
   async #followEngine(signal: AbortSignal): Promise<void> {

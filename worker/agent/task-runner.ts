@@ -8,14 +8,14 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { Assignment, FoundIdentity, NodeNetwork } from '../../proto/gen/dispatcher.ts';
-import { newTaskStatus, TaskState } from '../../proto/gen/objects.ts';
+import { newTaskStatus, RestartPhase, TaskState } from '../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView, Executor } from '../executor/contract.ts';
 import { ConnectionDrain, type DrainProbes } from './connection-drain.ts';
 import { EarlyChecks } from './early-checks.ts';
 import { HealthNotes } from './health-notes.ts';
-import { stepTask } from '../task/step.ts';
-import type { ActionFailure, StateChange } from '../task/step.ts';
+import { currentRun, Restarts, type RestartChange } from './restarts.ts';
+import type { ActionFailure } from '../task/step.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
 import { StopRetry, stopPatienceMs } from './stop-retry.ts';
 import type { TaskSecrets } from './task-secrets.ts';
@@ -26,6 +26,7 @@ import {
   leavesVolumes,
   type IdentitySource,
 } from '../task/image-volumes.ts';
+import { suspendedError } from '../../common/pure/restart-rules.ts';
 
 /** Stop grace period when the spec sets none, in milliseconds (swarm mode's default). */
 const defaultStopGraceMs = 10_000;
@@ -81,15 +82,18 @@ export class TaskRunner {
   #identity: FoundIdentity | undefined;
   /** The assignment under which `#identity` was last reported. */
   #identified: Assignment | undefined;
+  /** True during the engine call of a restart. If that were cancelled, the container could start after its task has ended. */
+  #isRestarting = false;
   /**
    * Launch permit, held from before the container is created until it has started or has to wait
    * for something else.
    */
   #launch: Permit | undefined;
-  readonly #drain: ConnectionDrain;
-  readonly #stopRetry: StopRetry;
+  #drain: ConnectionDrain;
+  #stopRetry: StopRetry;
   readonly #notes: HealthNotes;
-  readonly #earlyChecks = new EarlyChecks();
+  readonly #restarts: Restarts;
+  #earlyChecks = new EarlyChecks();
   /** The engine's last error message, so that a repeated error is logged only once. */
   #trouble = '';
   /** What the executor has noticed while it prepared the task. It follows every message until the task ends. */
@@ -102,6 +106,7 @@ export class TaskRunner {
     this.#notice = noticeIn(withHealthNote(this.#status.message, ''));
     this.#drain = new ConnectionDrain({ ...parts, kicked: this.#kicked });
     this.#stopRetry = new StopRetry(parts.clock);
+    this.#restarts = new Restarts(parts.clock);
     this.#notes = new HealthNotes(this.#status);
   }
 
@@ -115,6 +120,11 @@ export class TaskRunner {
 
   get identity(): FoundIdentity | undefined {
     return this.#identity;
+  }
+
+  /** Notes that a manager has sent the task's assignment since the daemon started. */
+  confirm(): void {
+    this.#restarts.confirm();
   }
 
   /** Wakes the runner because the task's assignment or container may have changed. */
@@ -178,6 +188,7 @@ export class TaskRunner {
    * immediately".
    */
   #endAction(reason: string): void {
+    if (this.#isRestarting) return;
     const graceMs = this.#action?.stopGraceMs;
     if (graceMs !== undefined && graceMs <= stopGraceMs(this.#assignment)) return;
     this.#action?.abort.abort(new ShoalError('cancelled', reason));
@@ -203,8 +214,9 @@ export class TaskRunner {
     const container = this.#earlyChecks.apply(await this.#inspect(signal));
     if (this.#isRemoved) return;
     if (container !== undefined && this.#identified !== this.#assignment) this.#identify(container);
-    this.#notes.observe(this.#status, container);
-    const step = stepTask({
+    this.#notes.observe(currentRun(this.#status), container);
+    const task = { assignment: this.#assignment, status: this.#status, container };
+    const step = this.#restarts.step(task, {
       desired: this.#assignment.desiredState,
       state: this.#status.state,
       unfit: this.#status.error,
@@ -222,14 +234,35 @@ export class TaskRunner {
       await (isKept ? secrets.blank(this.#assignment) : secrets.release(this.#assignment));
     }
     if (step.action === 'remove') await this.#remove(container, signal);
+    if (step.report?.restart?.phase === RestartPhase.restartWaiting) this.#forgetRun();
     if (step.action === 'none' || step.action === 'remove') {
-      if (this.#status.state === TaskState.starting) await this.#watchChecks(signal);
-      else if (container?.health === 'unknown') await this.#lookAgainSoon(signal);
+      await this.#idle(container, step.againInMs, signal);
       return;
     }
     if (step.action === 'stop' && !(await this.#mayStop(signal))) return;
     await this.#act(step.action, signal);
     this.kick();
+  }
+
+  /** Schedules the next step if no event will announce it. */
+  async #idle(
+    container: ContainerView | undefined,
+    againInMs: number | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const isStarting = currentRun(this.#status).state === TaskState.starting;
+    if (againInMs === 0) this.kick();
+    else if (againInMs !== undefined) await this.#lookAgainSoon(signal, againInMs);
+    else if (isStarting && container?.state === 'running') await this.#watchChecks(signal);
+    else if (container?.health === 'unknown') await this.#lookAgainSoon(signal);
+  }
+
+  /** Drops what applied only to the run of the container that has just ended. */
+  #forgetRun(): void {
+    this.#failure = undefined;
+    this.#drain = new ConnectionDrain({ ...this.#parts, kicked: this.#kicked });
+    this.#stopRetry = new StopRetry(this.#parts.clock);
+    this.#earlyChecks = new EarlyChecks();
   }
 
   /**
@@ -242,7 +275,7 @@ export class TaskRunner {
     if (container?.state !== 'exited' || container.exitCode !== 0 || container.error !== '')
       return container;
     const isWanted = this.#assignment.desiredState <= TaskState.running;
-    const isLive = this.#status.state <= TaskState.running && this.#status.error === '';
+    const isLive = this.#status.state <= TaskState.running && currentRun(this.#status).error === '';
     if (!isWanted || !isLive || !(await executor.endedWithEngine(container, signal)))
       return container;
     return { ...container, error: 'the engine shut down and stopped the container' };
@@ -275,7 +308,8 @@ export class TaskRunner {
     const { state, error } = this.#status;
     const isStopping = this.#assignment.desiredState > TaskState.running;
     const isWell = state === TaskState.running && error === '';
-    return isStopping && isWell && this.#assignment.networks.some(isRouted);
+    const isPlanned = (isStopping && isWell) || error === suspendedError;
+    return isPlanned && this.#assignment.networks.some(isRouted);
   }
 
   async #act(action: 'prepare' | 'start' | 'stop', signal: AbortSignal): Promise<void> {
@@ -316,6 +350,9 @@ export class TaskRunner {
         await this.#prepare(signal);
         return;
       case 'start':
+        // After a reboot, the node's routes and DNS may not be back yet.
+        if (this.#status.restart !== undefined && isOnOverlay(this.#assignment))
+          await this.#parts.routed(this.#assignment, signal);
         await this.#guarded('start', signal, () => this.#start(signal));
         return;
       case 'stop':
@@ -397,8 +434,11 @@ export class TaskRunner {
       signal.throwIfAborted();
       // A reboot since the container was created has emptied the tmpfs.
       await this.#parts.secrets.provide(this.#assignment, signal);
+      this.#isRestarting = this.#status.restart !== undefined;
       await executor.start(this.#assignment, signal);
+      this.#restarts.started(this.#status);
     } finally {
+      this.#isRestarting = false;
       this.#endLaunch();
     }
   }
@@ -503,7 +543,8 @@ export class TaskRunner {
     this.#setStatus({ ...this.#status, message });
   }
 
-  #report(change: StateChange, container: ContainerView | undefined): void {
+  #report(change: RestartChange, container: ContainerView | undefined): void {
+    const isRestart = change.restart?.phase === RestartPhase.restartStarting;
     const hasNotice = this.#notice !== '' && change.state <= TaskState.running;
     const message = hasNotice ? `${change.message}; ${this.#notice}` : change.message;
     this.#setStatus(
@@ -518,7 +559,8 @@ export class TaskRunner {
         pid: container?.pid ?? 0,
         exitCode: container?.exitCode ?? this.#status.exitCode,
         ports: container?.ports ?? this.#status.ports,
-        localRestarts: this.#status.localRestarts,
+        localRestarts: this.#status.localRestarts + Number(isRestart),
+        restart: change.restart ?? this.#status.restart,
       }),
     );
   }

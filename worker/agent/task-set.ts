@@ -72,7 +72,14 @@ export class TaskSet {
     return this.#runners.get(taskId)?.identity;
   }
 
+  /** Runs a task that a manager has sent. */
   assign(assignment: Assignment, status: TaskStatus | undefined): void {
+    this.adopt(assignment, status);
+    this.#runners.get(assignment.taskId)?.confirm();
+  }
+
+  /** Runs a task from the journal, which the managers may have given up since. */
+  adopt(assignment: Assignment, status: TaskStatus | undefined): void {
     const known = this.#runners.get(assignment.taskId);
     if (known !== undefined) {
       known.update(assignment);

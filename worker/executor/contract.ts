@@ -82,7 +82,7 @@ export interface Executor {
     signal: AbortSignal,
     notify?: (notice: string) => void,
   ): Promise<void>;
-  /** Starts the container that `prepare` created. Idempotent. */
+  /** Starts the container that `prepare` created, also after it has exited. Idempotent. */
   start(assignment: Assignment, signal: AbortSignal): Promise<void>;
   /** The task's container, or undefined when there is none. */
   inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined>;

@@ -26,13 +26,15 @@ export interface TaskLogParts {
   readonly engine: Pick<EngineApi, 'containerLogs'>;
   /** The container of this node's task; undefined when there is none. */
   readonly inspect: (taskId: string, signal: AbortSignal) => Promise<TaskContainer | undefined>;
+  /** True while the task's container may run again after an exit. */
+  readonly mayRestart?: (taskId: string) => boolean;
   readonly clock: Clock;
   readonly log: Log;
 }
 
 /**
  * Streams the log of the task's container with the requested options. A followed log resumes after
- * an engine outage and ends when the container exits. A task without a container has an empty log.
+ * an engine outage and ends with the last exit of the container. A task without a container has an empty log.
  *
  * @throws ShoalError with the engine's message when the log cannot be read
  */
@@ -43,18 +45,23 @@ export async function* taskLog(
 ): AsyncGenerator<readonly LogLine[], void> {
   let { after } = read;
   let failures = 0;
+  let next = read;
+  const since = (parts.clock.wallMs() / 1000).toFixed(3);
   while (!signal.aborted) {
     let isLast = !read.follow;
     try {
       const container = await findContainer(parts, read.taskId, signal);
       if (container === undefined) return;
       // A container that exited before this read writes no further lines, so this read is the last.
-      isLast ||= container.state === 'exited';
-      for await (const lines of linesAfter(parts, read, container.containerId, after, signal)) {
+      isLast ||= container.state === 'exited' && parts.mayRestart?.(read.taskId) !== true;
+      for await (const lines of linesAfter(parts, next, container.containerId, after, signal)) {
         after = lines.at(-1)?.timestamp ?? after;
         failures = 0;
         yield lines;
       }
+      // Another read without old lines would skip the first ones of the next run.
+      if (read.tail === 0 && parts.mayRestart?.(read.taskId) === true)
+        next = { ...read, tail: -1, since };
     } catch (error) {
       if (isShoalError(error, 'notFound')) return;
       if (!read.follow || !isShoalError(error, 'engineUnavailable')) throw error;

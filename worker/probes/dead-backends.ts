@@ -6,7 +6,13 @@ import type { Random } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { encodeProbeReport, newProbeReport } from '../../proto/gen/dispatcher.ts';
-import type { EndpointSet, ProbeReport, TaskReport, Topology } from '../../proto/gen/dispatcher.ts';
+import type {
+  Assignment,
+  EndpointSet,
+  ProbeReport,
+  TaskReport,
+  Topology,
+} from '../../proto/gen/dispatcher.ts';
 import { encodePeerMemory, newPeerMemory, type PeerMemory } from '../../proto/gen/node.ts';
 import { TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
 import { hasBridges, type NodePlan } from '../dataplane/kernel/node-plan.ts';
@@ -19,7 +25,6 @@ import {
   nodesWithBackends,
   noneDead,
   someBackend,
-  type DeadContainers,
   type Exclusions,
 } from '../dataplane/liveness/exclusions.ts';
 import { LostTasks, type LostTasksParts } from './lost-tasks.ts';
@@ -27,6 +32,7 @@ import { deadContainersMetric, peerLossesMetric, peersMetric, peerStates } from 
 import type { PeerSockets } from './port.ts';
 import { Prober } from './prober.ts';
 import { ReportExchange } from './report-exchange.ts';
+import { mayRestart } from '../task/restart.ts';
 
 /** Updates from the managers are batched for this long, because an evaluation reads every set. Milliseconds. */
 const batchMs = 250;
@@ -39,6 +45,7 @@ export interface DeadBackendsParts {
   readonly state: () => {
     readonly endpoints: ReadonlyMap<string, EndpointSet>;
     readonly topology: Topology | undefined;
+    readonly assignments?: ReadonlyMap<string, Assignment>;
     readonly statuses: ReadonlyMap<string, TaskReport>;
     readonly peers: PeerMemory | undefined;
   };
@@ -85,6 +92,8 @@ export class DeadBackends {
    * Local tasks whose containers exited while the engine was down. Their status still says RUNNING.
    */
   #lost: ReadonlySet<string> = new Set();
+  /** Local tasks that are dead until their restart in place. They are reported like attached containers, which may run again. */
+  #restarting: ReadonlySet<string> = new Set();
 
   constructor(parts: DeadBackendsParts) {
     const { peerSockets: sockets, clock, log } = parts;
@@ -180,6 +189,10 @@ export class DeadBackends {
    */
   taskChanged({ taskId, serviceId }: { taskId: string; serviceId: string }): void {
     const { statuses, endpoints } = this.#parts.state();
+    const wasLost = this.#lost.has(taskId);
+    if (wasLost) this.#lost = this.#lost.difference(new Set([taskId]));
+    const isRestarting = this.#mayRestart(taskId) && isDead(statuses.get(taskId)?.status);
+    if (wasLost || isRestarting !== this.#restarting.has(taskId)) this.#evaluate();
     if (!isDead(statuses.get(taskId)?.status) || this.#exclusions.tasks.has(taskId)) return;
     const set = endpoints.get(serviceId);
     if (set !== undefined && someBackend(set, ({ id }) => id === taskId)) this.#evaluate();
@@ -212,7 +225,12 @@ export class DeadBackends {
     attachments.follow(endpoints.values());
     this.#retarget();
     const before = this.#exclusions;
-    const reports = new Map(this.#exchange?.reports).set(nodeId, this.#ownReport());
+    const ownTasks = this.#deadTasks();
+    this.#restarting = new Set(ownTasks.values().filter((taskId) => this.#mayRestart(taskId)));
+    const reports = new Map(this.#exchange?.reports).set(nodeId, {
+      tasks: ownTasks.difference(this.#restarting),
+      attachments: attachments.stopped.union(this.#restarting),
+    });
     const dead = findDead(endpoints.values(), reports, before.tasks);
     const after = {
       tasks: new Set(dead.values().flatMap(({ tasks }) => tasks)),
@@ -220,18 +238,25 @@ export class DeadBackends {
       silentNodes: new Set(this.#detector.silent),
     };
     this.#exclusions = after;
-    this.#exchange?.publish(dead.get(nodeId) ?? noneDead);
+    const own = dead.get(nodeId) ?? noneDead;
+    // A peer may still list a restarting task that has left this node's sets.
+    this.#exchange?.publish({ ...own, attachments: own.attachments.union(this.#restarting) });
     this.#remember();
     const setIds = affectedSets(endpoints.values(), { before, after });
     if (setIds.length > 0) changed(setIds);
   }
 
-  #ownReport(): DeadContainers {
-    const { state, attachments } = this.#parts;
-    const dead = state()
+  #mayRestart(taskId: string): boolean {
+    const { assignments, statuses } = this.#parts.state();
+    return mayRestart(assignments?.get(taskId), statuses.get(taskId)?.status);
+  }
+
+  #deadTasks(): Set<string> {
+    const dead = this.#parts
+      .state()
       .statuses.values()
       .filter(({ taskId, status }) => isDead(status) || this.#lost.has(taskId));
-    return { tasks: new Set(dead.map(({ taskId }) => taskId)), attachments: attachments.stopped };
+    return new Set(dead.map(({ taskId }) => taskId));
   }
 
   #runningTasks(): Set<string> {
@@ -313,7 +338,7 @@ export class DeadBackends {
   }
 }
 
-/** A running task with an error is being stopped by its node, for example because it is unhealthy. */
+/** A running task with an error is being stopped or restarted by its node, for example because it is unhealthy. */
 function isDead(status: TaskStatus | undefined): boolean {
   if (status === undefined) return false;
   return status.state === TaskState.running

@@ -12,7 +12,7 @@ import { nodeAvailabilityName, NodeRole } from '../../../proto/gen/specs.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
-import { taskState } from '../../store/task-state.ts';
+import { shownState, isRestarting, isUp } from '../../store/task-state.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import { taskName } from '../tasks/task.ts';
 
@@ -190,8 +190,8 @@ function describeTask(
     noteChange(
       attributes,
       'state',
-      taskStateName(taskState(before)),
-      taskStateName(taskState(after)),
+      taskStateName(shownState(before)),
+      taskStateName(shownState(after)),
     );
     noteChange(
       attributes,
@@ -204,7 +204,9 @@ function describeTask(
   attributes.set('service', task.serviceId);
   attributes.set('node', task.nodeId);
   const hasExited =
-    task.reportedState === TaskState.complete || task.reportedState === TaskState.failed;
+    isRestarting(task) ||
+    task.reportedState === TaskState.complete ||
+    task.reportedState === TaskState.failed;
   if (hasExited && attributes.has('state.new')) attributes.set('exitcode', String(task.exitCode));
 }
 
@@ -231,7 +233,7 @@ function describeHealth(
  */
 function healthOf(task: TaskRow): 'healthy' | 'unhealthy' | undefined {
   if (task.error.endsWith('unhealthy container')) return 'unhealthy';
-  if (task.reportedState !== TaskState.running) return undefined;
+  if (!isUp(task)) return undefined;
   const kind = task.revision.spec.task?.container?.healthcheck?.test[0] ?? 'NONE';
   return kind === 'NONE' ? undefined : 'healthy';
 }

@@ -12,9 +12,10 @@ import { isWanted, slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import type { RebalancePlan } from '../../relocation/rebalance-plan.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
-import { isPlaced, isTerminal, taskError, taskState } from '../../store/task-state.ts';
+import { isPlaced, isTerminal, taskError, shownState } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { taskName } from '../../timeline/names.ts';
+import { isStoppedForReboot } from '../../specs/exits.ts';
 
 const stateNames: Readonly<Record<MoveState, RebalanceMove['State']>> = {
   [MoveState.moveWaiting]: 'waiting',
@@ -92,13 +93,13 @@ function replacementOf(view: StoreView, task: TaskRow): DrainedTask['Replacement
   const isRetry = newest.desiredState === TaskState.ready && previous !== task;
   return {
     Node: nodeName(view, newest.nodeId),
-    State: taskStateName(taskState(newest)).toLowerCase(),
+    State: taskStateName(shownState(newest)).toLowerCase(),
     Error: taskError(newest, view) || (isRetry ? (previous?.error ?? '') : ''),
   };
 }
 
 function stateOf(task: TaskRow, node: NodeRow): DrainedTask['State'] {
-  if (isWanted(task)) return 'active';
+  if (isWanted(task)) return isStoppedForReboot(task) ? 'stopped' : 'active';
   if (isTerminal(task)) return 'stopped';
   return isDown(node) ? 'unknown' : 'stopping';
 }

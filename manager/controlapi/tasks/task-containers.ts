@@ -13,6 +13,8 @@ import { serviceNamed } from '../services/service.ts';
 import { submitAnyway, type SubmitParts } from '../submit.ts';
 import { taskView } from './task-view.ts';
 import { taskName } from './task.ts';
+import { isUp, shownState } from '../../store/task-state.ts';
+import { awaitsRestart } from '../../specs/exits.ts';
 
 /** Finds the containers of tasks by the names that users type, and records who uses them. */
 export class TaskContainers implements TaskContainerApi {
@@ -34,7 +36,7 @@ export class TaskContainers implements TaskContainerApi {
     if (service === undefined) return undefined;
     const [first] = view
       .tasksOfService(service.id)
-      .filter((task) => task.reportedState === TaskState.running && isLive(view, task))
+      .filter((task) => isUp(task) && isLive(view, task))
       .filter((task) => task.desiredState <= TaskState.complete)
       .toSorted((a, b) => a.slot - b.slot || (a.id < b.id ? -1 : 1));
     if (first !== undefined) return containerOf(view, first);
@@ -112,8 +114,8 @@ function isInSlot(view: StoreView, task: TaskRow, slot: string): boolean {
 /** A slot means its running task. Without one it means the last that had a container, whose logs say why it ended. */
 function rank(view: StoreView, task: TaskRow): number {
   if (task.containerId === '' || !isLive(view, task)) return 0;
-  if (task.reportedState === TaskState.running) return 4;
-  if (task.reportedState === TaskState.starting) return 3;
+  if (isUp(task)) return 4;
+  if (shownState(task) === TaskState.starting) return 3;
   return task.reportedState > TaskState.running ? 2 : 1;
 }
 
@@ -134,7 +136,10 @@ function containerOf(view: StoreView, task: TaskRow): TaskContainer {
     nodeId: task.nodeId,
     nodeName: nodeNameOf(view, task.nodeId),
     isNodeDown: task.nodeId !== '' && !isLive(view, task),
-    isRunning: containerId !== '' && (state === TaskState.starting || state === TaskState.running),
+    isRunning:
+      containerId !== '' &&
+      !awaitsRestart(task) &&
+      (state === TaskState.starting || state === TaskState.running),
     stateText: `${taskStateName(state)}${error === '' ? '' : ` (${error})`}`,
     tty: spec.container?.tty === true,
   };

@@ -7,7 +7,7 @@ import { shownError } from '../../orchestrator/slot/hold-reason.ts';
 import { shownDesiredState, shownSlot } from '../../specs/job.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { taskState } from '../../store/task-state.ts';
+import { shownState } from '../../store/task-state.ts';
 import { isJobSpec } from '../../store/job.ts';
 
 /** A task as the API shows it. */
@@ -52,7 +52,7 @@ function shownAddresses(task: TaskRow, view: StoreView): readonly TaskAddress[] 
  * timestamps for NEW, PENDING and ASSIGNED match swarm mode's.
  */
 function shownStatus(task: TaskRow, view: StoreView): TaskStatus {
-  const state = taskState(task);
+  const state = shownState(task);
   const implied = impliedMessage(task, state);
   return newTaskStatus({
     state,
@@ -65,6 +65,7 @@ function shownStatus(task: TaskRow, view: StoreView): TaskStatus {
     ports: task.ports,
     appliedAtMs: task.appliedAtMs,
     localRestarts: task.localRestarts,
+    restart: task.restart,
   });
 }
 

@@ -3,7 +3,7 @@ import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId, ServiceId } from '../../../common/pure/ids.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
+import { NodeState, Table } from '../../../proto/gen/objects.ts';
 import { newReportUsageRequest, type ServiceUsageReport } from '../../../proto/gen/usage.ts';
 import { usageReportsClient } from '../../../proto/rpc/usage.ts';
 import type { CpuReading } from '../../orchestrator/scale/loads.ts';
@@ -12,6 +12,7 @@ import type { StoreEvent } from '../../store/events.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { usageReportMs } from './usage-control.ts';
+import { isUp } from '../../store/task-state.ts';
 
 /** Pause between two rounds. An engine takes up to a second for a reading. */
 const pauseMs = 1_000;
@@ -117,9 +118,7 @@ function scalesByCpu(service: ServiceRow | undefined): boolean {
 
 /** The nodes that are not down and run a task of the service. */
 function nodesOf(view: StoreView, serviceId: ServiceId): readonly NodeId[] {
-  const running = view
-    .tasksOfService(serviceId)
-    .filter(({ reportedState }) => reportedState === TaskState.running);
+  const running = view.tasksOfService(serviceId).filter(isUp);
   return [...new Set(running.map(({ nodeId }) => nodeId))].filter(
     (id) => (view.node(id)?.status.state ?? NodeState.nodeDown) !== NodeState.nodeDown,
   );

@@ -1,5 +1,4 @@
 import { ComposeLabel, MoveLabel } from '../../../common/pure/labels.ts';
-import { TaskState } from '../../../proto/gen/objects.ts';
 import {
   MountType,
   RestartCondition,
@@ -22,6 +21,7 @@ import { remainingMs } from '../slot/decision-time.ts';
 import { Freshness } from '../slot/freshness.ts';
 import { keptRevision } from '../slot/kept-revision.ts';
 import { settingsOf } from '../update/update-config.ts';
+import { isUp } from '../../store/task-state.ts';
 
 /** How long a task on a drained node keeps running while its replacement is not. */
 const drainMs = 60_000;
@@ -62,7 +62,7 @@ export function whyStopsFirst(view: StoreView, task: TaskRow): string | undefine
   if (why !== undefined) return why;
   if (tieOf(view, task) !== 'free' || nodeLoss(view, task) === 'reboot')
     return storageOf(task.revision.spec);
-  if (task.reportedState !== TaskState.running) return 'not running';
+  if (!isUp(task)) return 'not running';
   const isStopFirst =
     settingsOf(view, service.current.spec, service.lifecycle).order === UpdateOrder.stopFirst;
   const isUpdated =
@@ -81,7 +81,7 @@ export function isDrainMove({ move }: TaskRow): boolean {
  * Until then the task belongs to the move decider, and afterwards to the restart decider.
  */
 export function msKeptForDrain(view: StoreView, task: TaskRow, now: DecideTime): number {
-  if (task.reportedState !== TaskState.running || nodeLoss(view, task) !== 'drained') return 0;
+  if (!isUp(task) || nodeLoss(view, task) !== 'drained') return 0;
   if (task.move !== undefined && isDrainMove(task))
     return remainingMs({ sinceMs: task.move.sinceMs, delayMs: drainMs }, now);
   return whyStopsFirst(view, task) === undefined ? drainMs : 0;

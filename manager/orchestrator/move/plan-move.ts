@@ -1,7 +1,7 @@
-import { newTaskMove, TaskState, type TaskMove } from '../../../proto/gen/objects.ts';
+import { newTaskMove, type TaskMove } from '../../../proto/gen/objects.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { TaskRow } from '../../store/rows.ts';
-import { isLive, isPlaced } from '../../store/task-state.ts';
+import { isLive, isPlaced, isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeLoss } from '../restart/node-health.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
@@ -65,7 +65,7 @@ function canTakeOver(
   { task, old }: { readonly task: TaskRow; readonly old: TaskRow },
   now: DecideTime,
 ): boolean {
-  if (task === old || task.reportedState !== TaskState.running) return false;
+  if (task === old || !isUp(task)) return false;
   // An update is about to stop an older task that is outdated.
   if (task.createdAtMs < old.createdAtMs && freshness.isStale(task)) return false;
   return nodeLoss(view, task) === undefined || msKeptForDrain(view, task, now) > 0;

@@ -1,4 +1,4 @@
-import { MoveState, TaskState } from '../../../proto/gen/objects.ts';
+import { MoveState } from '../../../proto/gen/objects.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { storageOf, whyNoExtraTask } from '../move/drain-order.ts';
@@ -6,6 +6,7 @@ import { nodeLoss } from '../restart/node-health.ts';
 import { Freshness } from '../slot/freshness.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
+import { isUp } from '../../store/task-state.ts';
 
 /** True while the service has planned moves that have not ended. */
 export function isRebalancing({ rebalance }: ServiceRow): boolean {
@@ -27,8 +28,6 @@ export function whyUnsettled(view: StoreView, service: ServiceRow): string | und
   const wanted = view.tasksOfService(service.id).filter(isWanted);
   if (wanted.some((task) => freshness.isStale(task))) return 'update not finished';
   const isSettled = (task: TaskRow): boolean =>
-    task.reportedState === TaskState.running &&
-    task.move === undefined &&
-    nodeLoss(view, task) === undefined;
+    isUp(task) && task.move === undefined && nodeLoss(view, task) === undefined;
   return wanted.every(isSettled) ? undefined : 'some tasks are starting or moving';
 }

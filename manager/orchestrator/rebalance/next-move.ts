@@ -1,13 +1,8 @@
 import { asId } from '../../../common/pure/ids.ts';
-import {
-  MoveState,
-  TaskState,
-  type PlannedMove,
-  type ServiceRebalance,
-} from '../../../proto/gen/objects.ts';
+import { MoveState, type PlannedMove, type ServiceRebalance } from '../../../proto/gen/objects.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import { isLive, isPlaced, taskError } from '../../store/task-state.ts';
+import { isLive, isPlaced, taskError, isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { remainingMs } from '../slot/decision-time.ts';
 import { isWanted, noNode, slotIn } from '../slot/slot.ts';
@@ -82,7 +77,7 @@ function outcomeOf(
       id !== move.taskId && nodeId === move.toNodeId && createdAtMs >= move.sinceMs,
   );
   if (replacement === undefined) return 'the replacement was removed';
-  if (isLive(replacement)) return replacement.reportedState === TaskState.running ? '' : undefined;
+  if (isLive(replacement)) return isUp(replacement) ? '' : undefined;
   const error = taskError(replacement, view) || replacement.explanation;
   if (error !== '') return error.slice(0, messageLengthMax);
   return isPlaced(replacement)

@@ -1,8 +1,8 @@
 import type { NodeId } from '../../../common/pure/ids.ts';
-import { TaskState } from '../../../proto/gen/objects.ts';
 import { OrderedRows } from '../../store/ordered-rows.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isOccupied, isWanted, noNode, slotsOf, type Slot } from '../slot/slot.ts';
+import { isUp } from '../../store/task-state.ts';
 
 /**
  * The occupied slots of one replicated service, maintained incrementally. Choosing slots to add or
@@ -98,9 +98,7 @@ export class ServiceSlots {
 
 /** Returns the node of the slot's running task, or `noNode`. */
 function runningNode(slot: Slot): NodeId {
-  const task = slot.tasks.find(
-    (one) => isWanted(one) && one.reportedState === TaskState.running && one.nodeId !== '',
-  );
+  const task = slot.tasks.find((one) => isWanted(one) && isUp(one) && one.nodeId !== '');
   return task?.nodeId ?? noNode;
 }
 

@@ -8,6 +8,8 @@ import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readNode } from '../slot/drafts.ts';
 import { isExcludedBy, isUnfit } from './fitness.ts';
+import { TaskState } from '../../../proto/gen/objects.ts';
+import { hasOtherNode, isSuspended, restartsInPlace } from '../../homes/in-place.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
@@ -22,15 +24,23 @@ export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
   const node = view.node(task.nodeId);
   if (node === undefined) return 'gone';
   const tie = tieOf(view, task);
+  const hasStarted = task.reportedState >= TaskState.starting;
+  if (hasStarted && isSuspended(view, task)) return undefined;
   if (isRebooting(view, node) && isPlaced(task) && writesLocally(task.revision.spec))
     return 'reboot';
   if (tie === 'displaced') return 'volume';
   if (tie === 'anchored') return undefined;
-  if (isDown(node)) return tie === 'free' ? 'down' : undefined;
+  if (isDown(node))
+    return tie !== 'free' || (hasStarted && awaitsNode(view, task)) ? undefined : 'down';
   if (node.spec.availability === NodeAvailability.drain) return 'drained';
   const current = tie === 'stranded' ? view.service(task.serviceId)?.current : undefined;
   if (current !== undefined && isExcludedBy(current, node)) return 'unfit';
   return isUnfit(view, task, node) ? 'unfit' : undefined;
+}
+
+/** True when a replica keeps its container on a node that is down, because no other node could run it. */
+function awaitsNode(view: StoreView, task: TaskRow): boolean {
+  return task.slot !== 0 && restartsInPlace(view, task) && !hasOtherNode(view, task);
 }
 
 /**

@@ -37,6 +37,8 @@ import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { nodeLoss, readSilence } from './node-health.ts';
 import { isPlannedStop, needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
+import { isDown } from '../../homes/copies.ts';
+import { restartsInPlace } from '../../homes/in-place.ts';
 
 /**
  * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or
@@ -105,7 +107,14 @@ function isHealthChange({ before, after }: NodeEvent): boolean {
  */
 function slotsOnNode(event: NodeEvent, view: StoreView): readonly string[] {
   const tasks = view.tasksOfNode(event.key as NodeRow['id']).filter((task) => !isTerminal(task));
-  if (isHealthChange(event)) return slotKeysOf(tasks);
+  if (isHealthChange(event)) {
+    // Tasks that have stayed on a lost node for lack of another may leave now.
+    const lost = isDown(event.after) ? [] : view.nodes().filter(isDown);
+    const waiting = lost
+      .flatMap(({ id }) => view.tasksOfNode(id))
+      .filter((task) => restartsInPlace(view, task));
+    return [...slotKeysOf(tasks), ...leavingSlots(view, waiting)];
+  }
   return leavingSlots(view, tasks);
 }
 

@@ -8,6 +8,8 @@ import type { StoreView } from '../../store/view.ts';
 import type { TrafficView } from '../../traffic/traffic-view.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { burstWindowMs } from './policy.ts';
+import { isUp } from '../../store/task-state.ts';
+import { upSinceMs } from '../../specs/exits.ts';
 
 export interface SleepScope extends DecideTime {
   readonly traffic: TrafficView;
@@ -46,11 +48,8 @@ export function timeAwake(scope: SleepScope): { readonly restMs: number; readonl
   const { completeSinceMs = nowMs, lastActiveMs = -Infinity } = traffic.read(view, query);
   const running = view
     .tasksOfService(service.id)
-    .filter(
-      ({ reportedState, desiredState }) =>
-        reportedState === TaskState.running && desiredState === TaskState.running,
-    )
-    .toSorted((left, right) => left.runningSinceMs - right.runningSinceMs);
+    .filter((task) => isUp(task) && task.desiredState === TaskState.running)
+    .toSorted((left, right) => upSinceMs(left) - upSinceMs(right));
   const [oldest] = running;
   // A paused or held update leaves tasks of the old version, which would not come back.
   const isUpdating =
@@ -60,7 +59,7 @@ export function timeAwake(scope: SleepScope): { readonly restMs: number; readonl
     return { restMs: idleMs, nodeId: '' };
   const quietMs = Math.min(
     nowMs - Math.max(completeSinceMs, lastActiveMs),
-    clusterMs - Math.max(oldest.runningSinceMs, service.current.writtenAtMs),
+    clusterMs - Math.max(upSinceMs(oldest), service.current.writtenAtMs),
   );
   return { restMs: idleMs - quietMs, nodeId: oldest.nodeId };
 }

@@ -7,6 +7,8 @@ import { isLive, isPlaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backoffReason } from '../restart/backoff.ts';
 import { heldMessage } from '../update/held-update.ts';
+import { awaitsRestart } from '../../specs/exits.ts';
+import { withHealthNote } from '../../../common/pure/health-note.ts';
 
 /**
  * Returns why a task is deliberately held back, or undefined: it waits for a dependency, it backs
@@ -25,9 +27,14 @@ export function holdReason(view: StoreView, task: TaskRow, clusterMs: number): s
 export function shownError(task: TaskRow, view: StoreView): string {
   const hold = volumeHoldOf(view, task);
   const error = hold === undefined ? taskError(task, view) : holdText(hold);
-  const held = backoffReason(task) ?? heldUpdateOf(view, task);
+  const held = restartHold(task) ?? backoffReason(task) ?? heldUpdateOf(view, task);
   if (held === undefined) return error;
   return error === '' ? held : `${error}; ${held}`;
+}
+
+/** What the node says a stopped container waits for. */
+function restartHold(task: TaskRow): string | undefined {
+  return awaitsRestart(task) ? withHealthNote(task.message, '') : undefined;
 }
 
 /** The message of a held update, for a running task from before that update. */

@@ -1,5 +1,5 @@
 // The first phase of an update with a canary: one new task runs beside its slot's old task, and nothing else is replaced.
-import { TaskState, type Canary, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
+import type { Canary, ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateOrder } from '../../../proto/gen/specs.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { TaskRow } from '../../store/rows.ts';
@@ -8,6 +8,7 @@ import { percentText } from '../../traffic/rollout-words.ts';
 import { remainingMs } from '../slot/decision-time.ts';
 import type { SlotProgress } from './slot-progress.ts';
 import { replaceStep, type UpdateStep } from './slot-steps.ts';
+import { isUp } from '../../store/task-state.ts';
 
 interface CanaryWork {
   readonly view: StoreView;
@@ -38,7 +39,7 @@ export function planCanary(
     const slot = due.find(({ stale }) => stale.length > 1) ?? due.find(hasOldTask) ?? due[0];
     return slot ? { ...rest, steps: [replaceStep(view, slot, UpdateOrder.startFirst)] } : over;
   }
-  if (canary.sinceMs === 0 && !tasks.some(isRunning)) return rest;
+  if (canary.sinceMs === 0 && !tasks.some(isUp)) return rest;
   const running = withRunning(status, canary, now.clusterMs);
   if (canary.durationMs === 0) return { ...rest, status: running };
   const delay = { sinceMs: canary.sinceMs || now.clusterMs, delayMs: canary.durationMs + extraMs };
@@ -64,7 +65,7 @@ export function withdrawSteps({ status, slots }: CanaryWork): readonly UpdateSte
 }
 
 export function hasOldTask({ stale }: SlotProgress): boolean {
-  return stale.some(isRunning);
+  return stale.some(isUp);
 }
 
 function withRunning(status: ServiceLifecycle, canary: Canary, nowMs: number): ServiceLifecycle {
@@ -83,8 +84,4 @@ function withCanary(status: ServiceLifecycle, change: Partial<Canary>): ServiceL
 
 function isNew({ revision }: TaskRow, { specVersion }: ServiceLifecycle): boolean {
   return revision.version >= specVersion;
-}
-
-function isRunning({ reportedState }: TaskRow): boolean {
-  return reportedState === TaskState.running;
 }

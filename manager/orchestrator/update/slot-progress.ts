@@ -2,6 +2,7 @@ import { TaskState, type ServiceLifecycle } from '../../../proto/gen/objects.ts'
 import type { TaskRow } from '../../store/rows.ts';
 import { isOccupied, isWanted, slotName, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
+import { lastExitOf } from '../../specs/exits.ts';
 
 /** The progress of a rolling update in one slot. */
 export interface SlotProgress {
@@ -76,7 +77,8 @@ function hasEndedStale(slot: Slot, freshness: Freshness): boolean {
 export function settledAtMs({ updated }: SlotProgress): number | undefined {
   let firstMs: number | undefined;
   for (const task of updated) {
-    const atMs = task.runningSinceMs || (endedByItself(task) ? task.appliedAtMs : undefined);
+    const atMs =
+      task.runningSinceMs || (endedByItself(task) ? task : lastExitOf(task))?.appliedAtMs;
     if (atMs !== undefined) firstMs = Math.min(firstMs ?? atMs, atMs);
   }
   return firstMs;
@@ -90,12 +92,19 @@ export function failureIn(
   { updated }: SlotProgress,
   { monitorMs, sinceMs }: { readonly monitorMs: number; readonly sinceMs: number },
 ): TaskRow | undefined {
-  return updated.find(
-    (task) =>
-      task.createdAtMs >= sinceMs &&
-      (endedByItself(task) || isUnfit(task)) &&
-      (task.runningSinceMs === 0 || task.appliedAtMs - task.runningSinceMs <= monitorMs),
-  );
+  return updated.find((task) => {
+    const runMs = shortestRunMs(task);
+    return task.createdAtMs >= sinceMs && runMs !== undefined && runMs <= monitorMs;
+  });
+}
+
+/** The shortest time for which the task's container ran before it ended by itself; undefined if it never has. */
+function shortestRunMs(task: TaskRow): number | undefined {
+  const { restart, runningSinceMs, appliedAtMs } = task;
+  if (restart !== undefined && restart.exits > 0 && task.desiredState !== TaskState.remove)
+    return restart.shortestRunMs;
+  if (!endedByItself(task) && !isUnfit(task)) return undefined;
+  return runningSinceMs === 0 ? 0 : appliedAtMs - runningSinceMs;
 }
 
 /**

@@ -1,7 +1,7 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { UpdateOrder } from '../../../proto/gen/specs.ts';
 import type { TaskRow } from '../../store/rows.ts';
-import { isLive, isPlaced } from '../../store/task-state.ts';
+import { isLive, isPlaced, isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isStillStopping, mustStop } from '../restart/plan-restart.ts';
 import type { Slot } from '../slot/slot.ts';
@@ -43,7 +43,7 @@ export function replaceStep(
  * otherwise a live one. A slot never runs more than two tasks.
  */
 function keptDuringStart(stale: readonly TaskRow[]): TaskRow | undefined {
-  return stale.find(isRunning) ?? stale.find(isLive);
+  return stale.find(isUp) ?? stale.find(isLive);
 }
 
 /**
@@ -78,7 +78,7 @@ export function finishSteps(
     const premature = prematureTasks(progress, order);
     if (premature.length > 0) return [{ slot, stop: premature, create: undefined }];
     if (fresh.length === 0 || stale.length === 0) return [];
-    const isOver = order === UpdateOrder.stopFirst || fresh.some(isRunning);
+    const isOver = order === UpdateOrder.stopFirst || fresh.some(isUp);
     return isOver ? [{ slot, stop: stale, create: undefined }] : [];
   });
 }
@@ -93,17 +93,13 @@ export function settleSteps(slots: readonly SlotProgress[]): readonly UpdateStep
     .filter(({ fresh, stale }) => fresh.length + stale.length > 1)
     .filter(({ fresh, stale }) => ![...fresh, ...stale].some(({ move }) => move !== undefined))
     .map(({ slot, fresh, stale }) => {
-      const kept = fresh.find(isRunning) ?? keptDuringStart(stale) ?? fresh[0];
+      const kept = fresh.find(isUp) ?? keptDuringStart(stale) ?? fresh[0];
       return {
         slot,
         stop: [...stale, ...fresh].filter((task) => task !== kept),
         create: undefined,
       };
     });
-}
-
-function isRunning(task: TaskRow): boolean {
-  return task.reportedState === TaskState.running;
 }
 
 function hasStarted(task: TaskRow): boolean {

@@ -16,7 +16,7 @@ import { taskOf, type ServiceEvent, type StoreEvent } from '../../store/events.t
 import { keyPages } from '../../store/key-pages.ts';
 import { putOp, readOf, withUnknown } from '../../store/ops.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
-import { isTerminal } from '../../store/task-state.ts';
+import { isUp } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, spendUpTo, type Step } from '../slot/chunks.ts';
 import {
@@ -141,11 +141,13 @@ function misplacedOn(nodeId: NodeId, view: StoreView): readonly string[] {
 
 /**
  * True when a task event can advance an update: the task was created, was deleted, started running,
- * ended, cannot be scheduled, or has a new desired state.
+ * ended, restarts in place, cannot be scheduled, or has a new desired state.
  */
 function isProgress(event: StoreEvent, task: TaskRow): boolean {
   if (event.kind !== 'update' || event.facets.includes(Facet.desired)) return true;
-  return task.reportedState === TaskState.running || isTerminal(task) || task.explanation !== '';
+  return (
+    task.reportedState >= TaskState.running || task.restart !== undefined || task.explanation !== ''
+  );
 }
 
 /** True when any task has an outdated spec. A cheap check that avoids building the slots. */
@@ -222,7 +224,7 @@ function stepOf(
   const others = create === undefined ? [] : slot.tasks;
   const read = new Set([...stop, ...others, ...(newest === undefined ? [] : [newest])]);
   const staying = slot.tasks.filter((task) => isWanted(task) && !stop.includes(task));
-  const serving = staying.filter((task) => task.reportedState === TaskState.running);
+  const serving = staying.filter(isUp);
   const judged = staying.length > 0 && serving.length === 0 ? stop : serving;
   const silence = create === 'running' ? readSilence(view, slot.tasks) : [];
   const node = create === undefined ? [] : readSlotNode(view, slot);

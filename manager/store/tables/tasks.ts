@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { Facet, newTaskAddress, Table } from '../../../proto/gen/objects.ts';
+import { Facet, newTaskAddress, Table, type TaskStatus } from '../../../proto/gen/objects.ts';
 import type { Task, TaskDesired, TaskNetwork, TaskPlacement } from '../../../proto/gen/objects.ts';
 import { featureLevel, levelNeeded } from '../levels.ts';
 import type { SpecRevisionRow, TaskRow } from '../rows.ts';
@@ -49,7 +49,8 @@ export const tasks: TableDescription<TaskRow, Task> = {
       facet: Facet.status,
       kind: 'taskStatus',
       version: (row) => row.statusVersion,
-      levelOf: portsLevel,
+      levelOf: (value: TaskStatus) =>
+        Math.max(portsLevel(value), levelNeeded({ restartsInPlace: value.restart !== undefined })),
       put: putTaskStatus,
     },
   ],

@@ -22,6 +22,7 @@ import type { StoreView } from '../../store/view.ts';
 import type { OperationRun } from '../operation.ts';
 import type { LeaderWriter, Write } from '../leader-writer.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
+import { isUp } from '../../store/task-state.ts';
 
 /** How long the tasks may be stopped for a backup. */
 const backupStoppedMs = 3_600_000;
@@ -155,9 +156,7 @@ function commandJob(
 ): Partial<BackUpVolumeJob> {
   const task = tasksMounting(view, id, home.nodeId).find(
     (each) =>
-      each.serviceId === service.id &&
-      each.reportedState === TaskState.running &&
-      each.desiredState === TaskState.running,
+      each.serviceId === service.id && isUp(each) && each.desiredState === TaskState.running,
   );
   if (task !== undefined) return { pass: BackupPass.passCommand, taskId: task.id, command };
   throw new ShoalError(

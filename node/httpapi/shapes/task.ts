@@ -78,5 +78,16 @@ function writeStatus(status: TaskStatus): JsonRecord {
       ? { ContainerID: status.containerId, PID: status.pid, ExitCode: status.exitCode }
       : undefined,
     PortStatus: { Ports: omit.empty(status.ports.map(writePort)) },
+    Restarts: writeRestarts(status),
+  };
+}
+
+/** Shoal's addition for a container that its node restarts in place. */
+function writeRestarts({ restart, localRestarts }: TaskStatus): JsonRecord | undefined {
+  if (restart === undefined) return undefined;
+  return {
+    Count: localRestarts,
+    LastExitCode: restart.exits === 0 ? undefined : restart.exitCode,
+    LastErr: omit.text(restart.error),
   };
 }

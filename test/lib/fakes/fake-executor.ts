@@ -124,7 +124,15 @@ export class FakeExecutor implements Executor {
     this.#starts += 1;
     const addresses = assigned.map(({ address }) => address.split('/')[0] ?? '');
     const [health, pid] = [this.startHealth, 1000 + this.#starts];
-    this.change(taskId, { state: 'running', health, pid, addresses });
+    this.change(taskId, {
+      state: 'running',
+      health,
+      pid,
+      addresses,
+      exitCode: 0,
+      error: '',
+      startedAtMs: this.#starts,
+    });
   }
 
   async inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined> {

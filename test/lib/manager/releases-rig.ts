@@ -67,6 +67,8 @@ export class ReleasesRig extends DeciderRig {
   registryGeneration = 0;
   /** If set, the leader changes after every change set of the release decider. */
   losesLeaders = false;
+  /** False if the test runs agents of its own. */
+  playsNodes = true;
   /** Is called whenever a container has started. */
   onReport = () => undefined;
   /** The paths that each image, such as `db:1`, declares as volumes. */
@@ -266,6 +268,7 @@ export class ReleasesRig extends DeciderRig {
 
   /** Returns whether a node has reported something. */
   #playNodes() {
+    if (!this.playsNodes) return false;
     const { revision } = this.view;
     for (const task of [...this.view.tasks()].filter((one) => isPlaced(one) && !isTerminal(one))) {
       if (task.desiredState > TaskState.running)

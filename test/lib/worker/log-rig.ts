@@ -104,6 +104,7 @@ export class LogClient {
 export class LogNode {
   readonly engine: FakeEngine;
   readonly server: LogServer;
+  restartsInPlace = false;
   readonly #rig: LogRig;
   readonly #id: string;
   #channel: MemoryRpcChannel | undefined;
@@ -117,6 +118,7 @@ export class LogNode {
     this.engine = new FakeEngine({ clock, random, images: [fakeWebImage()] });
     this.server = new LogServer({
       engine: this.engine,
+      mayRestart: () => this.restartsInPlace,
       inspect: async (taskId, signal) => {
         const found = this.engine.containers().find(({ name }) => name === containerOf(taskId));
         if (found === undefined) return undefined;

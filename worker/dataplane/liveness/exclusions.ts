@@ -1,7 +1,7 @@
 // Decides which backends of the managers' endpoint sets a node excludes from load balancing.
 import type { EndpointSet } from '../../../proto/gen/dispatcher.ts';
 
-/** Ids of containers that do not run. A task never runs again; an attached container may. */
+/** Ids of containers that do not run. Those of `tasks` never run again. Those of `attachments` may, and include tasks that restart in place. */
 export interface DeadContainers {
   readonly tasks: ReadonlySet<string>;
   readonly attachments: ReadonlySet<string>;

@@ -209,6 +209,8 @@ export class DockerExecutor implements Executor {
       if (!isNoSuchNetwork(error)) throw asRefusal(error);
       this.#networks.forget();
       for (const network of assignment.networks) await this.#networks.ensure(network, signal);
+      if (await this.#hasRun(assignment, signal))
+        await this.#leaveNetworks(assignment, name, signal);
       await this.#startOnce(assignment, name, signal).catch(rethrowAsRefusal);
     }
     await this.#networks.containerStarted(assignment.networks, signal);
@@ -389,7 +391,9 @@ export class DockerExecutor implements Executor {
    * that an interrupted earlier attempt connected are skipped.
    */
   async #joinNetworks(assignment: Assignment, name: string, signal: AbortSignal): Promise<void> {
-    const others = engineAttachmentsOf(assignment, this.#networks).slice(1);
+    // A container that has run may have been disconnected from the first one too.
+    const hasRun = await this.#hasRun(assignment, signal);
+    const others = engineAttachmentsOf(assignment, this.#networks).slice(hasRun ? 0 : 1);
     if (others.length === 0) return;
     const joined = (await this.#details(assignment.taskId, signal))?.Networks ?? {};
     for (const attachment of others) {
@@ -398,6 +402,23 @@ export class DockerExecutor implements Executor {
       const settings = endpointSettings(attachment);
       await this.#parts.engine.connectNetwork(networkName, name, settings, signal);
     }
+  }
+
+  /** A container that has run knows its networks by id, so it has to join a recreated one again. */
+  async #leaveNetworks(assignment: Assignment, name: string, signal: AbortSignal): Promise<void> {
+    const joined = (await this.#details(assignment.taskId, signal))?.Networks ?? {};
+    try {
+      for (const { networkName } of engineAttachmentsOf(assignment, this.#networks)) {
+        if (Object.hasOwn(joined, networkName))
+          await this.#parts.engine.forceDisconnect(networkName, name, signal);
+      }
+    } finally {
+      this.#table.touch(assignment.taskId);
+    }
+  }
+
+  async #hasRun({ inPlace, taskId }: Assignment, signal: AbortSignal): Promise<boolean> {
+    return inPlace !== undefined && ((await this.inspect(taskId, signal))?.startedAtMs ?? 0) > 0;
   }
 
   async #details(taskId: string, signal: AbortSignal): Promise<ContainerDetails | undefined> {

@@ -127,6 +127,19 @@ describe('logs that are read once', () => {
   });
 });
 
+test('a followed log continues after a restart in place, from its first line', async () => {
+  const { engine } = Object.assign(rig.at('one'), { restartsInPlace: true });
+  await rig.task('a', 'one');
+  const client = await rig.read({ follow: true, tail: 0 });
+  const stopped = engine.stopContainer(containerOf('a'), 0, rig.group.signal);
+  await rig.clock.advance(5000);
+  await stopped;
+  await engine.startContainer(containerOf('a'), rig.group.signal);
+  await write('one', 'a', 'again');
+  await rig.clock.advance(5000);
+  expect(client.texts).toEqual(['a again']);
+});
+
 describe('a node that is away', () => {
   test('keeps nobody from the logs of the others, and is named at its deadline', async () => {
     await rig.task('a', 'one');

@@ -222,3 +222,13 @@ test("reports of strangers, of another node's tasks, overtaken and malformed one
   one.receive(two.address, Uint8Array.of(0x1a, 0xff));
   expect(one.rotation).toBe(all);
 });
+
+test('a task that restarts in place leaves the rotation and returns, without a manager', async () => {
+  two.state.assignments = new Map([['t12', { inPlace: {}, desiredState: TaskState.running }]]);
+  two.report('t12', { state: TaskState.running, error: 'task: non-zero exit (1)' });
+  await clock.advance(500);
+  for (const node of nodes) expect(node.rotation).toBe('t11 t13 t22');
+  two.report('t12', { state: TaskState.running });
+  await clock.advance(500);
+  for (const node of nodes) expect(node.rotation).toBe(all);
+});

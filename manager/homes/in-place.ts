@@ -1,0 +1,55 @@
+// Which tasks keep their container, and with it the files outside their volumes, across a crash or a reboot.
+import { NodeAvailability, RestartCondition } from '../../proto/gen/specs.ts';
+import { Table } from '../../proto/gen/objects.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
+import { nodeMatcher } from '../specs/constraint.ts';
+import { isJobSpec } from '../store/job.ts';
+import { hasFeature, nodeHasFeature } from '../store/levels.ts';
+import type { TaskRow } from '../store/rows.ts';
+import { isLive, isPlaced } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { isDown } from './copies.ts';
+import { isRebooting, writesLocally } from './reboot.ts';
+import { tieOf } from './tie.ts';
+
+/** True for a task of `shoal deploy` whose node starts the same container again when it ends. */
+export function restartsInPlace(view: StoreView, task: TaskRow): boolean {
+  const { spec } = task.revision;
+  const stack = view.row(Table.stacks, spec.labels.get(stackNamespaceLabel) ?? '');
+  if (stack === undefined || stack.releases.history.length === 0) return false;
+  const levelMax = view.node(task.nodeId)?.status.description?.levelMax ?? 0;
+  return (
+    hasFeature(view, 'restartsInPlace') &&
+    nodeHasFeature(levelMax, 'restartsInPlace') &&
+    isLive(task) &&
+    isPlaced(task) &&
+    !isJobSpec(spec) &&
+    spec.task?.restart?.condition !== RestartCondition.restartNone &&
+    tieOf(view, task) !== 'displaced'
+  );
+}
+
+/** False when a replacement could only run on the task's own node, and would lose the container's files for nothing. */
+export function hasOtherNode(view: StoreView, task: TaskRow): boolean {
+  if (task.slot === 0) return false;
+  const { spec } = view.service(task.serviceId)?.current ?? task.revision;
+  const matches = nodeMatcher(spec.task?.placement?.constraints ?? []);
+  return view
+    .nodes()
+    .some(
+      (node) =>
+        node.id !== task.nodeId &&
+        !isDown(node) &&
+        node.spec.availability === NodeAvailability.active &&
+        matches(node),
+    );
+}
+
+/** True for a replica whose container stops and stays while its node is drained for a reboot. */
+export function isSuspended(view: StoreView, task: TaskRow): boolean {
+  if (task.slot === 0 || !isRebooting(view, view.node(task.nodeId))) return false;
+  if (!restartsInPlace(view, task)) return false;
+  return (
+    writesLocally(task.revision.spec) || tieOf(view, task) !== 'free' || !hasOtherNode(view, task)
+  );
+}

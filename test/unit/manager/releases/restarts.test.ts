@@ -1,0 +1,329 @@
+/** Restarts in place, with the managers' deciders and the agents' task runners together on virtual time. */
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { TaskGroup } from '../../../../common/run/task-group.ts';
+import { drainedTasks } from '../../../../manager/controlapi/moves/move-views.ts';
+import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
+import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { servesTraffic } from '../../../../manager/dispatcher/endpoint-set.ts';
+import { taskFeed } from '../../../../manager/dispatcher/feed.ts';
+import { planReports } from '../../../../manager/dispatcher/status-reports.ts';
+import { serviceFindings } from '../../../../manager/problems/services.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
+import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../../proto/gen/specs.ts';
+import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
+import { TaskSet } from '../../../../worker/agent/task-set.ts';
+import { FakeExecutor } from '../../../lib/fakes/fake-executor.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+let rig, clock, nodes;
+
+class Node {
+  executor = new FakeExecutor();
+  assignments = new Map();
+  statuses = new Map();
+  isConnected = true;
+  obstacle = undefined;
+  /** The containers of the tasks that it accepts exit with 7. */
+  crashes = () => false;
+
+  constructor(id) {
+    this.id = id;
+    this.feed = taskFeed(id, () => rig.view);
+    this.watcher = rig.fixture.store.watch(undefined, () => undefined);
+    rig.nodeDescription(id, { levelMax: newestLevel });
+    this.start();
+  }
+
+  start() {
+    const log = new KeptLog();
+    this.group = new TaskGroup();
+    this.tasks = new TaskSet({
+      executor: this.executor,
+      secrets: new TaskSecrets(new MemoryFiles(), log, {}),
+      guard: { launch: async (_task, _step, work) => this.obstacle ?? (await work()) },
+      routed: async () => undefined,
+      drained: async () => undefined,
+      clock,
+      log,
+      group: this.group,
+      report: (id, status) => this.statuses.set(id, status),
+      forget: () => undefined,
+    });
+    for (const [id, one] of this.assignments) this.tasks.adopt(one, this.statuses.get(id));
+    this.group.spawn('events', async (signal) => {
+      for await (const event of this.executor.events(signal)) this.tasks.handle(event);
+    });
+  }
+
+  /** The node comes back without a session. */
+  async reboot() {
+    await this.group[Symbol.asyncDispose]();
+    this.isConnected = false;
+    for (const id of this.executor.containers.keys()) {
+      this.executor.change(id, { state: 'exited', exitCode: 255 });
+      this.feed.add(id);
+    }
+    this.start();
+  }
+
+  exchange() {
+    if (!this.isConnected) return;
+    const reports = [...this.statuses].map(([taskId, status]) => ({ taskId, status }));
+    const { ops } = planReports(rig.view, this.id, reports);
+    if (ops.length > 0) rig.fixture.change({ ops });
+    for (let take = this.watcher.take(); take.kind === 'events'; take = this.watcher.take())
+      for (const event of take.events) this.feed.note(event);
+    for (const task of this.feed.take().flatMap((id) => rig.view.task(id) ?? [])) {
+      this.assignments.set(task.id, assignmentOf(rig.view, task));
+      this.tasks.assign(this.assignments.get(task.id), undefined);
+    }
+    for (const [id, { state }] of this.executor.containers) {
+      if (state === 'running' && this.crashes(this.assignments.get(id)))
+        this.executor.change(id, { state: 'exited', exitCode: 7 });
+    }
+  }
+}
+
+beforeEach(() => {
+  rig = new ReleasesRig();
+  rig.playsNodes = false;
+  clock = new VirtualClock();
+  clock.wallMs = () => rig.fixture.wallMs;
+  nodes = [new Node('n1'), new Node('n2')];
+});
+afterEach(() => Promise.all(nodes.map(({ group }) => group[Symbol.asyncDispose]())));
+
+async function pass(seconds) {
+  for (let step = 0; step < 2 * seconds; step += 1) {
+    await clock.settle();
+    rig.advance(500);
+    await clock.advance(500);
+    for (const one of nodes) one.exchange();
+    rig.run();
+  }
+}
+
+async function deploy(web = {}) {
+  const { Release } = await rig.start({ web }, { volumes: { data: { name: 'data' } } });
+  for (;;) {
+    await pass(1);
+    const status = await rig.status(Release);
+    if (status.EndedAt !== undefined) return status;
+  }
+}
+
+function problems() {
+  const steps = serviceFindings({ view: rig.view, nowMs: rig.fixture.wallMs });
+  for (let step = steps.next(); ; step = steps.next())
+    if (step.done) return step.value.map(({ cause }) => cause).join('\n');
+}
+
+const withData = { volumes: [{ type: 'volume', source: 'data', target: '/data' }] };
+const pinned = { deploy: { placement: { constraints: ['node.id==n1'] } } };
+const tasks = () => rig.tasks(rig.named('web').id).toSorted((a, b) => a.rowVersion - b.rowVersion);
+const first = () => tasks()[0];
+const node = () => nodes.find(({ id }) => id === first().nodeId);
+const change = (fields) => node().executor.change(first().id, fields);
+const starts = () =>
+  nodes.flatMap(({ executor }) => executor.calls).filter((call) => call.startsWith('start')).length;
+const restartedOnce = [{ reportedState: TaskState.running, error: '', localRestarts: 1 }];
+const killed = { state: 'exited', exitCode: 137 };
+
+test.each([
+  ['a crash', killed, 'non-zero exit (137)'],
+  ['an unhealthy stop', { health: 'unhealthy' }, 'unhealthy container'],
+])(
+  'after %s the same container starts, and counts as down until it is healthy',
+  async (_, end, error) => {
+    await deploy();
+    node().executor.startHealth = 'starting';
+    change(end);
+    await pass(5);
+    expect(servesTraffic(first())).toBe(false);
+    expect(taskView(first(), rig.view).status.state).toBe(TaskState.starting);
+    expect(problems()).toContain(error);
+    change({ health: 'healthy' });
+    await pass(1);
+    expect(tasks()).toMatchObject(restartedOnce);
+    expect(problems()).toBe('');
+  },
+);
+
+test('a task of an older node restarts in place as soon as the node is upgraded', async () => {
+  rig.nodeDescription('n1', { levelMax: 3 });
+  await deploy(pinned);
+  expect(node().assignments.get(first().id).inPlace).toBeUndefined();
+  rig.nodeDescription('n1', { levelMax: newestLevel });
+  await pass(1);
+  change(killed);
+  await pass(2);
+  expect(tasks()).toMatchObject(restartedOnce);
+});
+
+test.each([
+  ['no', 1, TaskState.failed],
+  ['on-failure', 0, TaskState.complete],
+  ['always', 0, TaskState.running],
+])('restart: %s applies to exit code %i', async (restart, exitCode, reportedState) => {
+  await deploy({ restart });
+  change({ state: 'exited', exitCode });
+  await pass(3);
+  expect(tasks()).toMatchObject([{ reportedState }]);
+});
+
+test.each([
+  [{ max_attempts: 2 }, 3],
+  [{ max_attempts: 6 }, 7],
+  [{ max_attempts: 6, window: '60s' }, 7],
+])('the attempts of %o count across restarts and replacements', async (policy, count) => {
+  await deploy({ deploy: { restart_policy: policy } });
+  for (const one of nodes) one.crashes = () => true;
+  await pass(150);
+  expect(starts()).toBe(count);
+  expect(problems()).toContain('the restart policy does not replace it');
+});
+
+test('a task without data leaves a node on which it keeps failing', async () => {
+  await deploy();
+  node().crashes = () => true;
+  await pass(40);
+  expect(tasks()).toMatchObject([
+    { reportedState: TaskState.failed, localRestarts: 4 },
+    { reportedState: TaskState.running },
+  ]);
+  expect(tasks()[1].nodeId).not.toBe(first().nodeId);
+});
+
+test.each([
+  ['data', withData],
+  ['no other node', pinned],
+])('a crash loop with %s stays, backs off, and is a problem throughout', async (_, web) => {
+  await deploy(web);
+  node().crashes = () => true;
+  await pass(3);
+  for (let step = 0; step < 140; step += 1) {
+    await pass(0.5);
+    expect(problems()).toContain('is in a crash loop');
+  }
+  expect(tasks()).toMatchObject([{ localRestarts: 6, restart: { delayMs: 60_000 } }]);
+  expect((await deploy(web)).State).not.toBe('succeeded');
+});
+
+test.each(['none', 'starting'])(
+  'a version that crashes with health %s fails its release',
+  async (health) => {
+    for (const one of nodes) {
+      one.crashes = ({ spec }) => spec.container.image.startsWith('web:bad');
+      one.executor.startHealth = health;
+    }
+    const failure = expect.stringContaining('exited with code 7');
+    expect(await deploy({ image: 'web:bad' })).toMatchObject({
+      State: 'failed',
+      Failure: { Cause: failure },
+    });
+    for (const one of nodes) one.executor.startHealth = 'none';
+    expect((await deploy()).State).toBe('succeeded');
+    expect(await deploy({ image: 'web:bad' })).toMatchObject({
+      State: 'rolled-back',
+      Failure: { Cause: failure },
+    });
+  },
+);
+
+test('after a reboot, a task with data waits for a manager and for the start guard', async () => {
+  await deploy(withData);
+  await node().reboot();
+  await pass(30);
+  Object.assign(node(), { isConnected: true, obstacle: { kind: 'wait', message: 'in use' } });
+  await pass(3);
+  expect(starts()).toBe(1);
+  expect(taskView(first(), rig.view).status.error).toContain('in use');
+  node().obstacle = undefined;
+  await pass(2);
+  expect(tasks()).toMatchObject(restartedOnce);
+});
+
+test('after a reboot, a task without data starts without a manager', async () => {
+  await deploy();
+  await node().reboot();
+  await pass(11);
+  expect(starts()).toBe(2);
+});
+
+test('a node that has lost its last statuses still takes the task out of the endpoints', async () => {
+  await deploy();
+  node().statuses.clear();
+  node().executor.startHealth = 'starting';
+  await node().reboot();
+  node().isConnected = true;
+  await pass(3);
+  expect([starts(), servesTraffic(first())]).toEqual([2, false]);
+});
+
+test('a task waits for its lost node only while no other could run it', async () => {
+  rig.nodeState('n2', NodeState.nodeDown);
+  await deploy();
+  rig.nodeState('n1', NodeState.nodeDown);
+  await pass(2);
+  expect(problems()).toContain('waits for its node n1, which is down');
+  rig.nodeState('n2', NodeState.nodeReady);
+  await pass(2);
+  expect(tasks()[1]).toMatchObject({ nodeId: 'n2', reportedState: TaskState.running });
+});
+
+test('a drain for a reboot stops the container, keeps it, and uses no attempt', async () => {
+  await deploy(withData);
+  const { id } = node();
+  const labels = new Map([['shoal.keep-volumes', 'reboot']]);
+  rig.nodeSpec(id, { availability: NodeAvailability.drain, labels });
+  await pass(2);
+  expect(drainedTasks(rig.view, rig.view.node(id))).toMatchObject([{ State: 'stopped' }]);
+  await node().reboot();
+  node().isConnected = true;
+  await pass(5);
+  expect(problems()).toContain('is stopped for a reboot of its node');
+  rig.nodeSpec(id, { availability: NodeAvailability.active });
+  await pass(2);
+  expect(tasks()).toMatchObject([{ ...restartedOnce[0], restart: { exits: 0 } }]);
+});
+
+test('a restart that the engine refuses is tried again', async () => {
+  await deploy();
+  node().executor.failOnce('start', new ShoalError('engineRefused', 'port is in use'));
+  change(killed);
+  await pass(2);
+  expect(problems()).toContain('port is in use');
+  await pass(2);
+  expect(tasks()).toMatchObject(restartedOnce);
+});
+
+test('a task does not end while the engine may still start its container', async () => {
+  await deploy();
+  const release = node().executor.hold('start');
+  change(killed);
+  await pass(2);
+  rig.desire(first(), TaskState.shutdown);
+  await pass(2);
+  expect(first().reportedState).toBe(TaskState.running);
+  release();
+  await pass(1);
+  expect(first().reportedState).toBe(TaskState.shutdown);
+});
+
+test('a task whose stopped container is pruned is replaced', async () => {
+  await deploy();
+  change(killed);
+  await pass(0.5);
+  await node().executor.remove(first().id, node().group.signal);
+  await pass(6);
+  expect(tasks()).toMatchObject([
+    { error: 'the container is gone' },
+    { reportedState: TaskState.running },
+  ]);
+});
