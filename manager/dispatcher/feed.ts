@@ -2,6 +2,7 @@ import type { NodeId, TaskId } from '../../common/pure/ids.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
+import { keepsSlots } from '../homes/slots.ts';
 import { tasksMounting } from '../homes/users.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { NodeRow } from '../store/rows.ts';
@@ -10,7 +11,6 @@ import type { StoreView } from '../store/view.ts';
 import { tasksWithNewIdentity } from './slot-identity.ts';
 import { registryNeededBy } from './task-login.ts';
 import { changesInPlace } from './in-place.ts';
-import { restartsInPlace } from '../homes/in-place.ts';
 
 /**
  * The keys of the objects that changed since a stream last sent an update. Each stream has its own
@@ -57,9 +57,10 @@ export class Feed<Key> {
  */
 export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
   const feed: Feed<TaskId> = new Feed((event) => {
+    // A new level or a first release also gives the slots their identity.
     if (changesInPlace(event, nodeId)) {
       for (const task of view().tasksOfNode(nodeId))
-        if (restartsInPlace(view(), task)) feed.add(task.id);
+        if (keepsSlots(view(), task.revision.spec)) feed.add(task.id);
     }
     if (event.table === Table.registryLogins) {
       const registry = (event.after ?? event.before)?.spec.registry;

@@ -32,7 +32,6 @@ import {
   slotIdOf,
 } from '../homes/slots.ts';
 import { volumeRow } from '../homes/users.ts';
-import { servicesOfStack } from '../releases/stack.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { createOp, homeOf, putOp, readOf } from '../store/ops.ts';
 import type { TaskRow } from '../store/rows.ts';
@@ -76,12 +75,9 @@ export function withIdentity(view: StoreView, task: TaskRow, assignment: Assignm
   return { ...assignment, spec: { ...spec, container }, identity };
 }
 
-/** The tasks for which the event changes the result of `withIdentity`. */
+/** The tasks whose slot row or disposable paths the event changes. */
 export function tasksWithNewIdentity(view: StoreView, event: StoreEvent): readonly TaskRow[] {
   if (event.table === Table.slots) return tasksOfSlotRow(view, event.after);
-  // The first release of a stack may take over services of `docker stack deploy`.
-  if (event.table === Table.stacks && event.kind === 'create')
-    return servicesOfStack(view, event.key).flatMap(({ id }) => view.tasksOfService(id));
   if (event.table !== Table.services || event.after === undefined) return [];
   const [before, after] = [event.before, event.after].map((row) =>
     row?.current.spec.labels.get(disposableLabel),

@@ -1,7 +1,7 @@
 import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
-import type { EngineApi } from '../../common/ports/engine-api.ts';
+import type { ContainerSummary, EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
@@ -11,6 +11,7 @@ import { FirewallTools } from '../../worker/network/firewall/firewall-tools.ts';
 import { removeKernelState } from '../../worker/network/kernel-removal.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
+import { mayLeaveVolumes } from '../../worker/task/image-volumes.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
 
@@ -38,9 +39,7 @@ export async function sweepNode(
     { label: [`com.docker.swarm.node.id=${nodeId}`] },
     signal,
   );
-  await Promise.all(
-    containers.map((container) => removeContainer(engine, container.Id, log, signal)),
-  );
+  await Promise.all(containers.map((container) => removeContainer(engine, container, log, signal)));
   await removeCachedTrees(parts, signal);
   await new Bridges(engine, nodeId).removeAll(signal);
   try {
@@ -91,12 +90,12 @@ async function removeCachedTrees(
 
 async function removeContainer(
   engine: EngineApi,
-  id: string,
+  { Id: id, Labels }: ContainerSummary,
   log: Log,
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    await engine.removeContainer(id, { force: true, volumes: true }, signal);
+    await engine.removeContainer(id, { force: true, volumes: !mayLeaveVolumes(Labels) }, signal);
   } catch (error) {
     if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
     if (error.code !== 'notFound')

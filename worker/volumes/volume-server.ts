@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
-import type { HostVolume, TreeUsage } from '../../common/ports/volume-host.ts';
+import type { HostVolume, TreeUsage, VolumeUser } from '../../common/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
@@ -25,6 +25,7 @@ import {
   type RemoveVolumeResponse,
 } from '../../proto/gen/volumes.ts';
 import type { NodeVolumesServer } from '../../proto/rpc/volumes.ts';
+import { mayLeaveVolumes } from '../task/image-volumes.ts';
 import { bounded, describeCopies } from './inventory.ts';
 import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.ts';
 import { SlowWalks, walkKey } from './slow-walks.ts';
@@ -121,7 +122,7 @@ export class VolumeServer implements NodeVolumesServer {
       await hold.excludeContainers();
       const leftovers = isHostPath(name) ? [] : await this.#endedTasks(name, hold.signal);
       const freedBytes = volume && (await this.#sizeOf(volume, onlyStale, hold.signal));
-      for (const containerId of leftovers) await this.#removeContainer(containerId, hold.signal);
+      for (const user of leftovers) await this.#removeContainer(user, hold.signal);
       hold.signal.throwIfAborted();
       // The engine cannot cancel a removal, so a task that preempts this job waits for its end.
       await copies.host.remove(name, signal);
@@ -192,22 +193,22 @@ export class VolumeServer implements NodeVolumesServer {
   }
 
   /**
-   * The ids of the ended tasks' containers, which keep the engine from removing the volume.
+   * The ended tasks' containers, which keep the engine from removing the volume.
    * @throws ShoalError `failedPrecondition` if any other container mounts it
    */
-  async #endedTasks(name: string, signal: AbortSignal): Promise<readonly string[]> {
+  async #endedTasks(name: string, signal: AbortSignal): Promise<readonly VolumeUser[]> {
     const { copies, nodeId } = this.#parts;
     const users = (await copies.host.users(signal)).filter((user) => mounts(user, name));
     const other = users.find((user) => user.isRunning || user.isCreated || !isTaskOf(user, nodeId));
     if (other !== undefined) throw usedBy(name, other.containerName);
-    return users.map(({ containerId }) => containerId);
+    return users;
   }
 
-  async #removeContainer(containerId: string, signal: AbortSignal): Promise<void> {
+  async #removeContainer({ containerId, labels }: VolumeUser, signal: AbortSignal): Promise<void> {
     try {
       await this.#parts.engine.removeContainer(
         containerId,
-        { force: false, volumes: true },
+        { force: false, volumes: !mayLeaveVolumes(labels) },
         signal,
       );
     } catch (error) {
