@@ -88,7 +88,11 @@ export function serviceStatus(
   { all, liveNodes }: ServiceTasks,
 ): ServiceStatusView {
   const running = all.filter((task) => isUp(task) && liveNodes.has(task.nodeId));
-  const wanted = all.filter((task) => task.desiredState === TaskState.running);
+  const wanted = all.filter(
+    (task) =>
+      task.desiredState === TaskState.running &&
+      (task.reportedState !== TaskState.running || liveNodes.has(task.nodeId)),
+  );
   return {
     runningTasks: running.length,
     desiredTasks: replicasOf(row) ?? wanted.length,

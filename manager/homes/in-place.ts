@@ -1,6 +1,6 @@
 // Which tasks keep their container, and with it the files outside their volumes, across a crash or a reboot.
 import { NodeAvailability, RestartCondition } from '../../proto/gen/specs.ts';
-import { Table } from '../../proto/gen/objects.ts';
+import { Table, TaskState } from '../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { nodeMatcher } from '../specs/constraint.ts';
 import { isJobSpec } from '../store/job.ts';
@@ -45,11 +45,19 @@ export function hasOtherNode(view: StoreView, task: TaskRow): boolean {
     );
 }
 
-/** True for a replica whose container stops and stays while its node is drained for a reboot. */
+/** True for a task whose container stops and stays while its node is drained for a reboot. */
 export function isSuspended(view: StoreView, task: TaskRow): boolean {
-  if (task.slot === 0 || !isRebooting(view, view.node(task.nodeId))) return false;
+  if (!isRebooting(view, view.node(task.nodeId))) return false;
   if (!restartsInPlace(view, task)) return false;
   return (
     writesLocally(task.revision.spec) || tieOf(view, task) !== 'free' || !hasOtherNode(view, task)
   );
+}
+
+/** True for a global service's task that keeps its container while its node is down or reboots. The service does not miss it. */
+export function isParked(view: StoreView, task: TaskRow): boolean {
+  if (task.slot !== 0 || task.reportedState !== TaskState.running) return false;
+  const node = view.node(task.nodeId);
+  if (node?.spec.availability === NodeAvailability.drain) return isSuspended(view, task);
+  return isDown(node) && restartsInPlace(view, task);
 }

@@ -31,6 +31,7 @@ import {
   type StuckScope,
 } from './stuck-tasks.ts';
 import { lastExitOf } from '../specs/exits.ts';
+import { isParked } from '../homes/in-place.ts';
 
 const hourMs = 3_600_000;
 const slowUpdateMs = hourMs;
@@ -117,7 +118,7 @@ function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
     replicas ??
     new Set(
       [
-        ...tasks.filter(({ desiredState }) => desiredState <= TaskState.running),
+        ...tasks.filter((task) => task.desiredState <= TaskState.running && !isParked(view, task)),
         ...stuck.map(({ task }) => task),
       ].map(slotOf),
     ).size;

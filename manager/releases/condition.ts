@@ -17,6 +17,7 @@ import { lastExitOf, upSinceMs } from '../specs/exits.ts';
 import { exitsSince } from '../../common/pure/restart-rules.ts';
 import { isDown } from '../homes/copies.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
+import { isParked } from '../homes/in-place.ts';
 
 /** How long a task without a health check must run to count as working. */
 export const steadyMs = 5000;
@@ -68,7 +69,9 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (service.job !== undefined) return runCondition(view, service, tasks);
   const freshness = new Freshness(view, service);
   const isFresh = (task: TaskRow): boolean => !freshness.isStale(task);
-  const slots = slotsOf(tasks).filter((slot) => holdsReplica(slot));
+  const slots = slotsOf(tasks).filter(
+    (slot) => holdsReplica(slot) && !slot.tasks.some((task) => isParked(view, task)),
+  );
   // After a rollback, the task that serves may be older than one that failed.
   const heads = slots.flatMap(
     (slot) =>

@@ -143,7 +143,8 @@ async function printTask(
   try {
     const task = await context.api.call({ method: 'GET', path: apiPath('tasks', taskId) }, signal);
     const message = textAt(task, 'Status', 'Message');
-    const status = [withHealthNote(message, ''), textAt(task, 'Status', 'Err')];
+    const [state, error] = [withHealthNote(message, ''), textAt(task, 'Status', 'Err')];
+    const status = error.endsWith(`; ${state}`) ? [error] : [state, error];
     const text = withHealthNote(status.filter(Boolean).join(': '), message);
     context.err(`${label}: ${printable(text)}\n`);
     const flags = { raw: true, tail: String(logLines) };

@@ -9,6 +9,7 @@ import { shouldRestart } from '../restart/policy.ts';
 import { isDescribed } from '../slot/described.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
+import { isParked } from '../../homes/in-place.ts';
 
 /** The action to take for one global service on one node. */
 export type NodeStep =
@@ -39,7 +40,7 @@ export interface NodeInput {
 /**
  * Decides whether a node should have a task of a global service.
  *
- * A node that is removed, down, drained or fails the constraints loses its task. A node that is
+ * A node that is removed, down, drained or fails the constraints loses its task, unless that `isParked`. A node that is
  * paused or not ready keeps its task but gets no new one. So does a node that may fail the
  * constraints only because its engine is unavailable.
  */
@@ -48,7 +49,11 @@ export function planNode(input: NodeInput): NodeStep {
   if (node === undefined) return stop(slot.tasks, TaskState.remove);
   const wanted = slot.tasks.filter(isWanted);
   const isFit = matches(node);
-  if (!mayKeep(node) || (!isFit && isDescribed(node))) return stop(wanted, TaskState.shutdown);
+  if (!isFit && isDescribed(node)) return stop(wanted, TaskState.shutdown);
+  if (!mayKeep(node)) {
+    const going = wanted.filter((task) => !isParked(view, task) || input.freshness.isStale(task));
+    return stop(going, TaskState.shutdown);
+  }
   if (wanted.length > 0 || !isFit || !mayTake(node) || hasEndedForGood(input)) return none;
   return { kind: 'create', isWaiting: slot.tasks.some((task) => isStillStopping(view, task)) };
 }

@@ -277,6 +277,22 @@ test('a task waits for its lost node only while no other could run it', async ()
   expect(tasks()[1]).toMatchObject({ nodeId: 'n2', reportedState: TaskState.running });
 });
 
+test("a global service's task waits for its lost node, and delays no release", async () => {
+  const web = { deploy: { mode: 'global' } };
+  await deploy(web);
+  await node().reboot();
+  rig.nodeState(node().id, NodeState.nodeDown);
+  await pass(2);
+  expect(problems()).toBe('');
+  expect((await deploy({ deploy: { ...web.deploy, labels: { a: 'b' } } })).State).toBe('succeeded');
+  rig.nodeState(node().id, NodeState.nodeReady);
+  node().isConnected = true;
+  await pass(2);
+  expect(tasks()).toMatchObject([...restartedOnce, { localRestarts: 0 }]);
+  rig.nodeState(node().id, NodeState.nodeDown);
+  expect((await deploy({ ...web, image: 'web:2' })).State).toBe('succeeded');
+});
+
 test('a drain for a reboot stops the container, keeps it, and uses no attempt', async () => {
   await deploy(withData);
   const { id } = node();
