@@ -136,7 +136,8 @@ export function reportFacts(history: History, record: TimelineRecord): readonly 
 }
 
 function restartText(task: TaskRow): string | undefined {
-  if (task.restart === undefined || isTerminal(task)) return undefined;
+  if (task.restart === undefined) return undefined;
+  if (isTerminal(task)) return task.error === '' ? undefined : 'was stopped during a restart';
   return awaitsRestart(task)
     ? 'waits for a restart'
     : `was restarted ${counted(task.localRestarts, 'time')}`;
