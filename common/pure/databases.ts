@@ -1,0 +1,61 @@
+// Recognises the data of databases that allow only one server on a directory.
+import { containerPathOf } from './image-volumes.ts';
+
+/** Each product with the directory that its images use below a usual prefix, and the files that only it creates. */
+const databases: readonly (readonly [
+  name: string,
+  directory?: RegExp | undefined,
+  file?: RegExp,
+])[] = [
+  ['PostgreSQL', /^(?:postgres(?:ql)?|pgsql|pgdata)$/, /^PG_VERSION$/],
+  ['MySQL', /^(?:mysql|mariadb)$/, /^(?:ibdata1|aria_log_control)$/],
+  ['MongoDB', /^mongo(?:db)?$/, /^WiredTiger$/],
+  ['RabbitMQ', /^rabbitmq$/, /^mnesia$/],
+  ['Redis', /^(?:redis|valkey)$/, /^(?:dump\.rdb|appendonly\.aof|appendonlydir)$/],
+  ['Elasticsearch', /^(?:elastic|open)search$/, /^node\.lock$/],
+  ['ClickHouse', /^clickhouse$/],
+  ['Cassandra', /^(?:cassandra|scylla)$/],
+  ['InfluxDB', /^influxdb\d?$/, /^influxd\.bolt$/],
+  ['CouchDB', /^couchdb$/, /^_dbs\.couch$/],
+  ['SQL Server', /^mssql$/, /^master\.mdf$/],
+  ['Kafka', /^kafka$/, /^recovery-point-offset-checkpoint$/],
+  ['etcd', /^etcd$/],
+  ['Neo4j', /^neo4j$/, /^neostore$/],
+  ['Prometheus', /^prometheus$/, /^chunks_head$/],
+  ['RocksDB', undefined, /^MANIFEST-\d{6}$/],
+  ['SQLite', undefined, /.\.(?:sqlite3?|db3|db-wal)$/],
+];
+
+const dataDirectory =
+  /^\/(?:var\/(?:lib|opt)|bitnami)\/([^/]+)(?:\/(?:\d+|data|pgdata|docker|main|mnesia))*$|^\/(?:usr\/share|opt)\/([^/]+)\/data$|^\/(pgdata|prometheus)$/;
+
+/** Names the database that keeps its files at this path of a container. `environment` has `NAME=value` entries. */
+export function databaseAtPath(
+  target: string,
+  environment: readonly string[] = [],
+): string | undefined {
+  const path = containerPathOf(target);
+  const isWithin = (variable: string): boolean =>
+    environment.some((entry) => `${entry}/`.startsWith(`${variable}=${path}/`));
+  if (isWithin('PGDATA')) return 'PostgreSQL';
+  if (isWithin('RABBITMQ_MNESIA_BASE')) return 'RabbitMQ';
+  if (isWithin('ETCD_DATA_DIR')) return 'etcd';
+  if (path === '/data/db') return 'MongoDB';
+  const word = dataDirectory.exec(path)?.slice(1).join('');
+  return word === undefined ? databaseOfFiles([path]) : databaseNamed(word);
+}
+
+/** Names the database of an image such as `redis:7`. */
+export function databaseOfImage(image: string): string | undefined {
+  return databaseNamed(image.replace(/@.*/s, '').replaceAll(/.*\/|:.*/gs, ''));
+}
+
+/** Names the database to which one of these files belongs. */
+export function databaseOfFiles(paths: readonly string[]): string | undefined {
+  const names = paths.map((path) => path.slice(path.lastIndexOf('/') + 1));
+  return databases.find(([, , file]) => names.some((name) => file?.test(name)))?.[0];
+}
+
+function databaseNamed(word: string): string | undefined {
+  return databases.find(([, directory]) => directory?.test(word))?.[0];
+}
