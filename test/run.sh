@@ -43,6 +43,8 @@ missing_packages() {
   [ "$tier" = quick ] || long_only="$long_only wg=wireguard-tools wireguard-go=wireguard-go tcpdump=tcpdump"
   [ "$tier" = quick ] || long_only="$long_only debootstrap=debootstrap systemd-nspawn=systemd-container dpkg-scanpackages=dpkg-dev ssh=openssh-client"
   [ "$tier" = quick ] || ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || printf 'postgresql '
+  [ "$tier" = quick ] || long_only="$long_only rabbitmq-server=rabbitmq-server sqlite3=sqlite3"
+  [ "$tier" = quick ] || [ -d /usr/lib/python3/dist-packages/pika ] || printf 'python3-pika '
   for pair in dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables ps=procps nft=nftables curl=curl \
     openssl=openssl age=age zsh=zsh fish=fish gcc=gcc conntrack=conntrack haproxy=haproxy chromium=chromium nats-server=nats-server \
     promtool=prometheus pebble=pebble rsync=rsync restic=restic getfattr=attr setfacl=acl \

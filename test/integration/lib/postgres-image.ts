@@ -15,13 +15,22 @@ fi
 exec postgres -c listen_addresses=* -c unix_socket_directories=/tmp
 `;
 
-/** Builds an image from this machine's PostgreSQL (Debian's `postgresql`), and loads it into the engine as `reference`. */
-export async function loadPostgresImage(socketPath: string, reference: string): Promise<void> {
+/**
+ * Builds an image from this machine's PostgreSQL (Debian's `postgresql`), and loads it into the engine as `reference`.
+ * @param changes further Dockerfile instructions
+ */
+export async function loadPostgresImage(
+  socketPath: string,
+  reference: string,
+  changes: readonly string[] = [],
+): Promise<void> {
   const version = String(Math.max(...(await readdir('/usr/lib/postgresql')).map(Number)));
   const home = `/usr/lib/postgresql/${version}`;
   await loadDebianImage(socketPath, reference, {
     programs: [
-      ...['postgres', 'initdb', 'pg_dump', 'pg_dumpall'].map((name) => `${home}/bin/${name}`),
+      ...['postgres', 'initdb', 'pg_dump', 'pg_dumpall', 'psql'].map(
+        (name) => `${home}/bin/${name}`,
+      ),
       ...['plpgsql', 'dict_snowball'].map((name) => `${home}/lib/${name}.so`),
     ],
     trees: [
@@ -35,6 +44,7 @@ export async function loadPostgresImage(socketPath: string, reference: string): 
       `ENV PATH=${home}/bin:/bin PGDATA=${postgresData} PGHOST=/tmp`,
       'USER postgres',
       'CMD ["/entrypoint"]',
+      ...changes,
     ],
   });
 }
