@@ -54,7 +54,7 @@ beforeAll(async () => {
   await shoalOn(bed, 'context', 'create', 'old', `ssh://${first.destination}`);
   await shoalOn(bed, 'context', 'use', 'old');
   await createWeb(bed);
-  await createWriter(bed, 'legacy');
+  await createWriter(bed, 'legacy', '--label', 'shoal.volumes=per-node');
 }, limitMs);
 
 afterAll(() => bed[Symbol.asyncDispose]());

@@ -63,10 +63,11 @@ for (const release of releases) {
 
     managerSteps(release);
     if (release.level === 1) levelOneWorkerSteps();
-    else levelTwoWorkerSteps();
+    else laterWorkerSteps();
     workerSteps();
-    if (release.level === 2) oldNameSteps();
-    volumeSteps();
+    if (release.level >= 2) oldNameSteps();
+    if (release.level < 3) volumeSteps();
+    else homeSteps();
     if (release.level === 1) oldBridgeSteps();
     else engineUpgradeSteps(() => bed, port);
     upgradedSteps();
@@ -74,21 +75,21 @@ for (const release of releases) {
 }
 
 function managerSteps(release: Release): void {
-  test('a new manager agrees with an old leader, and refuses new features', async () => {
+  test('a new manager agrees with an old leader, and refuses the features that it lacks', async () => {
     await upgrade(bed.host(2));
     expect((await swarm.agreedLeader()).node.program).not.toBe(shoalProgram);
     await expectAgreement();
-    if (release.level === 2) await expectOldNames();
+    if (release.level >= 2) await expectOldNames();
     const network = await bed.host(2).docker('network', 'create', '-d', 'overlay', 'early');
     expect([network.code, network.stderr]).toEqual(release.level === 1 ? refused : [0, '']);
     const label = await bed.host(2).docker(...makeExclusive);
-    expect([label.code, label.stderr]).toEqual(refused);
+    expect([label.code, label.stderr]).toEqual(release.level < 3 ? refused : [0, '']);
   });
 
   test('node ls shows which node is upgraded', async () => {
     const { version } = release;
     await untilVersions(bed.host(2), [version, packageVersion(), version, version]);
-    // An old manager knows no versions, and still lists the nodes.
+    // A manager before 0.3.0 knows no versions, and still lists the nodes.
     expect((await bed.host(3).shoal('node', 'ls')).stdout).toContain('n4');
   });
 
@@ -143,7 +144,7 @@ function oldNameSteps(): void {
   });
 }
 
-function levelTwoWorkerSteps(): void {
+function laterWorkerSteps(): void {
   test('old containers resolve on new managers and on the old worker', expectOldNames);
 
   test('the old worker gets a task with a secret', async () => {
@@ -181,9 +182,20 @@ function workerSteps(): void {
   });
 }
 
+async function volume(): Promise<ClusterVolume> {
+  return JSON.parse(outputOf(await bed.host(1).shoal('volume', 'ls', '--json')))[0];
+}
+
+function homeSteps(): void {
+  test('a volume keeps its home, and its service keeps its task', async () => {
+    const Node = await bed.host(1).mustDocker('service', 'ps', '--format', '{{.Node}}', 'db');
+    expect(await volume()).toMatchObject({ Policy: 'exclusive', Home: { Node, State: 'ready' } });
+    expect(await keptContainers()).toEqual(containers);
+    await bed.host(1).mustDocker('service', 'rm', 'db');
+  });
+}
+
 function volumeSteps(): void {
-  const volume = async (): Promise<ClusterVolume> =>
-    JSON.parse(outputOf(await bed.host(1).shoal('volume', 'ls', '--json')))[0];
   const tasks = async (): Promise<string> =>
     await bed
       .host(1)
@@ -297,7 +309,7 @@ async function startOldCluster(release: Release): Promise<void> {
     await until(`${host.name} answers`, async () => Boolean(await bed.curl(host, port)));
     traffic.set(host, new Traffic(host.engine, port, 10));
   }
-  if (release.level === 2) await startNamedContainers();
+  if (release.level >= 2) await startNamedContainers();
   containers = await keptContainers();
 }
 

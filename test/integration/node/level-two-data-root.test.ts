@@ -3,27 +3,20 @@
 // It holds one manager, restored from a backup so that it has a snapshot and a log after it. Each of the two has a secret, a config, a network, a
 // token, a registry login, a cron job, a service with a route, and a running service with a named volume and labels that 0.2.0 did not know.
 // Its node certificate expired in April 2025, so today's date has no effect.
-import { execFileSync } from 'node:child_process';
-import { mkdir, mkdtempDisposable, rm } from 'node:fs/promises';
+import { mkdtempDisposable } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
 import { packageVersion } from '../../../common/platform/package-version.ts';
-import { newestLevel } from '../../../manager/store/levels.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
+import { unpackGoldenRoot, untilNewestLevel } from './lib/golden-root.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 import { storedState } from './lib/stored-state.ts';
 
-const archive = join(import.meta.dirname, '../../testdata/dataroot/v2-manager.tar.gz');
-
-function unpack(dataRoot: string): void {
-  execFileSync('tar', ['-C', dataRoot, '--no-same-owner', '-xzf', archive]);
-}
-
 test('snapshot and log give the state hash and the checksum that 0.2.0 computes', async () => {
   await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-level-two-'));
-  unpack(folder.path);
+  await unpackGoldenRoot(2, folder.path);
   const store = await storedState(folder.path);
   expect(store.view.level).toBe(2);
   expect(stateHash(store)).toBe(8_601_943_728_142_395);
@@ -33,9 +26,7 @@ test('snapshot and log give the state hash and the checksum that 0.2.0 computes'
 test('a daemon serves every object, reports its version and raises the level', async () => {
   await using daemon = await MemberDaemon.start('one', '127.0.0.92:24792');
   await daemon.end('SIGTERM');
-  await rm(daemon.dataRoot, { recursive: true });
-  await mkdir(daemon.dataRoot);
-  unpack(daemon.dataRoot);
+  await unpackGoldenRoot(2, daemon.dataRoot);
   daemon.engine.addImage({ reference: 'registry.example/db:1' });
   await daemon.start();
   try {
@@ -46,11 +37,7 @@ test('a daemon serves every object, reports its version and raises the level', a
     );
     expect((await daemon.shoal(...versions)).stdout).toContain('Down 0.2.0');
     await expectObjects(daemon);
-    await daemon.until('the level rises', async () => {
-      const query = `since=1&until=${Math.floor(Date.now() / 1000)}&filters={"type":["cluster"]}`;
-      const { json } = await daemon.ask('GET', `/events?${encodeURI(query)}`);
-      return JSON.stringify(json).replaceAll('\\', '').includes(`"level.new":"${newestLevel}"`);
-    });
+    await untilNewestLevel(daemon);
   } finally {
     // Leave the swarm, so that the proxy process exits.
     await daemon.ask('POST', '/swarm/leave?force=1');
