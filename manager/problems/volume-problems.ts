@@ -141,7 +141,7 @@ function unprotected(view: StoreView, service: ServiceRow): readonly VolumeProbl
   if (replicasOf(service) !== 1 && !isAsleep(service)) return [];
   if (labelledPolicy(spec) !== undefined || policyOf(spec) !== VolumePolicy.volumesPerNode)
     return [];
-  const use = slotUsesOf(view, service)[0]?.uses.find(({ isReadOnly }) => !isReadOnly);
+  const use = slotUsesOf(view, service)[0]?.uses.find((one) => !one.isReadOnly && !isBound(one));
   if (use === undefined) return [];
   const flags = spec.labels.has(policyLabel)
     ? `shoal service update --label-rm ${policyLabel} ${spec.name}" and then "`

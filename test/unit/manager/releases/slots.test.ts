@@ -3,6 +3,7 @@ import { describe, expect, it } from 'vitest';
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
 import { activeOperation } from '../../../../manager/homes/changes.ts';
 import { volumeHoldOf } from '../../../../manager/homes/gate.ts';
+import { volumeProblems } from '../../../../manager/problems/volume-problems.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import {
   newVolumeCopy,
@@ -42,6 +43,7 @@ describe("an image's volume", () => {
     await rig.deploy({ app: {} });
     expect(containers(rig)).toEqual([`n1 shop-app-1 ${volume}`]);
     expect((await rig.plan({ app: {} })).Unchanged).toBe(true);
+    expect(volumeProblems(rig.view, 0)).toEqual([]);
     rig.onReport = () => expect(rig.running()).toHaveLength(1);
     const { Plan, State } = await rig.deploy({ app: { image: 'app:2' } });
     expect([State, Plan.Services]).toMatchObject([
