@@ -46,6 +46,7 @@ export interface EngineApi {
   runHealthCheck(container: string, signal: AbortSignal): Promise<boolean | undefined>;
   /** Sends `signalName` (`SIGKILL`, ...); `conflict` when the container does not run. */
   killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void>;
+  /** Resolves when the container is gone, also if another caller's removal was already in progress. */
   removeContainer(
     container: string,
     options: RemoveContainerOptions,

@@ -59,6 +59,7 @@ import { EngineImageClient } from './image-client.ts';
 import { EngineVolumeClient } from './volume-client.ts';
 import { engineAnswerMs, enginePullSilenceMs } from './limits.ts';
 import { withShortMounts } from './short-mounts.ts';
+import { removeOrWait } from './container-removal.ts';
 
 /** Idle timeout of a container log that is read without `follow`. */
 const engineLogSilenceMs = 60_000;
@@ -158,7 +159,8 @@ export class EngineClient implements EngineApi, AsyncDisposable {
     signal: AbortSignal,
   ): Promise<void> {
     const query = `force=${options.force ? 1 : 0}&v=${options.volumes ? 1 : 0}`;
-    await this.#work('DELETE', `${containerPath(container)}?${query}`, signal);
+    const path = `${containerPath(container)}?${query}`;
+    await removeOrWait(() => this.#work('DELETE', path, signal), signal);
   }
 
   async containerLogs(

@@ -252,8 +252,8 @@ export class DockerExecutor implements Executor {
       await this.#parts.engine
         .removeContainer(containerId, { force: true, volumes }, signal)
         .catch((error: unknown) => {
-          // A conflict means that a removal is already in progress, so the container goes away
-          // anyway.
+          // A conflict means that another removal has outlasted the client's wait. The container goes
+          // away anyway.
           if (!isShoalError(error, 'conflict')) throw error;
         });
       this.#table.remove(taskId, containerId);

@@ -101,6 +101,19 @@ describe('on what is no engine', () => {
     });
   });
 
+  it.each([404, 204])('waits for a removal in progress until the status is %i', async (last) => {
+    const statuses = [409, 409, last];
+    await withServer(
+      (request, response) => {
+        response.setHeader('api-version', '1.41');
+        if (request.method === 'DELETE') response.statusCode = statuses.shift() ?? 500;
+        response.end('{"message":"removal of container c is already in progress"}');
+      },
+      (engine) => engine.removeContainer('c', { force: false, volumes: true }, signal),
+    );
+    expect(statuses).toEqual([]);
+  });
+
   it('is closed twice without harm', async () => {
     const engine = new EngineClient('/nonexistent/docker.sock');
     await engine.close();
