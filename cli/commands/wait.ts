@@ -1,3 +1,4 @@
+import { extraReplicaWaits } from '../../common/pure/extra-replica.ts';
 import { type Ending, type ProgressStep, startProgress, stepProgress } from '../render/progress.ts';
 import { progressScreen } from '../render/progress-screen.ts';
 import { printable } from '../render/text.ts';
@@ -14,6 +15,8 @@ import { apiPath, getService, isNotFound, listTasks } from './resources.ts';
 
 /** Polling interval while waiting for a service, in milliseconds; the same as in the Docker CLI. */
 const pollMs = 200;
+/** How long a replica must be refused before the wait fails. The reason may stem from the previous spec. */
+const refusedMs = 3000;
 
 /** The flags that control how a command waits for a service to converge. */
 export interface WaitFlags {
@@ -89,6 +92,7 @@ async function followService(
 ): Promise<Ending> {
   let progress = startProgress;
   let name = serviceId;
+  let unrefusedAtMs = context.clock.nowMs();
   const screen = context.openScreen();
   try {
     for (;;) {
@@ -104,6 +108,13 @@ async function followService(
       if (step.verdict.kind !== 'waiting') {
         return await withCause(context, step.verdict, progress.taskError, signal);
       }
+      const refused = tasks.find(
+        ({ error, desiredState }) =>
+          desiredState === 'running' && error.startsWith(extraReplicaWaits),
+      );
+      if (refused === undefined) unrefusedAtMs = nowMs;
+      else if (nowMs - unrefusedAtMs >= refusedMs)
+        return { kind: 'failed', message: `${name}: ${refused.error}` };
       await context.clock.sleep(pollMs, signal);
     }
   } catch (error) {

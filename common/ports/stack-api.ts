@@ -11,6 +11,15 @@ export interface ProjectService {
   readonly spec: ServiceSpec;
   readonly dependsOn: readonly ReleaseDependency[];
   readonly pull: boolean;
+  /** Absent from a rollback, and from the request of a CLI before 0.4.0. */
+  readonly volumeFacts?: VolumeFacts | undefined;
+}
+
+/** See `ReleaseVolumes`. */
+interface VolumeFacts {
+  readonly isDeclared: boolean;
+  readonly dataCopies: readonly string[];
+  readonly databases: ReadonlyMap<string, string>;
 }
 
 /** A `DeployRequest` whose specs have been read. An external network or file has only its name. */

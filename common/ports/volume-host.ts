@@ -1,4 +1,4 @@
-import type { CopyRecord } from '../../proto/gen/objects.ts';
+import type { CopyRecord, VolumeCopy } from '../../proto/gen/objects.ts';
 
 /** A copy's record as its node stores it. */
 export interface StoredRecord extends CopyRecord {
@@ -27,6 +27,8 @@ export interface VolumeUser {
   readonly containerName: string;
   /** The names of the volumes and the host paths that it mounts. */
   readonly mounts: readonly string[];
+  /** Those of `mounts` that it can write to. The default is all. */
+  readonly writableMounts?: readonly string[] | undefined;
   /** The container's labels, which identify a task. */
   readonly labels: Readonly<Record<string, string>>;
   /** True while it runs, is paused or restarts. */
@@ -44,6 +46,8 @@ export interface TreeUsage {
   /** Differs after anything in the tree has been written, created, renamed or deleted. */
   readonly fingerprint: string;
 }
+
+export type VolumeContents = Pick<VolumeCopy, 'database' | 'databaseFile' | 'hasOwnFiles'>;
 
 export interface DeviceVolume {
   readonly name: string;
@@ -76,6 +80,8 @@ export interface VolumeHost {
   users(signal: AbortSignal): Promise<readonly VolumeUser[]>;
   /** Walks the volume's directory without following links. */
   measure(volume: HostVolume, signal: AbortSignal): Promise<TreeUsage>;
+  /** Looks at a limited number of the volume's files. Undefined if they cannot be read. */
+  contents?(volume: HostVolume, signal: AbortSignal): Promise<VolumeContents | undefined>;
   /** Writes the dirty pages of the volume's file system to disk (`syncfs`). */
   flush(volume: HostVolume, signal: AbortSignal): Promise<void>;
   /** Describes the file system that holds the engine's volumes; see `InspectVolumesResponse`. */

@@ -23,7 +23,7 @@ const databases: readonly (readonly [
   ['Neo4j', /^neo4j$/, /^neostore$/],
   ['Prometheus', /^prometheus$/, /^chunks_head$/],
   ['RocksDB', undefined, /^MANIFEST-\d{6}$/],
-  ['SQLite', undefined, /.\.(?:sqlite3?|db3|db-wal)$/],
+  ['SQLite', undefined, /.\.(?:sqlite3?|db3)$/],
 ];
 
 const dataDirectory =
@@ -54,6 +54,22 @@ export function databaseOfImage(image: string): string | undefined {
 export function databaseOfFiles(paths: readonly string[]): string | undefined {
   const names = paths.map((path) => path.slice(path.lastIndexOf('/') + 1));
   return databases.find(([, , file]) => names.some((name) => file?.test(name)))?.[0];
+}
+
+/** How far a directory is searched for such files. `entries` counts within each directory. */
+export const databaseSearch: Readonly<Record<'depth' | 'directories' | 'entries', number>> = {
+  depth: 3,
+  directories: 24,
+  entries: 256,
+};
+
+/** True for a name that other formats use too, so that the header decides. */
+export function mayBeSqlite(path: string): boolean {
+  return /(?:^|[./])(?:db|database)$/.test(path);
+}
+
+export function isSqliteHeader(bytes: Uint8Array): boolean {
+  return String.fromCodePoint(...bytes.subarray(0, 15)) === 'SQLite format 3';
 }
 
 function databaseNamed(word: string): string | undefined {

@@ -7,6 +7,7 @@ import type { StoreView } from '../store/view.ts';
 import { adoptionOf } from './adoption.ts';
 import { stopsTasks } from './changes.ts';
 import { copyOn, homeName, homeNode, isDown } from './copies.ts';
+import { recordedRefusal, replicaHold } from './extra-replicas.ts';
 import {
   adoptionHold,
   closedHomeHold,
@@ -57,6 +58,7 @@ export function gateOf(view: StoreView, task: TaskRow): Gate {
     firstOf(rows, (row) => lostHomeHold(view, row)) ??
     splitHold(view, rows) ??
     firstOf(rows, (row) => closedHomeHold(view, row)) ??
+    replicaHold(view, task) ??
     firstOf(uses, (use) => predecessorHold(view, task, use));
   const emptyCopy = firstOf(homeless, ({ adoption }) =>
     adoption.kind === 'new' ? adoption.preferred : undefined,
@@ -73,7 +75,11 @@ export function volumeHoldOf(view: StoreView, task: TaskRow): VolumeHold | undef
     return firstOf(homedRows(view, boundUses(view, task)), (row) => lostHomeHold(view, row));
   }
   const { hold, anchor } = gateOf(view, task);
-  return hold ?? (anchor?.operation?.automatic === true ? evictionHold(view, anchor) : undefined);
+  return (
+    hold ??
+    recordedRefusal(view, task) ??
+    (anchor?.operation?.automatic === true ? evictionHold(view, anchor) : undefined)
+  );
 }
 
 /** The rows of those volumes that have a home. */

@@ -13,7 +13,7 @@ import {
   orMove,
   type VolumeHold,
 } from '../homes/holds.ts';
-import { mayHaveHomes, firstSlotOf, isBound, needsHome, usesOfTask } from '../homes/mounts.ts';
+import { mayHaveHomes, isBound, needsHome } from '../homes/mounts.ts';
 import { describeVolume, labelledPolicy, policyLabel, policyOf } from '../homes/policy.ts';
 import {
   servicesWithMounts,
@@ -25,9 +25,10 @@ import {
 import { isAsleep, replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
-import { isLive, isPlaced, isUnplaced, taskError } from '../store/task-state.ts';
+import { isLive, isUnplaced, taskError } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { backupProblems } from './backup-problems.ts';
+import { writerFindings } from './writers.ts';
 
 /** How long a failed move or restore that a person asked for stays a problem. */
 const failureShownMs = 3_600_000;
@@ -40,6 +41,7 @@ export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeP
   const findings = [
     ...view.rows(Table.volumes).flatMap((row) => findingsOfVolume(view, row, nowMs)),
     ...services.flatMap((service) => findingsOfService(view, service)),
+    ...writerFindings(view, services),
   ];
   const distinct = new Map(findings.map((finding) => [finding.Message, finding]));
   return [
@@ -66,28 +68,7 @@ function findingsOfService(view: StoreView, service: ServiceRow): readonly Findi
   return [
     ...homeless.flatMap(({ name }) => ofHold(adoptionHold(name, adoptionOf(view, name)))),
     ...tasks.flatMap((task) => ofHold(volumeHoldOf(view, task) ?? refusedAtHome(view, task))),
-    ...tasks.filter(isPlaced).flatMap((task) => besideHome(view, service, task)),
   ];
-}
-
-/**
- * A replica that is `per-node` only by default, and writes to a volume that has a home. Of a service
- * that was scaled up from one replica, only a second writer at the home counts.
- */
-function besideHome(view: StoreView, service: ServiceRow, task: TaskRow): readonly Finding[] {
-  const { spec } = service.current;
-  if (labelledPolicy(spec) !== undefined || (replicasOf(service) ?? 0) < 2) return [];
-  const isScaledUp = firstSlotOf(spec) !== undefined;
-  return usesOfTask(view, task).flatMap((use) => {
-    const row = isBound(use) || use.isReadOnly ? undefined : volumeRow(view, use.name);
-    if (row === undefined || isScaledUp !== (row.home.nodeId === task.nodeId)) return [];
-    const [volume, home] = [describeVolume(row.id), homeName(view, row)];
-    const Message = isScaledUp
-      ? `several replicas of service ${spec.name} write to ${volume} on ${home}`
-      : `replicas of service ${spec.name} write to other copies of ${volume} than its home ${home}`;
-    const Remedy = `scale the service to 1, or set its label ${policyLabel} to shared or per-node if this is safe`;
-    return [{ Kind: 'unprotected', Volume: row.id, Message, Remedy }];
-  });
 }
 
 function ofHold(hold: VolumeHold | undefined): readonly Finding[] {

@@ -1,5 +1,6 @@
 import { CopyState, TaskState } from '../../proto/gen/objects.ts';
 import { copyOn, homeName, isReporting, nodeName } from '../homes/copies.ts';
+import { homeRefusal } from '../homes/extra-replicas.ts';
 import { gateOf, homedRows, type Gate } from '../homes/gate.ts';
 import { holdText } from '../homes/holds.ts';
 import { firstSlotOf, isBound, usesOfTask, type VolumeUse } from '../homes/mounts.ts';
@@ -19,6 +20,8 @@ export function placeWithVolumes(nodes: Nodes, task: TaskRow): GroupPlacement {
   const gate = gateOf(nodes.view, task);
   if (gate.hold !== undefined) return { placed: [], explanation: holdText(gate.hold) };
   const { placed, explanation } = placeAt(nodes, task, gate);
+  const refusal = placed[0] && homeRefusal(nodes.view, task, placed[0].node.id);
+  if (refusal !== undefined) return { placed: [], explanation: holdText(refusal) };
   return { placed: placed.map((one) => ({ ...one, homes: gate.claims })), explanation };
 }
 

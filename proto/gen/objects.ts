@@ -1640,6 +1640,13 @@ export interface VolumeCopy {
   readonly empty: boolean;
   /** The name of a running container that mounts the volume and is not a task of this node, or empty. */
   readonly foreignContainer: string;
+  /** Like `foreign_container`, for a container that mounts the volume for writing. */
+  readonly foreignWriter: string;
+  /** The known database whose files the copy holds, and the relative path of one of them. */
+  readonly database: string;
+  readonly databaseFile: string;
+  /** The copy was filled from a file tree, and a container has added or changed a file. */
+  readonly hasOwnFiles: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1651,6 +1658,10 @@ export function newVolumeCopy(fields: Partial<VolumeCopy> = {}): VolumeCopy {
     record: fields.record,
     empty: fields.empty ?? false,
     foreignContainer: fields.foreignContainer ?? '',
+    foreignWriter: fields.foreignWriter ?? '',
+    database: fields.database ?? '',
+    databaseFile: fields.databaseFile ?? '',
+    hasOwnFiles: fields.hasOwnFiles ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1676,10 +1687,14 @@ export function writeVolumeCopy(writer: Writer, value: VolumeCopy): void {
   }
   if (value.empty) writer.bool(24, value.empty);
   if (value.foreignContainer !== '') writer.string(34, value.foreignContainer);
+  if (value.foreignWriter !== '') writer.string(1042, value.foreignWriter);
+  if (value.database !== '') writer.string(1050, value.database);
+  if (value.databaseFile !== '') writer.string(1058, value.databaseFile);
+  if (value.hasOwnFiles) writer.bool(1064, value.hasOwnFiles);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeCopyFields: readonly number[] = [1, 2, 3, 4];
+const volumeCopyFields: readonly number[] = [1, 2, 3, 4, 130, 131, 132, 133];
 
 export function readVolumeCopy(reader: Reader): VolumeCopy {
   const value: Draft<VolumeCopy> = {
@@ -1687,6 +1702,10 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
     record: undefined,
     empty: false,
     foreignContainer: '',
+    foreignWriter: '',
+    database: '',
+    databaseFile: '',
+    hasOwnFiles: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1706,6 +1725,18 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
         break;
       case 34:
         value.foreignContainer = reader.string('foreignContainer');
+        break;
+      case 1042:
+        value.foreignWriter = reader.string('foreignWriter');
+        break;
+      case 1050:
+        value.database = reader.string('database');
+        break;
+      case 1058:
+        value.databaseFile = reader.string('databaseFile');
+        break;
+      case 1064:
+        value.hasOwnFiles = reader.bool('hasOwnFiles');
         break;
       default:
         unknown = reader.skip(tag, volumeCopyFields, unknown);

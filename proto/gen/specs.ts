@@ -1520,6 +1520,8 @@ export interface VolumeSettings {
   readonly firstSlot: number;
   /** The `shoal.volumes*` and `shoal.backup.*` labels that are in effect. One that an older release stored is not, until it changes. */
   readonly labels: ReadonlyMap<string, string>;
+  /** The user has chosen the policy. Set only where `shoal deploy` could have chosen the same one. */
+  readonly isDeclared: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1530,6 +1532,7 @@ export function newVolumeSettings(fields: Partial<VolumeSettings> = {}): VolumeS
     defaultPolicy: fields.defaultPolicy ?? VolumePolicy.volumesPerNode,
     firstSlot: fields.firstSlot ?? 0,
     labels: fields.labels ?? noEntries,
+    isDeclared: fields.isDeclared ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1550,16 +1553,18 @@ export function writeVolumeSettings(writer: Writer, value: VolumeSettings): void
   if (value.defaultPolicy !== VolumePolicy.volumesPerNode) writer.int32(8, value.defaultPolicy, 'VolumeSettings.defaultPolicy');
   if (value.firstSlot !== 0) writer.uint64(16, value.firstSlot, 'VolumeSettings.firstSlot');
   writer.stringMap(26, value.labels);
+  if (value.isDeclared) writer.bool(1040, value.isDeclared);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeSettingsFields: readonly number[] = [1, 2, 3];
+const volumeSettingsFields: readonly number[] = [1, 2, 3, 130];
 
 export function readVolumeSettings(reader: Reader): VolumeSettings {
   const value: Draft<VolumeSettings> = {
     defaultPolicy: VolumePolicy.volumesPerNode,
     firstSlot: 0,
     labels: noEntries,
+    isDeclared: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1573,6 +1578,9 @@ export function readVolumeSettings(reader: Reader): VolumeSettings {
         break;
       case 26:
         value.labels = reader.stringEntry('labels', value.labels);
+        break;
+      case 1040:
+        value.isDeclared = reader.bool('isDeclared');
         break;
       default:
         unknown = reader.skip(tag, volumeSettingsFields, unknown);

@@ -24,6 +24,17 @@ export interface ReleaseService {
   readonly DependsOn: readonly ReleaseDependency[];
   /** Looks the image's tag up again. Otherwise an unchanged tag keeps its digest. */
   readonly Pull?: boolean;
+  readonly Volumes?: ReleaseVolumes | undefined;
+}
+
+/** What only the client knows about a service's volumes. */
+export interface ReleaseVolumes {
+  /** True if the user has set the label `shoal.volumes`, and false if it is a default. */
+  readonly Declared: boolean;
+  /** The volumes with a writable copy of the project's files in which the service may keep data. */
+  readonly DataCopies: readonly string[];
+  /** The volumes whose files in the project are those of a database, such as `PostgreSQL`. */
+  readonly Databases: readonly { readonly Volume: string; readonly Name: string }[];
 }
 
 export interface ReleaseDependency {

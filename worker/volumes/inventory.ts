@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { HostVolume, VolumeHost } from '../../common/ports/volume-host.ts';
+import type { HostVolume, VolumeContents, VolumeHost } from '../../common/ports/volume-host.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
@@ -15,7 +15,7 @@ import {
   type VolumeCopy,
   type VolumeInventory,
 } from '../../proto/gen/objects.ts';
-import { foreignUsers, mounts } from './users.ts';
+import { foreignUsers, mounts, writesTo } from './users.ts';
 
 /** Encoded size of the list of volumes in a node's description. */
 export const maxVolumeInventoryBytes = 32_000;
@@ -27,6 +27,8 @@ export const maxVolumeInventoryBytes = 32_000;
 const poll = { firstMs: 1_000, maxMs: 60_000, failingMs: 5_000 };
 /** The shortest pause between two listings, so that a burst of events causes few of them. */
 const pauseMs = 100;
+/** A listing looks into no further volume after this time. The next one continues with the others. */
+const contentsMs = 200;
 /** The most bytes that a copy's tag and length add to the encoded inventory. */
 const entryOverheadBytes = 3;
 /** With names of up to 255 bytes, these still fit into the node's description. */
@@ -47,6 +49,8 @@ export class Inventory {
   readonly #due = new Wakeup();
   readonly #listed = new Wakeup();
   #current: VolumeInventory | undefined;
+  /** By volume, in the order in which they were last read. */
+  readonly #contents = new Map<string, VolumeContents | undefined>();
   #hasTried = false;
   #pollMs = poll.firstMs;
 
@@ -88,10 +92,27 @@ export class Inventory {
     await group.settle();
   }
 
+  async #readContents(volumes: readonly HostVolume[], signal: AbortSignal): Promise<void> {
+    const { host, clock } = this.#parts;
+    if (host.contents === undefined) return;
+    const filled = new Map(volumes.filter(({ isEmpty }) => !isEmpty).map((one) => [one.name, one]));
+    const unread = filled.keys().filter((name) => !this.#contents.has(name));
+    const endMs = clock.nowMs() + contentsMs;
+    for (const name of [...unread, ...this.#contents.keys()]) {
+      const volume = filled.get(name);
+      if (volume !== undefined && clock.nowMs() > endMs) continue;
+      this.#contents.delete(name);
+      if (volume !== undefined) this.#contents.set(name, await host.contents(volume, signal));
+    }
+  }
+
   async #list(signal: AbortSignal): Promise<void> {
     const before = this.#current;
     try {
-      const copies = await describeCopies(this.#parts, await this.#parts.host.list(signal), signal);
+      const volumes = await this.#parts.host.list(signal);
+      const described = await describeCopies(this.#parts, volumes, signal);
+      await this.#readContents(volumes, signal);
+      const copies = described.map((copy) => ({ ...copy, ...this.#contents.get(copy.name) }));
       const { kept, truncated } = bounded(copies, maxVolumeInventoryBytes);
       const devices = await this.#parts.host.deviceVolumes(signal);
       const namesOf = (volumes: typeof devices): string[] =>
@@ -135,6 +156,7 @@ export async function describeCopies(
           state: record.state,
         }),
       empty: isEmpty,
+      foreignWriter: foreign.find((user) => writesTo(user, name))?.containerName ?? '',
       foreignContainer: foreign.find((user) => mounts(user, name))?.containerName ?? '',
     }),
   );

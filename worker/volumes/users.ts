@@ -13,6 +13,10 @@ export function mounts(user: VolumeUser, name: string): boolean {
   return user.mounts.some((source) => source === name || source.startsWith(`${name}/`));
 }
 
+export function writesTo(user: VolumeUser, name: string): boolean {
+  return mounts({ ...user, mounts: user.writableMounts ?? user.mounts }, name);
+}
+
 export function isTaskOf(user: VolumeUser, nodeId: string): boolean {
   return user.labels[taskLabels.nodeId] === nodeId;
 }

@@ -14,6 +14,7 @@ import {
   type PathClass,
 } from './classify.ts';
 import { isWithin, relativePath, type ProjectDisk } from './disk.ts';
+import { findDatabase } from './find-database.ts';
 import { packTree, type PackedTree, type PackOptions } from './pack.ts';
 import { projectUses, type ProjectSource, type Use } from './uses.ts';
 
@@ -24,6 +25,8 @@ export interface ProjectPath extends Classified {
   readonly services: readonly string[];
   /** The volume that holds the data, or the writable copy of the configuration. */
   readonly volume: string | undefined;
+  /** The known database whose files it holds. */
+  readonly database?: string | undefined;
   /** The configuration to ship, or the data to upload once the user has agreed. */
   readonly tree: PackedTree | undefined;
 }
@@ -90,6 +93,7 @@ export function readProjectPaths(
       paths.set(source, {
         ...one,
         path: shown(source),
+        database: hasVolume ? findDatabase(disk, source) : undefined,
         services: [...new Set(usesOf(source).map(({ service }) => service))],
         volume: hasVolume ? pathVolumeName(project.model.name, shown(source)) : undefined,
         tree,
@@ -200,7 +204,7 @@ function mountOf(
   { name: stack, services }: ComposeModel,
   service: string,
   { target, read_only: ReadOnly }: ComposeMount,
-  { path, pathClass, volume, tree }: ProjectPath,
+  { path, pathClass, volume, tree, database: Name }: ProjectPath,
   subpath: string,
 ): ProjectMount {
   const mount = {
@@ -215,7 +219,8 @@ function mountOf(
       Labels: { [stackNamespaceLabel]: stack },
     },
   };
-  if (pathClass !== 'config') return { mount, hasHome: true };
+  const database = Name && volume && subpath === '' ? { Volume: volume, Name } : undefined;
+  if (pathClass !== 'config') return { mount, hasHome: true, database };
   const entry = formatTreeReference({
     hash: tree?.hash ?? '',
     target,
@@ -225,10 +230,13 @@ function mountOf(
   if (volume === undefined) return { labels, hasHome: false };
   const { scale = 1, deploy = {} } = services[service] ?? {};
   const hasHome = (deploy.replicas ?? scale) <= 1;
+  const isData = mayHoldData(path, tree?.isFile === true, target);
   return {
     mount,
     labels,
     hasHome,
-    hasData: hasHome && mayHoldData(path, tree?.isFile === true, target),
+    hasData: hasHome && isData,
+    dataCopy: isData ? volume : undefined,
+    database,
   };
 }

@@ -1,4 +1,5 @@
 import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { ReleaseVolumes } from '../../../proto/http/release-request.ts';
 import type { ComposeModel, ComposeMount, ComposeService, Labels } from '../model.ts';
 import type { Place } from './findings.ts';
 
@@ -21,6 +22,10 @@ export interface ProjectMount {
   readonly hasHome: boolean;
   /** False if tasks may overlap although they write to it. The default is `hasHome`. */
   readonly hasData?: boolean;
+  /** The volume, if it is a writable copy in which the service may keep data. */
+  readonly dataCopy?: string | undefined;
+  /** Set if the project's files are those of a database. */
+  readonly database?: ReleaseVolumes['Databases'][number] | undefined;
 }
 
 /** One service while it is translated. */

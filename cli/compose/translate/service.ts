@@ -124,6 +124,21 @@ export function translateService(scope: ServiceScope): ReleaseService {
     Spec,
     DependsOn: translateDependencies(scope),
     Pull: service.pull_policy === 'always',
+    Volumes: mounts.length === 0 ? undefined : volumeFacts(scope, own),
+  };
+}
+
+function volumeFacts(
+  { facts, name, service }: ServiceScope,
+  own: ReadonlyMap<string, string>,
+): ReleaseService['Volumes'] {
+  const mounts = (service.volumes ?? [])
+    .filter(({ type }) => type === 'bind')
+    .flatMap((mount) => facts.projectMount(name, mount) ?? []);
+  return {
+    Declared: own.has(VolumeLabel.policy),
+    DataCopies: mounts.flatMap(({ dataCopy }) => dataCopy ?? []),
+    Databases: mounts.flatMap(({ database }) => database ?? []),
   };
 }
 
@@ -137,7 +152,7 @@ function addLabels(
   if (mode.replicas === undefined) labels.delete(ComposeLabel.sticky);
   if (hasHome && mode.replicas !== undefined)
     labels.set(VolumeLabel.policy, hasData && mode.replicas <= 1 ? 'exclusive' : 'shared');
-  // By default, the first replica would get a home for its writable copy.
+  // By default, the first replica would get a home for its writable copy. The plan lets replicas share one that may hold data.
   else if (mode.replicas !== undefined && /(?:^|,)rw:/.test(containerLabels.get(filesLabel) ?? ''))
     labels.set(VolumeLabel.policy, 'per-node');
   if (mode.replicas === undefined) labels.delete(VolumeLabel.paths);

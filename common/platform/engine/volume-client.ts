@@ -1,6 +1,6 @@
 import type { StringMap } from '../../ports/engine-api.ts';
 import type { VolumeUser } from '../../ports/volume-host.ts';
-import { listOf, parseEngineJson, textMapOf, textOf, textsOf } from './parse.ts';
+import { listOf, member, parseEngineJson, textMapOf, textOf, textsOf } from './parse.ts';
 import type { EngineCall, EngineTransport } from './transport.ts';
 import { engineAnswerMs } from './limits.ts';
 
@@ -111,11 +111,16 @@ function readUser(value: unknown): VolumeUser {
   return {
     containerId: textOf(value, 'Id'),
     containerName: name?.slice(1) ?? textOf(value, 'Id'),
-    mounts: listOf(value, 'Mounts')
-      .map((mount) => textOf(mount, textOf(mount, 'Type') === 'bind' ? 'Source' : 'Name'))
-      .filter((source) => source !== ''),
+    mounts: sourcesOf(listOf(value, 'Mounts')),
+    writableMounts: sourcesOf(listOf(value, 'Mounts').filter((one) => member(one, 'RW') !== false)),
     labels: textMapOf(value, 'Labels'),
     isRunning: ['running', 'paused', 'restarting'].includes(state),
     isCreated: state === 'created',
   };
+}
+
+function sourcesOf(mounts: readonly unknown[]): readonly string[] {
+  return mounts
+    .map((mount) => textOf(mount, textOf(mount, 'Type') === 'bind' ? 'Source' : 'Name'))
+    .filter((source) => source !== '');
 }

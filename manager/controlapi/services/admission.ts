@@ -36,6 +36,12 @@ import { checkRunnable } from '../validate/runnable.ts';
 import { checkServiceSpec } from '../validate/service-spec.ts';
 import { checkServiceUpdate } from '../validate/service-update.ts';
 import { volumeWarnings } from '../validate/volume-labels.ts';
+import {
+  checkWriters,
+  pendingReplicaWarning,
+  withDeclaredPolicy,
+  type WriterAdmission,
+} from './writers.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -50,7 +56,7 @@ export type ServiceRequest =
   /** Gives the service a spec that was stored before, and creates it if there is none with that id. */
   | { readonly kind: 'restore'; readonly id: ServiceId; readonly spec: ServiceSpec };
 
-export interface AdmissionParts extends TreeAdmission {
+export interface AdmissionParts extends TreeAdmission, WriterAdmission {
   readonly calendar: Calendar;
   readonly secrets?: SecretCertificates | undefined;
 }
@@ -68,6 +74,8 @@ export function admitService(
   const { id, row, given } = subjectOf(view, request, parts);
   const before = row?.current.spec;
   if (row !== undefined) checkRunsAtHome(view, row, given);
+  if (before && request.kind !== 'restore' && parts.declaresPolicy === undefined)
+    checkWriters(view, given, before);
   checkDependencies(view, given, before);
   const networks = resolveNetworks(view, given, before);
   const { spec, claims: vipClaims } = resolveFixedVips(view, id, networks.spec);
@@ -85,7 +93,7 @@ export function admitService(
       ...serviceLabelWarnings(spec),
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
       ...portAddressWarnings(view, spec),
-      ...volumeWarnings(spec),
+      ...volumeWarnings(spec, pendingReplicaWarning(view, spec)),
       ...(request.kind === 'update' ? scalingWarnings(request.spec, spec, row) : []),
       ...cronWarnings(spec, parts.calendar),
     ],
@@ -131,7 +139,7 @@ function subjectOf(
 function completeSpec(
   view: StoreView,
   spec: ServiceSpec,
-  { calendar, role, pendingTrees }: AdmissionParts,
+  { calendar, role, pendingTrees, declaresPolicy }: AdmissionParts,
   row?: ServiceRow,
 ): ServiceSpec {
   const current = row?.current.spec;
@@ -147,5 +155,5 @@ function completeSpec(
   const pinned = withPushedImage(view, withBehaviours(view, shipping, current));
   const routed = withRoute(view, withHostOptions(pinned, current), current);
   const scaled = withScaling(view, withVolumeSettings(view, routed, row), current);
-  return withRollout(view, scaled, row);
+  return withRollout(view, withDeclaredPolicy(view, scaled, current, declaresPolicy), row);
 }

@@ -19,13 +19,17 @@ import { isSameSpec, serviceChanges, serviceOutline } from '../../timeline/spec-
 import { admitService, type AdmissionParts } from '../services/admission.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
+import { declaresPolicy, withSharedCopies } from './plan-writers.ts';
 
 /** A service whose spec refers to stored objects, and has the image that it is to run. */
 export interface WantedService extends ProjectService {
   readonly pendingImage?: string | undefined;
 }
 
-export interface ServicePlan extends Pick<ProjectService, 'name' | 'spec' | 'dependsOn'> {
+export interface ServicePlan extends Pick<
+  ProjectService,
+  'name' | 'spec' | 'dependsOn' | 'volumeFacts'
+> {
   readonly action: PlannedService['Action'];
   readonly id: string;
   readonly before: ServiceRow | undefined;
@@ -52,9 +56,11 @@ export interface ServiceContext {
 }
 
 /** Plans a service, and applies its change to the plan's view. @throws ShoalError if it is not admitted */
-export function planService(context: ServiceContext, wanted: WantedService): ServicePlan {
-  const { draft } = context;
-  const spec = ownedSpec(draft.stack, wanted.spec);
+export function planService(given: ServiceContext, wanted: WantedService): ServicePlan {
+  const { draft } = given;
+  const admission = { ...given.admission, declaresPolicy: declaresPolicy(draft.view, wanted) };
+  const context = { ...given, admission };
+  const spec = ownedSpec(draft.stack, withSharedCopies(draft.view, wanted));
   const before = serviceNamed(draft.view, spec.name);
   if (before === undefined) return planCreation(context, { ...wanted, spec });
   if (stackOf(before.current.spec) !== draft.stack) {
@@ -192,7 +198,8 @@ export function shownChanges(before: ServiceSpec, after: ServiceSpec): readonly 
       task: { ...spec.task, container: { ...container, secrets, configs } },
     };
   };
-  return serviceChanges(plain(before), plain(after));
+  const isChosen = after.volumes?.isDeclared === true && before.volumes?.isDeclared === false;
+  return [...serviceChanges(plain(before), plain(after)), ...(isChosen ? ['x-shoal.volumes'] : [])];
 }
 
 /** Why a service gets new tasks, or a job a new run, although its containers stay the same. */

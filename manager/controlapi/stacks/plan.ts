@@ -33,6 +33,7 @@ import {
   type ServicePlan,
   type WantedService,
 } from './plan-service.ts';
+import { checkPlannedWriters } from './plan-writers.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -121,6 +122,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { others } = handovers;
   const services = [...members, ...others];
   checkData(draft, stored, services);
+  checkPlannedWriters(draft, services, !context.runsJobs);
   if (others.filter(({ action }) => action === 'remove').length > removalsMax) {
     const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;
     draft.errors.push({ Message });

@@ -55,7 +55,8 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   const request = present
     ? ({ kind: 'update', ref: present.id, version: present.current.version, spec } as const)
     : ({ kind: 'create', id: asId<'service'>(serviceId), spec } as const);
-  const change = admitService(view, request, admissionOf(scope));
+  const declaresPolicy = spec.volumes?.isDeclared === true;
+  const change = admitService(view, request, { ...admissionOf(scope), declaresPolicy });
   const ops = release.rollbackTo === 0 ? change.ops : withoutRun(change.ops, spec, present);
   const reason = reasonWith(`service ${request.kind}`, `release ${release.number}`);
   return stepOf(scope, part, { ...change, reason, ops }, StepState.stepWritten);

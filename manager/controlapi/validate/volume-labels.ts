@@ -26,15 +26,16 @@ export function checkVolumeLabels(spec: ServiceSpec): void {
   if (problem !== undefined) throw labelError(problem);
 }
 
-/** Warnings about what the volume policy changes, and about labels that have no effect. */
-export function volumeWarnings(spec: ServiceSpec): string[] {
+/** Warnings about what the volume policy changes, and about labels that have no effect. `pending` says why extra replicas would not start. */
+export function volumeWarnings(spec: ServiceSpec, pending?: string): string[] {
   const dormant = [...askedVolumeLabels(spec).keys()]
     .filter((name) => spec.volumes?.labels.has(name) !== true)
     .map(
       (name) =>
         `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`,
     );
-  return [...dormant, ...[orderWarning, scaleWarning, idleWarning].flatMap((of) => of(spec) ?? [])];
+  const others = [orderWarning(spec), scaleWarning(spec, pending), idleWarning(spec)];
+  return [...dormant, ...others.filter((text) => text !== undefined)];
 }
 
 function policyProblem(spec: ServiceSpec): string | undefined {
@@ -48,7 +49,7 @@ function policyProblem(spec: ServiceSpec): string | undefined {
     return `label ${policyLabel} must be per-node for a global service, which runs on every node`;
   const mount = sharedByReplicas(spec);
   if (policy !== VolumePolicy.volumesExclusive || mount === undefined) return undefined;
-  return `label ${policyLabel}=exclusive allows only one replica to write to ${describeVolume(mount.name)}: put {{.Task.Slot}} into the volume's name, or set the label to shared or per-node`;
+  return `label ${policyLabel}=exclusive allows only one replica to write to ${describeVolume(mount.name)}: put {{.Task.Slot}} into the volume's name, or set the label to shared or per-node if that is safe`;
 }
 
 function pathsProblem(spec: ServiceSpec): string | undefined {
@@ -71,10 +72,11 @@ function orderWarning(spec: ServiceSpec): string | undefined {
   return `the order start-first has no effect, because two tasks would write to ${describeVolume(mount.name)}: set the label ${policyLabel}=shared if that is safe`;
 }
 
-function scaleWarning(spec: ServiceSpec): string | undefined {
+function scaleWarning(spec: ServiceSpec, pending: string | undefined): string | undefined {
   const [slot, mount] = [firstSlotOf(spec), sharedByReplicas(spec)];
   if (slot === undefined || mount === undefined) return undefined;
-  return `only replica ${slot} stays with the data of ${describeVolume(mount.name)}, and the others use whichever copy their node has: set the label ${policyLabel} to shared or per-node to choose`;
+  if (pending !== undefined) return pending;
+  return `only replica ${slot} stays with the data of ${describeVolume(mount.name)}, and the others use separate copies on other nodes or stay pending: set the label ${policyLabel} to shared or per-node to choose`;
 }
 
 function idleWarning(spec: ServiceSpec): string | undefined {

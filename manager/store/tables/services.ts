@@ -214,6 +214,7 @@ function specLevel(spec: ServiceSpec): number {
     referenceBuckets: referencesOf(spec).length > 0,
     routeGuards: spec.route?.guards !== undefined,
     routes: spec.route !== undefined,
+    singleWriters: spec.volumes?.isDeclared === true,
     trafficRollouts: spec.rollout !== undefined,
     volumes: spec.volumes !== undefined || spec.operatorVolumes.length > 0,
     wideIntegers: hasWideInteger(spec),

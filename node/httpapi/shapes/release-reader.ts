@@ -94,6 +94,7 @@ function checkUnique(what: string, names: readonly string[]): void {
 function readService(fields: JsonFields, name: string, names: ReadonlySet<string>): ProjectService {
   const json: JsonValue = fields.child('Spec')?.object ?? {};
   refuseUnsupportedService(json);
+  const volumes = fields.child('Volumes');
   const dependsOn = fields.children('DependsOn').map((on) => ({
     Service: on.text('Service'),
     Condition: on.choice('Condition', 'condition', conditions, 'started'),
@@ -115,6 +116,13 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
     spec: readServiceSpec(new JsonFields(json)),
     dependsOn,
     pull: fields.flag('Pull'),
+    volumeFacts: volumes && {
+      isDeclared: volumes.flag('Declared'),
+      dataCopies: volumes.texts('DataCopies'),
+      databases: new Map(
+        volumes.children('Databases').map((one) => [one.text('Volume'), one.text('Name')]),
+      ),
+    },
   };
 }
 

@@ -210,3 +210,12 @@ test('two tasks never write to a copy that may hold data', () => {
   const { mounts } = read(['a.conf', 'app.db', 'dir']);
   expect(mounts.map(({ hasData }) => hasData)).toEqual([false, true, true]);
 });
+
+test('a mount names the copies that may hold data, and the databases among the files', () => {
+  const files = { 'uploads/logo': 'x', 'nginx.conf': 'x', 'state/app.db': 'SQLite format 3' };
+  const { mounts } = project(files, ['uploads']).read(['uploads', 'nginx.conf', 'state'], {
+    scale: 3,
+  });
+  expect(mounts.map(({ dataCopy }) => dataCopy !== undefined)).toEqual([true, false, false]);
+  expect(mounts.map(({ database }) => database?.Name)).toEqual([undefined, undefined, 'SQLite']);
+});

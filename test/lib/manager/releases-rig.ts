@@ -33,7 +33,10 @@ import { StoreProposer } from './store-proposer.ts';
 const sha256 = (bytes) => createHash('sha256').update(bytes).digest();
 
 /** Translates Compose services, and other top-level keys in `more`, to the body of a request. */
-export function requestOf(services, { name = 'shop', options = {}, ...more } = {}) {
+export function requestOf(
+  services,
+  { name = 'shop', options = {}, projectMount = () => undefined, ...more } = {},
+) {
   const model = {
     name,
     networks: { default: { name: `${name}_default` } },
@@ -47,7 +50,7 @@ export function requestOf(services, { name = 'shop', options = {}, ...more } = {
   };
   const { request } = translateProject(model, {
     variable: () => undefined,
-    projectMount: () => undefined,
+    projectMount,
   });
   return JSON.parse(JSON.stringify({ ...request, ...options }));
 }

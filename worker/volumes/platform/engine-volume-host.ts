@@ -16,6 +16,7 @@ import type {
   HostVolume,
   StoredRecord,
   TreeUsage,
+  VolumeContents,
   VolumeHost,
   VolumeUser,
 } from '../../../common/ports/volume-host.ts';
@@ -32,6 +33,7 @@ import {
   removeRecordFile,
   writeRecordFile,
 } from './record-file.ts';
+import { readContents } from './volume-contents.ts';
 
 const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 /** The errors of a daemon that is not root, or whose engine runs on another host. */
@@ -143,12 +145,26 @@ export class EngineVolumeHost implements VolumeHost {
     const names = (source: string): readonly string[] =>
       source.startsWith(prefix) ? [source, source.slice(prefix.length)] : [source];
     const users = await this.#parts.volumes.users(signal);
-    return users.map((user) => ({ ...user, mounts: user.mounts.flatMap(names) }));
+    return users.map((user) => ({
+      ...user,
+      mounts: user.mounts.flatMap(names),
+      writableMounts: user.writableMounts?.flatMap(names),
+    }));
   }
 
   async measure(volume: HostVolume, signal: AbortSignal): Promise<TreeUsage> {
     const { name, directory } = requireVisible(volume);
     return await explained(`read volume ${name}`, measureTree(directory, signal));
+  }
+
+  async contents(
+    { name, directory, isHidden }: HostVolume,
+    signal: AbortSignal,
+  ): Promise<VolumeContents | undefined> {
+    if (isHidden === true) return undefined;
+    return await explained(`read volume ${name}`, readContents(directory, signal)).catch(
+      ifUnreadable(undefined),
+    );
   }
 
   async flush(volume: HostVolume, signal: AbortSignal): Promise<void> {
@@ -274,7 +290,7 @@ async function pathRecords(directory: string): Promise<ReadonlyMap<string, Store
 }
 
 /** One copy on a failing disk must not hide the others. */
-function ifUnreadable(unread: HostVolume): (error: unknown) => HostVolume {
+function ifUnreadable<Result>(unread: Result): (error: unknown) => Result {
   return (error) => {
     if (isShoalError(error, 'storageFailed')) return unread;
     throw error;

@@ -260,20 +260,59 @@ describe('policies', () => {
     expect(rig.error('db')).toMatch(/which is paused/);
   });
 
-  test('a second writer at the home is a problem until a label allows it', () => {
+  test('an extra replica is a problem on another node, and stays off the home', () => {
     const rig = new HomesRig();
     rig.create('db');
     rig.change('db', { replicas: 2 });
-    expect(rig.problems()).toEqual([]);
+    expect(rig.problems()).toMatchObject([{ Message: expect.stringContaining('other copies') }]);
     for (const id of ['n2', 'n3']) rig.nodeSpec(id, drain);
     rig.run(10_000);
+    expect([rig.running('db'), kinds(rig)]).toEqual([['1@n1'], ['diverged', 'waiting']]);
+    expect(rig.error('db')).toMatch(/fits only n1, where it would be a second writer .*scale db=1/);
+    rig.change('db', { replicas: 2, labels: { 'shoal.volumes': 'shared' } });
+    expect([rig.running('db'), kinds(rig)]).toEqual([['1@n1', '2@n1'], ['diverged']]);
+  });
+
+  test('an extra replica stays off a home that is created with it', () => {
+    const rig = new HomesRig();
+    const constraints = ['node.id==n1'];
+    rig.create('db', { replicas: 0, constraints });
+    rig.change('db', { replicas: 2, constraints });
+    expect(rig.running('db')).toEqual(['1@n1']);
+  });
+
+  test('an extra replica of a database starts nowhere until a label allows it', () => {
+    const rig = new HomesRig();
+    rig.create('db');
+    rig.copy('n1', 'data', { database: 'PostgreSQL', databaseFile: 'PG_VERSION' });
+    expect(rig.change('db', { replicas: 2 })).toEqual([rig.error('db')]);
+    expect([rig.running('db'), kinds(rig)]).toEqual([['1@n1'], ['waiting']]);
+    expect(JSON.stringify(rig.explain('db'))).toContain('holds PostgreSQL data');
+    rig.change('db', { replicas: 2, labels: { 'shoal.volumes': 'per-node' } });
+    expect([rig.running('db'), kinds(rig)]).toEqual([['1@n1', '2@n2'], []]);
+  });
+
+  test('an extra replica that is at the home already keeps running, as a problem', () => {
+    const rig = new HomesRig();
+    rig.create('db');
+    rig.change('db', { replicas: 2, labels: { 'shoal.volumes': 'shared' } });
+    rig.change('db', { replicas: 2 });
     expect(rig.running('db')).toEqual(['1@n1', '2@n1']);
     expect(rig.problems()).toMatchObject([
-      { Kind: 'diverged', Message: expect.stringContaining('copy on n2') },
       { Kind: 'unprotected', Message: 'several replicas of service db write to volume data on n1' },
     ]);
-    rig.change('db', { replicas: 2, labels: { 'shoal.volumes': 'shared' } });
-    expect(kinds(rig)).not.toContain('unprotected');
+    rig.report(rig.tasks('db1')[0], TaskState.failed);
+    rig.run(10_000);
+    expect([rig.running('db'), kinds(rig)]).toEqual([['2@n1'], ['waiting']]);
+  });
+
+  test('another container on an exclusive volume is a problem if it can write', () => {
+    const rig = new HomesRig();
+    rig.create('db');
+    rig.copy('n1', 'data', { foreignContainer: 'tool' });
+    expect(rig.problems()).toEqual([]);
+    rig.copy('n1', 'data', { foreignContainer: 'tool', foreignWriter: 'tool' });
+    expect(rig.problems()).toMatchObject([{ Remedy: expect.stringContaining('docker stop tool') }]);
   });
 
   test('a service that is created again with several replicas is a problem off its home', () => {

@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
-import { encodeVolumeInventory, newVolumeInventory } from '../../../../proto/gen/objects.ts';
+import {
+  newVolumeCopy,
+  encodeVolumeInventory,
+  newVolumeInventory,
+} from '../../../../proto/gen/objects.ts';
 import { Inventory } from '../../../../worker/volumes/inventory.ts';
 import { signal } from '../../../lib/worker/executor-world.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
@@ -36,16 +40,18 @@ test('lists volumes and recorded host paths by name, with the containers that ar
   await rig.runForeign('monitor', '/');
   await rig.runForeign('wal-reader', '/srv/pg/wal');
   await rig.start();
-  expect(rig.listed).toEqual([
-    {
-      name: '/srv/pg',
-      record: { lineage: 'l', generation: 4, state: live },
-      empty: true,
-      foreignContainer: 'wal-reader',
-    },
-    { name: 'db', empty: true, foreignContainer: '' },
-    { name: 'old', empty: false, foreignContainer: 'compose-db-1' },
-  ]);
+  expect(rig.listed).toEqual(
+    [
+      {
+        name: '/srv/pg',
+        record: { lineage: 'l', generation: 4, state: live },
+        empty: true,
+        foreignContainer: 'wal-reader',
+      },
+      { name: 'db', empty: true, foreignContainer: '' },
+      { name: 'old', empty: false, foreignContainer: 'compose-db-1' },
+    ].map((copy) => newVolumeCopy({ ...copy, foreignWriter: copy.foreignContainer })),
+  );
   rig.engine.exitContainer('compose-db-1', 0);
   await rig.clock.advance(200);
   expect(rig.listed?.at(-1)?.foreignContainer).toBe('');

@@ -1,0 +1,121 @@
+// What a plan says and refuses when several tasks write to the same directory, or to copies of it.
+import { VolumePolicy, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { copiesOf } from '../../homes/copies.ts';
+import { localMountsOf } from '../../homes/mounts.ts';
+import {
+  describeVolume,
+  homedPaths,
+  isHostPath,
+  labelledPolicy,
+  policyLabel,
+} from '../../homes/policy.ts';
+import { servicesWithMounts, volumeRow } from '../../homes/users.ts';
+import {
+  allowsWriters,
+  commonMounts,
+  isShipped,
+  replicasAtMost,
+  rivalryOf,
+  serversOf,
+  volumeOf,
+} from '../../homes/writers.ts';
+import { isJobSpec } from '../../store/job.ts';
+import type { StoreView } from '../../store/view.ts';
+import { serviceNamed } from '../services/service.ts';
+import { addsRisk, databaseRisk, hasSeparateCopies, replicasText } from '../services/writers.ts';
+import type { PlanDraft } from './draft.ts';
+import type { ServicePlan, WantedService } from './plan-service.ts';
+
+/** Lets replicas share the project's directories, as under Compose. Copies that are separate already stay so. */
+export function withSharedCopies(
+  view: StoreView,
+  { spec, volumeFacts }: WantedService,
+): ServiceSpec {
+  if (volumeFacts?.isDeclared !== false || volumeFacts.dataCopies.length === 0) return spec;
+  if (spec.labels.get(policyLabel) !== 'per-node') return spec;
+  const before = serviceNamed(view, spec.name)?.current.spec;
+  const isSplit = localMountsOf(spec).some(
+    ({ name }) =>
+      volumeRow(view, name) === undefined &&
+      copiesOf(view, name).filter(({ copy }) => !copy.empty).length > 1,
+  );
+  if (isSplit || (before && labelledPolicy(before) === VolumePolicy.volumesPerNode)) return spec;
+  return { ...spec, labels: new Map([...spec.labels, [policyLabel, 'shared']]) };
+}
+
+/** True when the project sets the policy. A rollback's spec records that, and an older CLI keeps what is stored. */
+export function declaresPolicy(view: StoreView, { spec, volumeFacts }: WantedService): boolean {
+  const before = serviceNamed(view, spec.name)?.current.spec;
+  const isKept = before?.labels.get(policyLabel) === spec.labels.get(policyLabel);
+  return (
+    volumeFacts?.isDeclared ??
+    (spec.volumes?.isDeclared === true || (isKept && before?.volumes?.isDeclared === true))
+  );
+}
+
+/** Refuses a second writer of a database. What runs already is only warned about, unless the project changes that service. */
+export function checkPlannedWriters(
+  draft: PlanDraft,
+  services: readonly ServicePlan[],
+  isRollback: boolean,
+): void {
+  const { view } = draft;
+  for (const service of services) {
+    const { name: Service, action, spec, before, volumeFacts } = service;
+    if (action === 'remove' || action === 'orphan') continue;
+    const isChanged = action !== 'unchanged' && action !== 'restart';
+    const risk = isAllowed(service) ? undefined : databaseRisk(view, spec, volumeFacts?.databases);
+    if (risk !== undefined) {
+      const isOld = isRollback && before && !addsRisk(view, spec, before.current.spec);
+      const hint = volumeFacts || isRollback ? '' : ' (if it is set, upgrade the shoal command)';
+      (isChanged && !isOld ? draft.errors : draft.warnings).push({ Service, Message: risk + hint });
+    } else if (isChanged)
+      draft.warnings.push(...sharingNotes(service).map((Message) => ({ Service, Message })));
+    if (!isAllowed(service) && serversOf(spec).length > 0) checkRivals(draft, service, services);
+  }
+}
+
+function isAllowed({ spec, volumeFacts }: Pick<ServicePlan, 'spec' | 'volumeFacts'>): boolean {
+  if (isJobSpec(spec) && volumeFacts?.isDeclared === false) return false;
+  return allowsWriters(spec, volumeFacts?.isDeclared);
+}
+
+function sharingNotes(service: ServicePlan): readonly string[] {
+  const { spec, volumeFacts } = service;
+  if (replicasAtMost(spec) < 2) return [];
+  const local = localMountsOf(spec).map(({ name }) => name);
+  const isData = (mount: Mount): boolean =>
+    isShipped(spec, mount.source)
+      ? volumeFacts?.dataCopies.includes(mount.source) === true
+      : local.includes(volumeOf(spec, mount));
+  return commonMounts(spec)
+    .filter(isData)
+    .flatMap(({ source, target }) => {
+      const [who, what] = [replicasText(spec), `${target} (${describeVolume(source)})`];
+      const hint = isShipped(spec, source) ? '; if they only read it, mount it with :ro' : '';
+      if (!hasSeparateCopies(spec)) return `${who} share ${what}, so they run on one node${hint}`;
+      return isAllowed(service)
+        ? []
+        : `${who} do not share ${what}: each node has its own copy; set x-shoal.volumes to per-node if that is intended${hint}`;
+    });
+}
+
+function checkRivals(
+  draft: PlanDraft,
+  { name: Service, spec, before }: ServicePlan,
+  services: readonly ServicePlan[],
+): void {
+  for (const { id, current } of servicesWithMounts(draft.view)) {
+    const rivalry = rivalryOf(spec, current.spec);
+    if (rivalry === undefined) continue;
+    const planned = services.find((one) => one.id === id);
+    // A host path without a home may be on another node.
+    if (isHostPath(rivalry.volume) && homedPaths(current.spec).length === 0) continue;
+    if (isAllowed(planned ?? current)) continue;
+    const other = planned === undefined ? current : planned.before?.current;
+    const isOld = before && other && rivalryOf(before.current.spec, other.spec);
+    if (isOld && planned?.action === 'remove') continue;
+    const Message = `the service ${current.spec.name} also writes to the ${rivalry.database} data in ${describeVolume(rivalry.volume)}, and two servers can destroy it: give each its own volume, or mount it with :ro or set x-shoal.volumes to shared in the one that runs no server`;
+    (isOld ? draft.warnings : draft.errors).push({ Service, Message });
+  }
+}

@@ -1,0 +1,45 @@
+import fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { updateCopy } from '../../../../worker/volumes/platform/trees/writable-copy.ts';
+import { readContents } from '../../../../worker/volumes/platform/volume-contents.ts';
+
+const { signal } = new AbortController();
+
+function volume() {
+  const root = join(fs.mkdtempSync(join(tmpdir(), 'shoal-contents-')), '_data');
+  onTestFinished(() => fs.rmSync(dirname(root), { recursive: true }));
+  fs.mkdirSync(root);
+  const write = (path, text) => {
+    fs.mkdirSync(dirname(join(root, path)), { recursive: true });
+    fs.writeFileSync(join(root, path), text);
+  };
+  return { root, write, read: () => readContents(root, signal) };
+}
+
+test.each([
+  ['18/docker/PG_VERSION', '18', 'PostgreSQL'],
+  ['app.db', 'SQLite format 3\0', 'SQLite'],
+  ['Thumbs.db', 'pictures', ''],
+])('classifies a volume with %s, and follows no link to it', async (path, text, database) => {
+  const [own, linking] = [volume(), volume()];
+  own.write(path, text);
+  fs.symlinkSync(own.root, join(linking.root, 'link'));
+  expect(await own.read()).toMatchObject({ database, databaseFile: database && path });
+  expect((await linking.read()).database).toBe('');
+});
+
+test.each(['logo', '2026/12/27/upload'])('sees that a container has written %s', async (path) => {
+  const { root, write, read } = volume();
+  const entry = { mode: 0o755, uid: 0, gid: 0, data: new Uint8Array() };
+  const load = async () => [
+    { ...entry, path: '', kind: 'directory' },
+    { ...entry, path: 'logo', kind: 'file' },
+  ];
+  await updateCopy(root, { version: '1', load }, signal);
+  expect((await read()).hasOwnFiles).toBe(false);
+  write(path, 'new');
+  fs.utimesSync(join(root, path), new Date(), new Date(Date.now() + 1000));
+  expect((await read()).hasOwnFiles).toBe(true);
+});

@@ -1,0 +1,177 @@
+// Releases in which several tasks write to one directory, or to copies of it.
+import { describe, expect, it } from 'vitest';
+import { volumeProblems } from '../../../../manager/problems/volume-problems.ts';
+import { withReplicas } from '../../../../manager/store/replicas.ts';
+import {
+  newFileTree,
+  newFileTreeSpec,
+  newVolumeCopy,
+  newVolumeInventory,
+} from '../../../../proto/gen/objects.ts';
+import { admit } from '../../../lib/manager/admission.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
+import { formatTreeReference } from '../../../../common/pure/tree-mounts.ts';
+import { createOp } from '../../../../manager/store/ops.ts';
+
+const pgdata = '/var/lib/postgresql/data';
+const nfs = { name: 'shop_nfs', driver_opts: { type: 'nfs', device: ':/export' } };
+const project = { volumes: { data: { name: 'shop_data' }, nfs } };
+const at = (target, more = {}) => ({
+  volumes: [{ type: 'volume', source: 'data', target, ...more }],
+});
+const db = at(pgdata);
+const policy = (volumes) => ({ 'x-shoal': { volumes } });
+const startFirst = { deploy: { update_config: { order: 'start-first' } } };
+const text = (notes) => notes.map(({ Message }) => Message).join('\n');
+const errors = async (rig, services, more = project) =>
+  text((await rig.plan(services, more)).Errors);
+const problems = (rig) => text(volumeProblems(rig.view, 0));
+
+function report(rig, node, fields) {
+  const copies = [newVolumeCopy({ name: 'shop_data', ...fields })];
+  rig.nodeDescription(node, { volumes: newVolumeInventory({ copies }) });
+}
+
+function scale(rig, name, replicas) {
+  const {
+    id: ref,
+    current: { version, spec },
+  } = rig.named(name);
+  return admit(rig.view, { kind: 'update', ref, version, spec: withReplicas(spec, replicas) });
+}
+
+/** Leaves the service as 0.3.0 stored it when its policy was a default. */
+function forgetChoice(rig, name) {
+  const {
+    id,
+    current: { spec },
+  } = rig.named(name);
+  const value = { ...spec, volumes: { ...spec.volumes, isDeclared: false } };
+  rig.fixture.change({ ops: [putValue(id, { kind: 'serviceSpec', value })] });
+  rig.run();
+}
+
+describe('a known database', () => {
+  it.each([
+    ['two replicas', { ...db, scale: 2 }, '2 replicas would all write to the PostgreSQL data'],
+    ['PGDATA', { ...at('/x'), environment: { PGDATA: '/x/pg' }, scale: 2 }, 'PostgreSQL'],
+    ['its image', { ...at('/data'), image: 'host:5000/redis:7', scale: 2 }, 'Redis'],
+    [
+      'a host path',
+      { ...at('/var/lib/mysql', { type: 'bind', source: '/srv/a' }), scale: 2 },
+      'MySQL',
+    ],
+    ['an anonymous volume', { ...at('/data/db', { source: undefined }), scale: 2 }, 'MongoDB'],
+    ['autoscaling', { ...db, scale: 2, 'x-shoal': { scale: { max: 4, cpu: '50%' } } }, 'up to 4'],
+    ['the global mode', { ...db, deploy: { mode: 'global' } }, 'separate copies'],
+    ['start-first on NFS', { ...at(pgdata, { source: 'nfs' }), ...startFirst }, 'two tasks'],
+  ])('is refused with %s until the project sets a policy', async (_, service, cause) => {
+    const rig = new ReleasesRig();
+    expect(await errors(rig, { db: service })).toContain(cause);
+    const allowed = { ...service, labels: { 'shoal.volumes': 'per-node' } };
+    expect(await errors(rig, { db: allowed })).toBe('');
+  });
+
+  it.each([
+    ['readers', { ...at(pgdata, { read_only: true }), scale: 2 }],
+    ['its socket', { ...at('/var/run/postgresql'), scale: 2 }],
+    ['start-first on an exclusive volume', { ...db, ...startFirst }],
+  ])('is not refused for %s', async (_, service) => {
+    expect(await errors(new ReleasesRig(), { db: service })).toBe('');
+  });
+
+  it('is recognised by its files, also by a scale and a rollback', async () => {
+    const rig = new ReleasesRig();
+    const app = { ...at('/data'), scale: 2 };
+    const { Plan } = await rig.deploy({ app }, project);
+    expect(text(Plan.Warnings)).toBe(
+      '2 replicas share /data (volume shop_data), so they run on one node',
+    );
+    report(rig, 'n1', { database: 'SQLite', databaseFile: 'db/app.db' });
+    expect(() => scale(rig, 'app', 3)).toThrow('3 replicas would all write to the SQLite data');
+    expect(() => scale(rig, 'app', 1)).not.toThrow();
+    await rig.deploy({ app: at('/data') }, project);
+    await expect(rig.rollBack()).rejects.toThrow('SQLite');
+    const beside = { ...at('/data', { volume: { subpath: 'files' } }), scale: 2 };
+    expect(await errors(rig, { app: beside })).not.toContain('SQLite');
+  });
+
+  it('keeps the replicas of 0.3.0 as a problem, until the project allows them', async () => {
+    const rig = new ReleasesRig();
+    const [two, allowed] = [
+      { ...db, scale: 2 },
+      { ...db, scale: 2, ...policy('shared') },
+    ];
+    await rig.deploy({ db: allowed }, project);
+    forgetChoice(rig, 'db');
+    expect(problems(rig)).toMatch(/^several replicas .* can destroy its PostgreSQL data$/);
+    expect(await rig.plan({ db: two }, project)).toMatchObject({ Unchanged: true });
+    expect(await errors(rig, { db: { ...two, scale: 3 } })).toContain('3 replicas');
+    await rig.deploy({ db: allowed }, project);
+    expect([problems(rig), rig.started.length]).toEqual(['', 2]);
+    expect(scale(rig, 'db', 3).spec.volumes.isDeclared).toBe(true);
+  });
+
+  it('gets no second server from another service or stack', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ db }, project);
+    expect(await errors(rig, { db, backup: at('/backup') })).toBe('');
+    const cause = 'the service shop_db also writes to the PostgreSQL data';
+    expect(await errors(rig, { db, twin: db })).toContain(cause);
+    expect(await errors(rig, { db }, { ...project, name: 'crm' })).toContain(cause);
+    expect(await errors(rig, { db, twin: { ...db, ...policy('shared') } })).toBe('');
+    expect(await errors(rig, { renamed: db }, { ...project, options: { Prune: true } })).toBe('');
+  });
+});
+
+describe("replicas with a writable copy of the project's files", () => {
+  const hash = 'a'.repeat(64);
+  const web = { ...at('/uploads', { type: 'bind', source: '/p/uploads' }), scale: 2 };
+  const shipping = (facts) => ({
+    projectMount: () => ({
+      mount: { Type: 'volume', Source: 'shop_data', Target: '/uploads' },
+      labels: { 'shoal.files': formatTreeReference({ hash, target: '/uploads', writable: true }) },
+      hasHome: false,
+      ...facts,
+    }),
+  });
+  const uploads = shipping({ dataCopy: 'shop_data' });
+  const nodes = (rig) => new Set([...rig.view.tasks()].map(({ nodeId }) => nodeId)).size;
+  const withTree = () => {
+    const rig = new ReleasesRig();
+    const value = newFileTree({
+      id: hash,
+      spec: newFileTreeSpec({ wantedAtMs: rig.fixture.wallMs }),
+    });
+    rig.fixture.change({ ops: [createOp({ kind: 'fileTree', value })] });
+    return rig;
+  };
+
+  it('share one that may hold data', async () => {
+    const rig = withTree();
+    const { Plan } = await rig.deploy({ web }, uploads);
+    expect([nodes(rig), text(Plan.Warnings)]).toEqual([
+      1,
+      expect.stringContaining('share /uploads'),
+    ]);
+    expect(await rig.plan({ web }, uploads)).toMatchObject({ Unchanged: true });
+  });
+
+  it('are refused if the files are a database', async () => {
+    const seeded = shipping({ database: { Volume: 'shop_data', Name: 'SQLite' } });
+    expect(await errors(withTree(), { web }, seeded)).toContain('SQLite');
+  });
+
+  it('keep separate copies, which are a problem once they are written to', async () => {
+    const rig = withTree();
+    await rig.deploy({ web }, shipping());
+    report(rig, 'n1', {});
+    expect([nodes(rig), problems(rig)]).toEqual([2, '']);
+    expect(await rig.plan({ web }, uploads)).toMatchObject({ Unchanged: true });
+    report(rig, 'n2', { hasOwnFiles: true });
+    expect(problems(rig)).toMatch(/separate copies of volume shop_data on n1, n2$/);
+    await rig.deploy({ web: { ...web, ...policy('per-node') } }, uploads);
+    expect([problems(rig), rig.started.length]).toEqual(['', 2]);
+  });
+});

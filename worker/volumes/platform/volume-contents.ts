@@ -1,0 +1,85 @@
+// Looks into a volume while containers run on it, without following links.
+import type { Dirent } from 'node:fs';
+import { lstat, open, opendir } from 'node:fs/promises';
+import type { VolumeContents } from '../../../common/ports/volume-host.ts';
+import {
+  databaseOfFiles,
+  databaseSearch,
+  isSqliteHeader,
+  mayBeSqlite,
+} from '../../../common/pure/databases.ts';
+import { maxTreeEntries } from '../../../common/pure/file-tree.ts';
+import { unless } from './file-errors.ts';
+import { hold, openBeneath, pathIn } from './trees/beneath.ts';
+import { readShipped, recordName } from './trees/shipped-record.ts';
+
+/** The shipped files whose time is compared. New files are found among all. */
+const timedFilesMax = 2000;
+const wholeTree = { depth: Infinity, directories: maxTreeEntries, entries: maxTreeEntries + 2 };
+
+interface Entry {
+  /** Relative to the volume. */
+  readonly path: string;
+  /** Reaches the entry until the walk continues. */
+  readonly place: string;
+  readonly dirent: Dirent;
+}
+
+export async function readContents(root: string, signal: AbortSignal): Promise<VolumeContents> {
+  const hasOwnFiles = await differsFromShipped(root, signal);
+  for await (const { path, place } of walk(root, databaseSearch, signal)) {
+    const database =
+      databaseOfFiles([path]) ??
+      (mayBeSqlite(path) && (await isSqlite(place)) ? 'SQLite' : undefined);
+    if (database !== undefined) return { database, databaseFile: path, hasOwnFiles };
+  }
+  return { database: '', databaseFile: '', hasOwnFiles };
+}
+
+async function differsFromShipped(root: string, signal: AbortSignal): Promise<boolean> {
+  const record = await unless(['ENOENT', 'ENOTDIR'], lstat(`${root}/${recordName}`));
+  if (record === undefined) return false;
+  const { shipped } = await readShipped(root);
+  let timed = 0;
+  for await (const { path, place, dirent } of walk(root, wholeTree, signal)) {
+    if (!dirent.isFile() || path === recordName) continue;
+    timed += 1;
+    if (shipped.has(path) && timed > timedFilesMax) continue;
+    const status = await unless(['ENOENT'], lstat(place));
+    if (status === undefined) continue;
+    // The engine creates such a file as the mount point of another file.
+    const isMountPoint = status.size === 0 && (status.mode & 0o777) === 0o755;
+    if (shipped.has(path) ? status.mtimeMs > record.mtimeMs : !isMountPoint) return true;
+  }
+  return false;
+}
+
+/** Visits the entries breadth first. */
+async function* walk(
+  root: string,
+  limits: typeof databaseSearch,
+  signal: AbortSignal,
+): AsyncGenerator<Entry> {
+  const queue: (readonly string[])[] = [[]];
+  for (const parents of queue) {
+    signal.throwIfAborted();
+    await using directory = await openBeneath(`${root}/`, parents);
+    if (directory === undefined) continue;
+    let count = 0;
+    for await (const dirent of await opendir(pathIn(directory))) {
+      const names = [...parents, dirent.name];
+      yield { path: names.join('/'), place: pathIn(directory, dirent.name), dirent };
+      if (dirent.isDirectory() && names.length < limits.depth && queue.length < limits.directories)
+        queue.push(names);
+      count += 1;
+      if (count >= limits.entries) break;
+    }
+  }
+}
+
+async function isSqlite(place: string): Promise<boolean> {
+  await using held = await hold(place);
+  if (held === undefined || !(await held.stat()).isFile()) return false;
+  await using file = await open(pathIn(held));
+  return isSqliteHeader((await file.read(Buffer.alloc(16))).buffer);
+}
