@@ -19,7 +19,7 @@ import { isSameSpec, serviceChanges, serviceOutline } from '../../timeline/spec-
 import { admitService, type AdmissionParts } from '../services/admission.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
-import { declaresPolicy, withSharedCopies } from './plan-writers.ts';
+import { declaresPolicy, withSharedCopies } from './plan-policy.ts';
 
 /** A service whose spec refers to stored objects, and has the image that it is to run. */
 export interface WantedService extends ProjectService {

@@ -1,15 +1,8 @@
 // What a plan says and refuses when several tasks write to the same directory, or to copies of it.
-import { VolumePolicy, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { copiesOf } from '../../homes/copies.ts';
+import type { Mount } from '../../../proto/gen/specs.ts';
 import { localMountsOf } from '../../homes/mounts.ts';
-import {
-  describeVolume,
-  homedPaths,
-  isHostPath,
-  labelledPolicy,
-  policyLabel,
-} from '../../homes/policy.ts';
-import { servicesWithMounts, volumeRow } from '../../homes/users.ts';
+import { describeVolume, homedPaths, isHostPath } from '../../homes/policy.ts';
+import { servicesWithMounts } from '../../homes/users.ts';
 import {
   allowsWriters,
   commonMounts,
@@ -20,38 +13,9 @@ import {
   volumeOf,
 } from '../../homes/writers.ts';
 import { isJobSpec } from '../../store/job.ts';
-import type { StoreView } from '../../store/view.ts';
-import { serviceNamed } from '../services/service.ts';
 import { addsRisk, databaseRisk, hasSeparateCopies, replicasText } from '../services/writers.ts';
 import type { PlanDraft } from './draft.ts';
-import type { ServicePlan, WantedService } from './plan-service.ts';
-
-/** Lets replicas share the project's directories, as under Compose. Copies that are separate already stay so. */
-export function withSharedCopies(
-  view: StoreView,
-  { spec, volumeFacts }: WantedService,
-): ServiceSpec {
-  if (volumeFacts?.isDeclared !== false || volumeFacts.dataCopies.length === 0) return spec;
-  if (spec.labels.get(policyLabel) !== 'per-node') return spec;
-  const before = serviceNamed(view, spec.name)?.current.spec;
-  const isSplit = localMountsOf(spec).some(
-    ({ name }) =>
-      volumeRow(view, name) === undefined &&
-      copiesOf(view, name).filter(({ copy }) => !copy.empty).length > 1,
-  );
-  if (isSplit || (before && labelledPolicy(before) === VolumePolicy.volumesPerNode)) return spec;
-  return { ...spec, labels: new Map([...spec.labels, [policyLabel, 'shared']]) };
-}
-
-/** True when the project sets the policy. A rollback's spec records that, and an older CLI keeps what is stored. */
-export function declaresPolicy(view: StoreView, { spec, volumeFacts }: WantedService): boolean {
-  const before = serviceNamed(view, spec.name)?.current.spec;
-  const isKept = before?.labels.get(policyLabel) === spec.labels.get(policyLabel);
-  return (
-    volumeFacts?.isDeclared ??
-    (spec.volumes?.isDeclared === true || (isKept && before?.volumes?.isDeclared === true))
-  );
-}
+import type { ServicePlan } from './plan-service.ts';
 
 /** Refuses a second writer of a database. What runs already is only warned about, unless the project changes that service. */
 export function checkPlannedWriters(

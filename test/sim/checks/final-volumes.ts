@@ -56,6 +56,7 @@ function needlessWait(world: World, view: StoreView, task: TaskRow): string[] {
   if (!names.some((name) => reason.includes(name)))
     return [`V4: ${who} waits, and its reason names no volume: ${reason}`];
   const isNeeded =
+    homed.some((name) => hasExtraReplicaAtHome(view, name, task)) ||
     new Set(homed.map((name) => homeOf(view, name))).size > 1 ||
     names.some((name) =>
       homed.includes(name)
@@ -65,6 +66,14 @@ function needlessWait(world: World, view: StoreView, task: TaskRow): string[] {
   if (!isNeeded) return [`V4: ${who} waits without need: ${reason}`];
   world.seen.add('a task waited for its volume in the end');
   return [];
+}
+
+/** True if a later slot writes to the home's copy, as after the adoption of its copy. */
+function hasExtraReplicaAtHome(view: StoreView, name: string, { serviceId }: TaskRow): boolean {
+  return view
+    .tasksOfService(serviceId)
+    .filter((task) => isWanted(task) && homedVolumes(task).length === 0)
+    .some(({ nodeId }) => nodeId === homeOf(view, name)?.id);
 }
 
 /** True if the task cannot run at the volume's home, and Shoal can do nothing about that. */

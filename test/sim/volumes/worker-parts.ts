@@ -65,12 +65,13 @@ function held<Port extends object>(
   delay: () => Promise<void>,
 ): Port {
   return new Proxy(port, {
-    get:
-      (target, name) =>
-      async (...args: unknown[]): Promise<unknown> => {
-        await delay();
-        const method = Reflect.get(target, name) as (...all: unknown[]) => Promise<unknown>;
-        return await life.hold(method.apply(target, args));
-      },
+    get: (target, name) =>
+      !(name in target)
+        ? undefined
+        : async (...args: unknown[]): Promise<unknown> => {
+            await delay();
+            const method = Reflect.get(target, name) as (...all: unknown[]) => Promise<unknown>;
+            return await life.hold(method.apply(target, args));
+          },
   });
 }

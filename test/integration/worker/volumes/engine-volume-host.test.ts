@@ -103,13 +103,13 @@ test("lets the engine copy an image's files into a volume that has a record", as
 test('names the containers that use a volume, also through a bind mount of its directory', async () => {
   const { directory } = await host.create('used', {}, signal);
   await container('running', [{ Type: 'volume', Source: 'used', Target: '/data' }]);
-  await container('bound', [{ Type: 'bind', Source: directory, Target: '/data' }]);
+  await container('bound', [{ Type: 'bind', Source: directory, Target: '/data', ReadOnly: true }]);
   await container('unrelated', [{ Type: 'bind', Source: scratch, Target: '/data' }]);
   await engine.startContainer('running', signal);
   const users = (await host.users(signal)).filter((user) => mounts(user, 'used'));
   expect(users.toSorted((a, b) => a.containerName.localeCompare(b.containerName))).toMatchObject([
-    { containerName: 'bound', isRunning: false, isCreated: true },
-    { containerName: 'running', isRunning: true, isCreated: false },
+    { containerName: 'bound', isRunning: false, isCreated: true, writableMounts: [] },
+    { containerName: 'running', isRunning: true, isCreated: false, writableMounts: ['used'] },
   ]);
   await expect(host.remove('used', signal)).rejects.toThrow('in use');
 });

@@ -179,3 +179,10 @@ test('a terminal sees a screen, a pipe lines, and --quiet nothing', async () => 
   const quiet = await wait({ looks, hasTerminal: true, options: { flags: { quiet: true } } });
   expect(quiet).toMatchObject({ err: '', drawn: [] });
 });
+
+test('the wait fails when an extra replica stays refused, but not for an outdated reason', async () => {
+  const error = 'an extra replica does not start, because of its volume';
+  const refused = { tasks: [{ id: 'a', state: 'pending', error }] };
+  expect(await wait({ looks: [refused] })).toMatchObject({ code: 1, message: `web: ${error}` });
+  expect(await wait({ looks: [refused, { tasks: running }] })).toMatchObject({ code: 0 });
+});

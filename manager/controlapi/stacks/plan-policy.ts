@@ -1,0 +1,36 @@
+// The volume policy that a release gives a service.
+import type { ProjectService } from '../../../common/ports/stack-api.ts';
+import { VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { copiesOf } from '../../homes/copies.ts';
+import { localMountsOf } from '../../homes/mounts.ts';
+import { labelledPolicy, policyLabel } from '../../homes/policy.ts';
+import { volumeRow } from '../../homes/users.ts';
+import type { StoreView } from '../../store/view.ts';
+import { serviceNamed } from '../services/service.ts';
+
+/** Lets replicas share the project's directories, as under Compose. Copies that are separate already stay so. */
+export function withSharedCopies(
+  view: StoreView,
+  { spec, volumeFacts }: ProjectService,
+): ServiceSpec {
+  if (volumeFacts?.isDeclared !== false || volumeFacts.dataCopies.length === 0) return spec;
+  if (spec.labels.get(policyLabel) !== 'per-node') return spec;
+  const before = serviceNamed(view, spec.name)?.current.spec;
+  const isSplit = localMountsOf(spec).some(
+    ({ name }) =>
+      volumeRow(view, name) === undefined &&
+      copiesOf(view, name).filter(({ copy }) => !copy.empty).length > 1,
+  );
+  if (isSplit || (before && labelledPolicy(before) === VolumePolicy.volumesPerNode)) return spec;
+  return { ...spec, labels: new Map([...spec.labels, [policyLabel, 'shared']]) };
+}
+
+/** True when the project sets the policy. A rollback's spec records that, and an older CLI keeps what is stored. */
+export function declaresPolicy(view: StoreView, { spec, volumeFacts }: ProjectService): boolean {
+  const before = serviceNamed(view, spec.name)?.current.spec;
+  const isKept = before?.labels.get(policyLabel) === spec.labels.get(policyLabel);
+  return (
+    volumeFacts?.isDeclared ??
+    (spec.volumes?.isDeclared === true || (isKept && before?.volumes?.isDeclared === true))
+  );
+}
