@@ -34,6 +34,11 @@ export function allowsWriters(
   return policy !== VolumePolicy.volumesExclusive && (isDeclared || !mayBeDefault(spec));
 }
 
+/** True when the user has asked for separate copies. `shared` cannot apply to an image's volume, which belongs to one slot. */
+export function allowsCopies(spec: ServiceSpec): boolean {
+  return labelledPolicy(spec) === VolumePolicy.volumesPerNode && allowsWriters(spec);
+}
+
 /** Where the user sets the service's policy. */
 export function policySetting(spec: ServiceSpec): string {
   return isDeployed(spec) ? 'x-shoal.volumes' : `the label ${policyLabel}`;

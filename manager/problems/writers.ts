@@ -4,8 +4,10 @@ import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import { copyOn, homeName, isReporting } from '../homes/copies.ts';
 import { firstSlotOf, isBound, usesOfTask } from '../homes/mounts.ts';
 import { describeVolume } from '../homes/policy.ts';
+import { imageVolumesOfTask } from '../homes/slots.ts';
 import { volumeRow } from '../homes/users.ts';
 import {
+  allowsCopies,
   allowsWriters,
   commonMounts,
   databaseIn,
@@ -45,6 +47,7 @@ export function writerFindings(
     ...unasked
       .filter(({ spec }) => replicasAtMost(spec) > 1)
       .flatMap((one) => [...secondWriters(view, one), ...forks(view, one)]),
+    ...all.filter(({ spec }) => !allowsCopies(spec)).flatMap((one) => imageForks(view, one)),
     ...servers.flatMap((one, at) => servers.slice(at + 1).flatMap((other) => rivals(one, other))),
   ];
 }
@@ -116,6 +119,25 @@ function forks(view: StoreView, { spec, tasks }: Writer): readonly Finding[] {
       name,
       `${start} other copies of ${describeVolume(name)} than its home ${homeName(view, row)}`,
       remedy,
+    );
+  });
+}
+
+/** Replicas that each have their own volume for a path of the image, once one of them holds data. */
+function imageForks(view: StoreView, { spec, tasks }: Writer): readonly Finding[] {
+  const volumes = tasks.flatMap((task) =>
+    imageVolumesOfTask(view, task).map((one) => ({
+      ...one,
+      copy: copyOn(view.node(task.nodeId), one.name),
+    })),
+  );
+  return [...Map.groupBy(volumes, ({ target }) => target)].flatMap(([target, same]) => {
+    const filled = same.find(({ copy }) => copy?.empty === false);
+    if (filled === undefined || same.every(({ name }) => name === filled.name)) return [];
+    return finding(
+      filled.name,
+      `replicas of service ${spec.name} write to separate copies of ${target}, a VOLUME of its image`,
+      'to share the data, mount a named volume there; otherwise declare the path disposable in x-shoal.mounts, or set x-shoal.volumes to per-node',
     );
   });
 }

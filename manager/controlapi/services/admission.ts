@@ -37,6 +37,7 @@ import { checkServiceSpec } from '../validate/service-spec.ts';
 import { checkServiceUpdate } from '../validate/service-update.ts';
 import { volumeWarnings } from '../validate/volume-labels.ts';
 import {
+  checkImageWriters,
   checkWriters,
   pendingReplicaWarning,
   withDeclaredPolicy,
@@ -76,6 +77,7 @@ export function admitService(
   if (row !== undefined) checkRunsAtHome(view, row, given);
   if (before && request.kind !== 'restore' && parts.declaresPolicy === undefined)
     checkWriters(view, given, before);
+  if (request.kind !== 'restore') checkImageWriters(view, given, before);
   checkDependencies(view, given, before);
   const networks = resolveNetworks(view, given, before);
   const { spec, claims: vipClaims } = resolveFixedVips(view, id, networks.spec);

@@ -1,11 +1,13 @@
 // Keeps a second task off the database of a deployed service.
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { UpdateOrder, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { newMount, UpdateOrder, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { databaseHold } from '../../homes/extra-replicas.ts';
 import { holdText } from '../../homes/holds.ts';
 import { firstSlotOf, isExclusive } from '../../homes/mounts.ts';
 import { describeVolume, labelledPolicy } from '../../homes/policy.ts';
+import { imageVolumesOf } from '../../homes/slots.ts';
 import {
+  allowsCopies,
   allowsWriters,
   commonMounts,
   databaseIn,
@@ -71,6 +73,25 @@ export function checkWriters(view: StoreView, spec: ServiceSpec, before: Service
   const risk = databaseRisk(view, spec);
   if (risk !== undefined && addsRisk(view, spec, before))
     throw new ShoalError('failedPrecondition', risk);
+}
+
+/** Refuses more replicas of a database whose volume only the image declares. @throws ShoalError `failedPrecondition` */
+export function checkImageWriters(
+  view: StoreView,
+  spec: ServiceSpec,
+  before: ServiceSpec | undefined,
+): void {
+  const allowed = Math.max(1, before ? replicasAtMost(before) : 0);
+  if (replicasAtMost(spec) <= allowed || allowsCopies(spec)) return;
+  // The slots of a replicated service count even if it is to become global.
+  for (const { name: source, target } of imageVolumesOf(view, { ...spec, mode: undefined })) {
+    const database = databaseIn(view, spec, newMount({ source, target }));
+    if (database === undefined) continue;
+    throw new ShoalError(
+      'failedPrecondition',
+      `${replicasText(spec)} would write to separate copies of the ${database} data in ${target}, a VOLUME of the image: run one replica, or set x-shoal.volumes to per-node if that is intended`,
+    );
+  }
 }
 
 /** Warns that the extra replicas of a database stay pending. */

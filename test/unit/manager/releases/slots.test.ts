@@ -75,6 +75,30 @@ describe("an image's volume", () => {
     expect(tasksOf(rig).map(({ slot }) => slot)).toEqual([1]);
   });
 
+  it('is a problem once one of several replicas has data, unless the project says per-node', async () => {
+    const rig = rigWith('app:1');
+    const problems = () => volumeProblems(rig.view, 0).map(({ Message }) => Message);
+    await rig.deploy({ app: { scale: 2 } });
+    expect(problems()).toEqual([]);
+    rig.nodeDescription('n1', {
+      volumes: newVolumeInventory({ copies: [newVolumeCopy({ name: volume })] }),
+    });
+    expect(problems()).toEqual([expect.stringContaining('separate copies of /files')]);
+    await rig.deploy({ app: { scale: 2, 'x-shoal': { volumes: 'per-node' } } });
+    expect([problems(), rig.started.length]).toEqual([[], 2]);
+  });
+
+  it('that holds a database gets no second replica', async () => {
+    const rig = Object.assign(new ReleasesRig(), { imageVolumes: { 'app:1': ['/var/lib/mysql'] } });
+    await rig.deploy({ app: {} });
+    const errors = async (app) => (await rig.plan({ app })).Errors.map(({ Message }) => Message);
+    const refusal = [expect.stringContaining('separate copies of the MySQL data')];
+    expect(await errors({ scale: 2 })).toEqual(refusal);
+    expect(await errors({ deploy: { mode: 'global' } })).toEqual(refusal);
+    expect(await errors({ scale: 2, 'x-shoal': { volumes: 'shared' } })).toEqual(refusal);
+    expect(await errors({ scale: 2, 'x-shoal': { volumes: 'per-node' } })).toEqual([]);
+  });
+
   it('moves with a drain', async () => {
     const rig = rigWith('app:1');
     await rig.deploy({ app: {} });
