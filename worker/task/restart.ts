@@ -17,6 +17,7 @@ import {
   type TaskStatus,
 } from '../../proto/gen/objects.ts';
 import { MountType, RestartCondition } from '../../proto/gen/specs.ts';
+import { containerPathOf } from '../../common/pure/image-volumes.ts';
 
 /** One end of a container, or a restart that the engine has refused. */
 export interface Exit {
@@ -41,17 +42,20 @@ export function mayRestart(
   );
 }
 
-/** True when the container can write to a volume or a host path. */
+/** True when the container can write to a host path, or to a volume that is not disposable. */
 export function hasData(
-  { volumes, spec }: Assignment,
+  { volumes, spec, identity }: Assignment,
   imageVolumes: readonly string[] = [],
 ): boolean {
   const { mounts = [] } = spec?.container ?? {};
-  return (
-    volumes.length > 0 ||
-    mounts.some(({ type, readOnly }) => type !== MountType.tmpfs && !readOnly) ||
-    imageVolumes.some((path) => mounts.every(({ target }) => target !== path))
-  );
+  const targets = mounts.map(({ target }) => containerPathOf(target));
+  const written = [
+    ...mounts
+      .filter(({ type, readOnly }) => type !== MountType.tmpfs && !readOnly)
+      .map(({ target }) => containerPathOf(target)),
+    ...imageVolumes.map(containerPathOf).filter((path) => !targets.includes(path)),
+  ];
+  return volumes.length > 0 || written.some((path) => !identity?.disposablePaths.includes(path));
 }
 
 /** Adds an exit to the task's record. Returns undefined if the task ends instead, and the managers decide what follows. */
