@@ -9,6 +9,8 @@ import {
   type Stats,
 } from 'node:fs';
 import { ShoalError } from '../common/pure/errors.ts';
+import { plainRemote } from '../common/pure/git-remote.ts';
+import type { StackOrigin } from '../proto/http/stacks.ts';
 import type { FileStatus, ProjectDisk } from './compose/paths/disk.ts';
 
 export const projectDisk: ProjectDisk = {
@@ -21,6 +23,7 @@ export const projectDisk: ProjectDisk = {
     tracked: gitFiles(path, []),
     ignored: gitFiles(path, ['--others', '--ignored', '--exclude-standard', '--directory']),
   }),
+  origin: gitOrigin,
   sha256: (bytes) => createHash('sha256').update(bytes).digest('hex'),
 };
 
@@ -32,12 +35,33 @@ function statusOf(stats: Stats): FileStatus {
   return { ...status, kind: stats.isSymbolicLink() ? 'link' : 'special' };
 }
 
-/** Lists nothing if git is not installed or the directory is in no repository. */
 function gitFiles(directory: string, options: readonly string[]): string[] {
+  return (
+    git(directory, ['ls-files', '-z', ...options])
+      ?.split('\0')
+      .filter(Boolean) ?? []
+  );
+}
+
+function gitOrigin(directory: string): StackOrigin | undefined {
+  const ask = (...words: string[]): string | undefined => git(directory, words)?.trimEnd();
+  const prefix = ask('rev-parse', '--show-prefix');
+  if (prefix === undefined) return undefined;
+  const remotes = ask('remote')?.split('\n') ?? [];
+  const remote = remotes.includes('origin') ? 'origin' : remotes[0];
+  return {
+    Remote: plainRemote((remote && ask('remote', 'get-url', '--', remote)) ?? ''),
+    Path: prefix.replace(/\/$/, ''),
+    Commit: ask('rev-parse', '--verify', 'HEAD'),
+  };
+}
+
+/** Undefined if git fails or is not installed. */
+function git(directory: string, words: readonly string[]): string | undefined {
   // A repository's configuration must not start a program.
-  const args = ['-c', 'core.fsmonitor=false', '-C', directory, 'ls-files', '-z', ...options];
+  const args = ['-c', 'core.fsmonitor=false', '-C', directory, ...words];
   const { status, stdout } = spawnSync('git', args, { encoding: 'utf8', maxBuffer: 2 ** 28 });
-  return status === 0 ? stdout.split('\0').filter(Boolean) : [];
+  return status === 0 ? stdout : undefined;
 }
 
 function orMissing<Value>(path: string, read: () => Value): Value | undefined {

@@ -1,5 +1,6 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type {
+  PlannedPath,
   PlannedService,
   PlanNote,
   ReleaseSummary,
@@ -34,14 +35,20 @@ const downtimes: Readonly<Record<PlannedService['Downtime'], string>> = {
 };
 
 /** One line a service, then the plan's warnings. */
-export function renderPlan({ Services, Creates, Warnings }: StackPlan): string {
+export function renderPlan({ Services, Creates, HostPaths = [], Warnings }: StackPlan): string {
   const width = Math.max(0, ...Services.map(({ Name }) => Name.length));
   const lines = [
     ...Services.map((one) => `${signs[one.Action]} ${one.Name.padEnd(width)}  ${serviceText(one)}`),
     ...Creates.map(({ Kind, Name }) => `+ ${Kind} ${Name}`),
+    ...HostPaths.map(hostPathText),
     ...Warnings.map((warning) => `! ${noteText(warning)}`),
   ];
   return lines.map((line) => `${printable(line)}\n`).join('');
+}
+
+function hostPathText({ Path, Node, State }: PlannedPath): string {
+  if (State === 'missing') return `+ directory ${Path} on ${Node}, empty`;
+  return `  ${Path} ${State === 'data' ? 'has its data' : 'is an empty directory'} on ${Node}`;
 }
 
 export function noteText({ Service, Message }: PlanNote): string {
@@ -92,11 +99,12 @@ export function renderReleases(
     release.Current ? 'current' : keptText(release),
     humanAgo(parseRfc3339(release.StartedAt) ?? 0, nowMs),
     release.Actor,
+    release.Origin?.Commit?.slice(0, 8) ?? '',
     release.Summary,
     release.Failure?.Cause ?? '',
   ]);
   return renderList(
-    ['Release', 'State', 'Kept', 'Started', 'By', 'Changes', 'Error'],
+    ['Release', 'State', 'Kept', 'Started', 'By', 'Commit', 'Changes', 'Error'],
     rows,
     format,
   );

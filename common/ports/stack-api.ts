@@ -1,3 +1,4 @@
+import type { StackOrigin } from '../../proto/gen/objects.ts';
 import type { NetworkSpec, Platform, ServiceSpec } from '../../proto/gen/specs.ts';
 import type { ReleaseDependency } from '../../proto/http/release-request.ts';
 import type * as http from '../../proto/http/stacks.ts';
@@ -33,6 +34,8 @@ export interface Project {
   }[];
   readonly externalVolumes: readonly string[];
   readonly prune: boolean;
+  readonly origin?: StackOrigin | undefined;
+  readonly isNamedByFolder?: boolean;
   readonly pathClasses: ReadonlyMap<string, string>;
   /** The id, or an empty text, by tag. */
   readonly pendingImages: ReadonlyMap<string, string>;

@@ -1,4 +1,5 @@
 import type { CopyRecord, VolumeCopy } from '../../proto/gen/objects.ts';
+import type { CopyDigest } from '../../proto/gen/volumes.ts';
 
 /** A copy's record as its node stores it. */
 export interface StoredRecord extends CopyRecord {
@@ -82,6 +83,8 @@ export interface VolumeHost {
   measure(volume: HostVolume, signal: AbortSignal): Promise<TreeUsage>;
   /** Looks at a limited number of the volume's files. Undefined if they cannot be read. */
   contents?(volume: HostVolume, signal: AbortSignal): Promise<VolumeContents | undefined>;
+  /** Identifies the content of a directory or a single file. */
+  digest?(volume: HostVolume, signal: AbortSignal): Promise<CopyDigest>;
   /** Writes the dirty pages of the volume's file system to disk (`syncfs`). */
   flush(volume: HostVolume, signal: AbortSignal): Promise<void>;
   /** Describes the file system that holds the engine's volumes; see `InspectVolumesResponse`. */

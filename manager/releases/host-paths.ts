@@ -1,4 +1,4 @@
-// Finds data that has no home under its present name. The nodes report no host paths, so tasks and older homes are the evidence.
+// Finds data that has no home under its present name. Tasks and older homes are the evidence that the store has.
 import { Table } from '../../proto/gen/objects.ts';
 import { cleanPath, isHostPath } from '../homes/policy.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';

@@ -18,6 +18,7 @@ import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { homesAround, writingNodes } from './host-paths.ts';
+import { nodesForPaths, nodesWithData, splitText, type PathSurvey } from './path-survey.ts';
 
 /** Replicas of one service that the trial places. */
 const replicasMax = 1000;
@@ -36,6 +37,8 @@ export interface TrialOutcome {
   /** The volumes that tie the service and `sharesNodeWith` together, and a node on which all of them fit. */
   readonly volumes: readonly string[];
   readonly home: NodeRow | undefined;
+  /** The host paths among `volumes` whose node the survey decides. */
+  readonly paths: readonly string[];
   readonly sharesNodeWith: readonly string[];
   readonly error: string | undefined;
   readonly warnings: readonly string[];
@@ -47,49 +50,61 @@ interface Group {
   readonly volumes: readonly string[];
 }
 
+/** A group with what is known about the place of its data. */
+interface Located extends Group, Pick<TrialOutcome, 'paths' | 'warnings' | 'error'> {
+  /** Those of `paths` in which some node has data. */
+  readonly found: readonly string[];
+  /** The node that has the rest of the data. */
+  readonly node: NodeRow | undefined;
+}
+
 type Loads = Map<NodeRow, NodeLoad>;
 
 /**
  * Tries to place the changed services together.
  *
  * @param replacedIds the services whose present tasks make room
+ * @param survey what the nodes have said about the host paths, if they were asked
  * @returns the outcome by service name
  */
 export function trySchedule(
   view: StoreView,
   services: readonly TrialService[],
   replacedIds: ReadonlySet<string>,
+  survey?: PathSurvey,
 ): ReadonlyMap<string, TrialOutcome> {
   let loads: Loads = new Map(view.nodes().map((node) => [node, loadOf(view, node, replacedIds)]));
   const outcomes = new Map<string, TrialOutcome>();
   const replaced = [...replacedIds]
     .flatMap((id) => view.tasksOfService(asId<'service'>(id)))
     .filter(isLive);
-  const groups = groupsOf(view, services).map((group) => ({
-    ...group,
-    ...dataOf(view, group, replaced),
-  }));
-  const freedom = ({ node, members }: (typeof groups)[number]): number =>
-    node ? 0 : members.some(({ spec }) => spec.task?.placement?.constraints.length) ? 1 : 2;
+  const groups = groupsOf(view, services).map((group) => locate(view, group, replaced, survey));
+  const freedom = ({ node, found, members }: Located): number => {
+    if (node !== undefined || found.length > 0) return 0;
+    return members.some(({ spec }) => spec.task?.placement?.constraints.length) ? 1 : 2;
+  };
   const ordered = groups.toSorted(
     (left, right) => freedom(left) - freedom(right) || memoryOf(right) - memoryOf(left),
   );
-  for (const { members, volumes, node, warnings, error } of ordered) {
-    const moves = node !== undefined && mustMove(node, { members, volumes });
-    const stays = moves ? undefined : node;
-    const choices = volumes.length === 0 ? [undefined] : stays ? [stays] : leastBusyFirst(loads);
+  for (const group of ordered) {
+    const { members, volumes, node, warnings, paths, found } = group;
+    const moves = node !== undefined && mustMove(node, group);
+    const anchor = moves ? undefined : node;
+    const { choices, error = group.error } = choicesOf(group, { anchor, loads, replaced, survey });
     const best = bestAttempt(view, { members, choices, loads });
     loads = best.loads;
+    const home = best.errors.size === 0 ? best.home : undefined;
+    const holder = found.length > 0 ? best.home : anchor;
+    const stays = holder ?? (paths.length > 0 && warnings.length === 0 ? home : undefined);
     const move = moves ? [`its constraints exclude ${nodeName(node)}, so its data is moved`] : [];
-    const where = stays
-      ? `its data is on ${nodeName(stays)}, where it does not fit`
-      : 'it fits no node';
+    const where = misfitText(holder);
     for (const { name, isChanged } of members) {
       const why = best.errors.get(name);
       outcomes.set(name, {
         node: stays && nodeName(stays),
         volumes,
-        home: best.errors.size === 0 ? best.home : undefined,
+        home,
+        paths,
         sharesNodeWith: members.map((other) => other.name).filter((other) => other !== name),
         error: (isChanged ? error : undefined) ?? (why && `${where}: ${why}`),
         warnings: name === members[0]?.name ? [...warnings, ...move] : [],
@@ -97,6 +112,63 @@ export function trySchedule(
     }
   }
   return outcomes;
+}
+
+function misfitText(holder: NodeRow | undefined): string {
+  return holder ? `its data is on ${nodeName(holder)}, where it does not fit` : 'it fits no node';
+}
+
+/** A path that has a home, or that the stack's tasks write to, stays where it is whatever other nodes have. */
+function locate(
+  view: StoreView,
+  { members, volumes }: Group,
+  replaced: readonly TaskRow[],
+  survey: PathSurvey | undefined,
+): Located {
+  const isOpen = (name: string): boolean =>
+    isHostPath(name) && !volumeRow(view, name) && writingNodes(view, name, replaced).length === 0;
+  const paths = survey && members.some(({ isChanged }) => isChanged) ? volumes.filter(isOpen) : [];
+  const found = paths.filter(
+    (path) => survey && nodesWithData(survey, view.nodes(), path).length > 0,
+  );
+  const rest = volumes.filter((name) => !found.includes(name));
+  const data = dataOf(view, { members, volumes: rest }, replaced);
+  const homed = volumes.filter(isHostPath).flatMap((name) => volumeRow(view, name) ?? []);
+  const isSplit = new Set(homed.map(({ home }) => home.nodeId)).size > 1;
+  const error = isSplit
+    ? splitText(homed.map(({ id, home }) => `${id} on ${home.nodeName}`))
+    : data.error;
+  return { ...data, members, volumes, paths, found, error };
+}
+
+/** The nodes to try for a group's data, the best first. */
+function choicesOf(
+  { members, volumes, paths }: Located,
+  {
+    anchor,
+    loads,
+    replaced,
+    survey,
+  }: {
+    readonly anchor: NodeRow | undefined;
+    readonly loads: Loads;
+    readonly replaced: readonly TaskRow[];
+    readonly survey: PathSurvey | undefined;
+  },
+): { readonly choices: readonly (NodeRow | undefined)[]; readonly error?: string } {
+  if (volumes.length === 0) return { choices: [undefined] };
+  if (survey === undefined || paths.length === 0)
+    return { choices: anchor ? [anchor] : leastBusyFirst(loads) };
+  const own = replaced.filter(({ serviceId }) => members.some(({ id }) => id === serviceId));
+  const runs = ({ id }: NodeRow): number => Number(own.some(({ nodeId }) => nodeId === id));
+  const nodes = leastBusyFirst(loads).toSorted((left, right) => runs(right) - runs(left));
+  const choices = nodesForPaths(survey, {
+    paths,
+    nodes,
+    anchor,
+    suits: (node) => suits(node, members),
+  });
+  return typeof choices === 'string' ? { choices: [], error: choices } : { choices };
 }
 
 /** New constraints move volumes off their home, but never a host path. */

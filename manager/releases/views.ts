@@ -6,6 +6,7 @@ import {
   Table,
   type Release,
   type ReleaseFault,
+  type StackOrigin,
 } from '../../proto/gen/objects.ts';
 import type * as http from '../../proto/http/stacks.ts';
 import { compareText } from '../store/order.ts';
@@ -51,6 +52,7 @@ export function stackDetails(view: StoreView, name: string): http.Stack | undefi
   return {
     ...stackSummary(view, name, services),
     Releases: stack?.releases.history.map((one) => releaseSummary(stack, one)).toReversed() ?? [],
+    Origin: originOf(stack?.memory.origin),
     PathClasses: Object.fromEntries(stack?.memory.pathClasses ?? []),
     Volumes: volumesOfStack(view, name),
   };
@@ -83,6 +85,7 @@ function releaseSummary(stack: StackRow, release: Release): http.ReleaseSummary 
     State: stateNames[release.state],
     Actor: release.actor,
     Summary: release.summary,
+    Origin: originOf(release.origin),
     StartedAt: formatRfc3339(release.startedAtMs),
     EndedAt: release.endedAtMs === 0 ? undefined : formatRfc3339(release.endedAtMs),
     RollbackTo: release.rollbackTo || undefined,
@@ -92,6 +95,10 @@ function releaseSummary(stack: StackRow, release: Release): http.ReleaseSummary 
     Failure: release.failure && failureOf(release.failure),
     RollbackFailure: release.rollbackFailure && failureOf(release.rollbackFailure),
   };
+}
+
+function originOf(origin: StackOrigin | undefined): http.StackOrigin | undefined {
+  return origin && { Remote: origin.remote, Path: origin.path, Commit: origin.commit || undefined };
 }
 
 function failureOf({ service, cause, timedOut, taskIds }: ReleaseFault): http.ReleaseFailure {

@@ -3,6 +3,7 @@ import type { RpcHandler, ServerCall } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../common/pure/ids.ts';
 import type { DetachRequest, ListAttachmentsResponse } from '../../proto/gen/attachments.ts';
+import { Table } from '../../proto/gen/objects.ts';
 import { newAttachmentSpec } from '../../proto/gen/specs.ts';
 import { attachmentsHandlers } from '../../proto/rpc/attachments.ts';
 import { bareAddress } from '../allocator/address-source.ts';
@@ -16,6 +17,7 @@ import {
 import { findNetwork } from '../controlapi/networks/network.ts';
 import { type Change, submitAnyway, submitChange, type SubmitParts } from '../controlapi/submit.ts';
 import { nodeNetworkOf } from '../dispatcher/assignment.ts';
+import { activeRelease, servicesOfStack } from '../releases/stack.ts';
 import type { AttachmentRow } from '../store/tables/attachments.ts';
 import type { StoreView } from '../store/view.ts';
 
@@ -38,6 +40,11 @@ export function attachmentHandlers(parts: AttachmentHandlersParts): readonly Rpc
     findNetwork: async ({ ref }, call) => ({
       network: nodeNetworkOf(findNetwork(await freshView(call), ref)),
     }),
+    findStack: async ({ name }, call) => {
+      const view = await freshView(call);
+      const isReleasing = activeRelease(view.row(Table.stacks, name)) !== undefined;
+      return { deployed: isReleasing || servicesOfStack(view, name).length > 0 };
+    },
     attach: (request, call) => {
       const attaching = { nodeId: call.peer.nodeId, id: parts.newAttachmentId(), request, cursors };
       return submitChange(parts, contextOf(call), (view) => attachChange(view, attaching));

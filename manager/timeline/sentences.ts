@@ -66,6 +66,7 @@ const byAction: ReadonlyMap<string, string> = new Map(
       '{volume} is gone {where}, so the next task starts empty',
     'volume was never created, so the next task may use another node':
       '{volume} was never created {where}, so the next task may use another node',
+    'host path placed': 'the home of {volume} was placed {where}',
     'shared volumes placed': 'the home of the shared {volume} was placed {where}',
     'volume remove': '{volume} was removed',
     'volume copy remove': 'the copy of {volume} {where} was removed',
@@ -111,6 +112,7 @@ const byPattern: readonly (readonly [RegExp, string])[] = [
     /^an unfinished request to change stack (\S+)/,
     'an unfinished request to change stack {1} expired',
   ],
+  [/^the origin of stack (\S+)/, 'stack {1} recorded the git repository of its project'],
   [
     /^the classes of the paths of stack (\S+)/,
     'stack {1} changed how it mounts paths of its project',

@@ -204,6 +204,111 @@ export function readFindNetworkResponse(reader: Reader): FindNetworkResponse {
   return value;
 }
 
+export interface FindStackRequest {
+  readonly name: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FindStackRequest of `fields`, with defaults for the rest. */
+export function newFindStackRequest(fields: Partial<FindStackRequest> = {}): FindStackRequest {
+  const value: FindStackRequest = {
+    name: fields.name ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFindStackRequest(value: FindStackRequest): Uint8Array {
+  const writer = new Writer();
+  writeFindStackRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFindStackRequest(bytes: Uint8Array): FindStackRequest {
+  return readFindStackRequest(new Reader(bytes, 'FindStackRequest'));
+}
+
+export function writeFindStackRequest(writer: Writer, value: FindStackRequest): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const findStackRequestFields: readonly number[] = [1];
+
+export function readFindStackRequest(reader: Reader): FindStackRequest {
+  const value: Draft<FindStackRequest> = {
+    name: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      default:
+        unknown = reader.skip(tag, findStackRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface FindStackResponse {
+  /** The stack has a service, or a release in progress. */
+  readonly deployed: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FindStackResponse of `fields`, with defaults for the rest. */
+export function newFindStackResponse(fields: Partial<FindStackResponse> = {}): FindStackResponse {
+  const value: FindStackResponse = {
+    deployed: fields.deployed ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFindStackResponse(value: FindStackResponse): Uint8Array {
+  const writer = new Writer();
+  writeFindStackResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFindStackResponse(bytes: Uint8Array): FindStackResponse {
+  return readFindStackResponse(new Reader(bytes, 'FindStackResponse'));
+}
+
+export function writeFindStackResponse(writer: Writer, value: FindStackResponse): void {
+  if (value.deployed) writer.bool(8, value.deployed);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const findStackResponseFields: readonly number[] = [1];
+
+export function readFindStackResponse(reader: Reader): FindStackResponse {
+  const value: Draft<FindStackResponse> = {
+    deployed: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.deployed = reader.bool('deployed');
+        break;
+      default:
+        unknown = reader.skip(tag, findStackResponseFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface AttachRequest {
   /** `node_id` and `container_id` are ignored: the container may not exist yet. */
   readonly spec: AttachmentSpec | undefined;

@@ -4098,6 +4098,8 @@ export interface StackMemory {
   readonly pathClasses: ReadonlyMap<string, string>;
   /** The volumes that the stack's services have mounted, other than external ones. */
   readonly volumes: readonly string[];
+  /** The last known origin, without its commit. */
+  readonly origin: StackOrigin | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4108,6 +4110,7 @@ export function newStackMemory(fields: Partial<StackMemory> = {}): StackMemory {
     nameKey: fields.nameKey ?? noBytes,
     pathClasses: fields.pathClasses ?? noEntries,
     volumes: fields.volumes ?? noItems,
+    origin: fields.origin,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4128,16 +4131,22 @@ export function writeStackMemory(writer: Writer, value: StackMemory): void {
   if (value.nameKey.length > 0) writer.bytes(10, value.nameKey);
   writer.stringMap(18, value.pathClasses);
   for (const item of value.volumes) writer.string(26, item);
+  if (value.origin !== undefined) {
+    const mark = writer.begin(1202);
+    writeStackOrigin(writer, value.origin);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackMemoryFields: readonly number[] = [1, 2, 3];
+const stackMemoryFields: readonly number[] = [1, 2, 3, 150];
 
 export function readStackMemory(reader: Reader): StackMemory {
   const value: Draft<StackMemory> = {
     nameKey: noBytes,
     pathClasses: noEntries,
     volumes: noItems,
+    origin: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -4152,6 +4161,12 @@ export function readStackMemory(reader: Reader): StackMemory {
       case 26:
         value.volumes = reader.added('volumes', value.volumes, reader.string('volumes'));
         break;
+      case 1202: {
+        const outerEnd = reader.enter('origin');
+        value.origin = readStackOrigin(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, stackMemoryFields, unknown);
     }
@@ -4567,6 +4582,7 @@ export interface Release {
   readonly rollbackFailure: ReleaseFault | undefined;
   /** The requests to the routes of its services while they were updated. Set when it succeeds. */
   readonly tally: RequestTally | undefined;
+  readonly origin: StackOrigin | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4589,6 +4605,7 @@ export function newRelease(fields: Partial<Release> = {}): Release {
     failure: fields.failure,
     rollbackFailure: fields.rollbackFailure,
     tally: fields.tally,
+    origin: fields.origin,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4633,10 +4650,15 @@ export function writeRelease(writer: Writer, value: Release): void {
     writeRequestTally(writer, value.tally);
     writer.finish(mark);
   }
+  if (value.origin !== undefined) {
+    const mark = writer.begin(1202);
+    writeStackOrigin(writer, value.origin);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90];
+const releaseFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 90, 150];
 
 export function readRelease(reader: Reader): Release {
   const value: Draft<Release> = {
@@ -4655,6 +4677,7 @@ export function readRelease(reader: Reader): Release {
     failure: undefined,
     rollbackFailure: undefined,
     tally: undefined,
+    origin: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -4711,6 +4734,12 @@ export function readRelease(reader: Reader): Release {
       case 722: {
         const outerEnd = reader.enter('tally');
         value.tally = readRequestTally(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1202: {
+        const outerEnd = reader.enter('origin');
+        value.origin = readStackOrigin(reader);
         reader.leave(outerEnd);
         break;
       }
@@ -8190,6 +8219,75 @@ export function readNotifierTest(reader: Reader): NotifierTest {
         break;
       default:
         unknown = reader.skip(tag, notifierTestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The git checkout that a project was deployed from. */
+export interface StackOrigin {
+  /** Such as `github.com/acme/wiki`. Empty if the repository has no remote. */
+  readonly remote: string;
+  /** The project's directory within the repository. Empty for its root. */
+  readonly path: string;
+  readonly commit: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StackOrigin of `fields`, with defaults for the rest. */
+export function newStackOrigin(fields: Partial<StackOrigin> = {}): StackOrigin {
+  const value: StackOrigin = {
+    remote: fields.remote ?? '',
+    path: fields.path ?? '',
+    commit: fields.commit ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStackOrigin(value: StackOrigin): Uint8Array {
+  const writer = new Writer();
+  writeStackOrigin(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStackOrigin(bytes: Uint8Array): StackOrigin {
+  return readStackOrigin(new Reader(bytes, 'StackOrigin'));
+}
+
+export function writeStackOrigin(writer: Writer, value: StackOrigin): void {
+  if (value.remote !== '') writer.string(10, value.remote);
+  if (value.path !== '') writer.string(18, value.path);
+  if (value.commit !== '') writer.string(26, value.commit);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stackOriginFields: readonly number[] = [1, 2, 3];
+
+export function readStackOrigin(reader: Reader): StackOrigin {
+  const value: Draft<StackOrigin> = {
+    remote: '',
+    path: '',
+    commit: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.remote = reader.string('remote');
+        break;
+      case 18:
+        value.path = reader.string('path');
+        break;
+      case 26:
+        value.commit = reader.string('commit');
+        break;
+      default:
+        unknown = reader.skip(tag, stackOriginFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -118,6 +118,8 @@ export interface InspectVolumesRequest {
   readonly names: readonly string[];
   /** Also walk the directories, which fills `CopyDetails.usage`. */
   readonly measure: boolean;
+  /** Also fill `CopyDetails.digest`. */
+  readonly digest: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -127,6 +129,7 @@ export function newInspectVolumesRequest(fields: Partial<InspectVolumesRequest> 
   const value: InspectVolumesRequest = {
     names: fields.names ?? noItems,
     measure: fields.measure ?? false,
+    digest: fields.digest ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -146,15 +149,17 @@ export function decodeInspectVolumesRequest(bytes: Uint8Array): InspectVolumesRe
 export function writeInspectVolumesRequest(writer: Writer, value: InspectVolumesRequest): void {
   for (const item of value.names) writer.string(10, item);
   if (value.measure) writer.bool(16, value.measure);
+  if (value.digest) writer.bool(1200, value.digest);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const inspectVolumesRequestFields: readonly number[] = [1, 2];
+const inspectVolumesRequestFields: readonly number[] = [1, 2, 150];
 
 export function readInspectVolumesRequest(reader: Reader): InspectVolumesRequest {
   const value: Draft<InspectVolumesRequest> = {
     names: noItems,
     measure: false,
+    digest: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -165,6 +170,9 @@ export function readInspectVolumesRequest(reader: Reader): InspectVolumesRequest
         break;
       case 16:
         value.measure = reader.bool('measure');
+        break;
+      case 1200:
+        value.digest = reader.bool('digest');
         break;
       default:
         unknown = reader.skip(tag, inspectVolumesRequestFields, unknown);
@@ -256,6 +264,8 @@ export interface CopyDetails {
   readonly usage: CopyUsage | undefined;
   /** The move, backup or restore that holds the copy at the moment. */
   readonly activity: CopyActivity | undefined;
+  /** Absent unless it was asked for and the node could read the files in time. */
+  readonly digest: CopyDigest | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -266,6 +276,7 @@ export function newCopyDetails(fields: Partial<CopyDetails> = {}): CopyDetails {
     copy: fields.copy,
     usage: fields.usage,
     activity: fields.activity,
+    digest: fields.digest,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -298,16 +309,22 @@ export function writeCopyDetails(writer: Writer, value: CopyDetails): void {
     writeCopyActivity(writer, value.activity);
     writer.finish(mark);
   }
+  if (value.digest !== undefined) {
+    const mark = writer.begin(1202);
+    writeCopyDigest(writer, value.digest);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const copyDetailsFields: readonly number[] = [1, 2, 3];
+const copyDetailsFields: readonly number[] = [1, 2, 3, 150];
 
 export function readCopyDetails(reader: Reader): CopyDetails {
   const value: Draft<CopyDetails> = {
     copy: undefined,
     usage: undefined,
     activity: undefined,
+    digest: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -331,8 +348,75 @@ export function readCopyDetails(reader: Reader): CopyDetails {
         reader.leave(outerEnd);
         break;
       }
+      case 1202: {
+        const outerEnd = reader.enter('digest');
+        value.digest = readCopyDigest(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, copyDetailsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CopyDigest {
+  /** Equal on nodes that have the same content. */
+  readonly hash: string;
+  /** False for a directory that holds nothing but directories. */
+  readonly hasFiles: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CopyDigest of `fields`, with defaults for the rest. */
+export function newCopyDigest(fields: Partial<CopyDigest> = {}): CopyDigest {
+  const value: CopyDigest = {
+    hash: fields.hash ?? '',
+    hasFiles: fields.hasFiles ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCopyDigest(value: CopyDigest): Uint8Array {
+  const writer = new Writer();
+  writeCopyDigest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCopyDigest(bytes: Uint8Array): CopyDigest {
+  return readCopyDigest(new Reader(bytes, 'CopyDigest'));
+}
+
+export function writeCopyDigest(writer: Writer, value: CopyDigest): void {
+  if (value.hash !== '') writer.string(10, value.hash);
+  if (value.hasFiles) writer.bool(16, value.hasFiles);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const copyDigestFields: readonly number[] = [1, 2];
+
+export function readCopyDigest(reader: Reader): CopyDigest {
+  const value: Draft<CopyDigest> = {
+    hash: '',
+    hasFiles: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.hash = reader.string('hash');
+        break;
+      case 16:
+        value.hasFiles = reader.bool('hasFiles');
+        break;
+      default:
+        unknown = reader.skip(tag, copyDigestFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -8,12 +8,35 @@ export interface ReleaseOptions {
   readonly Basis?: string | undefined;
   /** The release fails if it has not succeeded after this time. The default is 600. */
   readonly TimeoutSeconds?: number | undefined;
+  /** The `HostPaths` of the plan that was accepted. The release uses these nodes, or is refused with 409. */
+  readonly HostPaths?: readonly PlannedPath[] | undefined;
+}
+
+/** The git checkout that a project is deployed from. */
+export interface StackOrigin {
+  /** Such as `github.com/acme/wiki`. Credentials are never stored. Empty if the repository has no remote. */
+  readonly Remote: string;
+  /** The project's directory within the repository. Empty for its root. */
+  readonly Path: string;
+  readonly Commit?: string | undefined;
+}
+
+/** An absolute path that a release begins to mount. */
+export interface PlannedPath {
+  readonly Path: string;
+  /** The host name of the node on which it is mounted. */
+  readonly Node: string;
+  /** A `missing` path is created as an empty directory. */
+  readonly State: 'data' | 'empty' | 'missing';
 }
 
 /** The body of a plan or a release. */
 export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   /** Removes the stack's other services once the release has succeeded. */
   readonly Prune?: boolean | undefined;
+  readonly Origin?: StackOrigin | undefined;
+  /** True if only the project's folder names the stack. The plan then asks if the stack has another origin. */
+  readonly NamedByFolder?: boolean | undefined;
   /** The class of each project path. The stack adds them to those that it remembers. */
   readonly PathClasses?: Readonly<Record<string, string>> | undefined;
   /** For a plan only: the images that will be pushed first, each with its id if that is known. */
@@ -46,6 +69,7 @@ export interface StackPlan {
     readonly Kind: 'network' | 'secret' | 'config';
     readonly Name: string;
   }[];
+  readonly HostPaths?: readonly PlannedPath[] | undefined;
   readonly Questions: readonly { readonly ID: string; readonly Text: string }[];
   /** A release is refused unless this is empty. */
   readonly Errors: readonly PlanNote[];
@@ -103,6 +127,7 @@ export interface ReleaseSummary {
   readonly Actor: string;
   /** What it changes, such as `web, db and 2 more`. */
   readonly Summary: string;
+  readonly Origin?: StackOrigin | undefined;
   readonly StartedAt: string;
   readonly EndedAt?: string | undefined;
   /** The release whose specs this one restores. */
@@ -162,6 +187,8 @@ export interface StackSummary {
 export interface Stack extends StackSummary {
   /** Newest first. */
   readonly Releases: readonly ReleaseSummary[];
+  /** The last known origin, without a commit. */
+  readonly Origin?: StackOrigin | undefined;
   readonly PathClasses: Readonly<Record<string, string>>;
   /** The volumes that a removal with `volumes` deletes. */
   readonly Volumes: readonly string[];

@@ -13,6 +13,8 @@ import {
   decodeDetachResponse,
   decodeFindNetworkRequest,
   decodeFindNetworkResponse,
+  decodeFindStackRequest,
+  decodeFindStackResponse,
   decodeListAttachmentsRequest,
   decodeListAttachmentsResponse,
   decodeNodeAttachment,
@@ -25,6 +27,8 @@ import {
   encodeDetachResponse,
   encodeFindNetworkRequest,
   encodeFindNetworkResponse,
+  encodeFindStackRequest,
+  encodeFindStackResponse,
   encodeListAttachmentsRequest,
   encodeListAttachmentsResponse,
   encodeNodeAttachment,
@@ -32,6 +36,8 @@ import {
   encodeUpdateAttachmentResponse,
   type FindNetworkRequest,
   type FindNetworkResponse,
+  type FindStackRequest,
+  type FindStackResponse,
   type ListAttachmentsRequest,
   type ListAttachmentsResponse,
   type NodeAttachment,
@@ -42,6 +48,7 @@ import {
 /** The methods of Attachments: names, roles and codecs. */
 export const attachmentsMethods: {
   readonly findNetwork: RpcMethod<FindNetworkRequest, FindNetworkResponse>;
+  readonly findStack: RpcMethod<FindStackRequest, FindStackResponse>;
   readonly attach: RpcMethod<AttachRequest, NodeAttachment>;
   readonly listAttachments: RpcMethod<ListAttachmentsRequest, ListAttachmentsResponse>;
   readonly updateAttachment: RpcMethod<UpdateAttachmentRequest, UpdateAttachmentResponse>;
@@ -55,6 +62,15 @@ export const attachmentsMethods: {
     decodeRequest: decodeFindNetworkRequest,
     encodeResponse: encodeFindNetworkResponse,
     decodeResponse: decodeFindNetworkResponse,
+  },
+  findStack: {
+    name: 'Attachments/findStack',
+    kind: 'unary',
+    roles: ['worker', 'manager'],
+    encodeRequest: encodeFindStackRequest,
+    decodeRequest: decodeFindStackRequest,
+    encodeResponse: encodeFindStackResponse,
+    decodeResponse: decodeFindStackResponse,
   },
   attach: {
     name: 'Attachments/attach',
@@ -97,6 +113,8 @@ export const attachmentsMethods: {
 export interface AttachmentsServer {
   /** Finds a network by id, name or id prefix. Fails with `notFound` or `ambiguous`. */
   findNetwork(request: FindNetworkRequest, call: ServerCall): Promise<FindNetworkResponse>;
+  /** Tells whether a Compose project is a deployed stack, whose volumes its containers would share. */
+  findStack(request: FindStackRequest, call: ServerCall): Promise<FindStackResponse>;
   /** Allocates an address. If one of the node's attachments holds the requested address, the response is that attachment. */
   attach(request: AttachRequest, call: ServerCall): Promise<NodeAttachment>;
   /** The node's attachments, with every change that was committed before the call. */
@@ -113,6 +131,11 @@ export interface AttachmentsClient {
     request: FindNetworkRequest,
     options: CallOptions,
   ): Promise<FindNetworkResponse>;
+  /** Tells whether a Compose project is a deployed stack, whose volumes its containers would share. */
+  findStack(
+    request: FindStackRequest,
+    options: CallOptions,
+  ): Promise<FindStackResponse>;
   /** Allocates an address. If one of the node's attachments holds the requested address, the response is that attachment. */
   attach(
     request: AttachRequest,
@@ -140,6 +163,8 @@ export function attachmentsClient(channel: RpcChannel): AttachmentsClient {
   return {
     findNetwork: (request, options) =>
       channel.unary(attachmentsMethods.findNetwork, request, options),
+    findStack: (request, options) =>
+      channel.unary(attachmentsMethods.findStack, request, options),
     attach: (request, options) =>
       channel.unary(attachmentsMethods.attach, request, options),
     listAttachments: (request, options) =>
@@ -161,6 +186,12 @@ export function attachmentsHandlers(
       method: attachmentsMethods.findNetwork,
       handle: (request, call) =>
         server.findNetwork(request as FindNetworkRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: attachmentsMethods.findStack,
+      handle: (request, call) =>
+        server.findStack(request as FindStackRequest, call),
     },
     {
       kind: 'unary',

@@ -87,6 +87,16 @@ export class NodeAttachments implements ContainerAttachments {
     }
   }
 
+  async isStack(name: string, signal: AbortSignal): Promise<boolean | undefined> {
+    try {
+      const options = { signal, deadlineMs: unknownNameWaitMs };
+      return (await this.#link.client?.findStack({ name }, options))?.deployed;
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      return undefined;
+    }
+  }
+
   async attach<Result>(
     request: AttachRequest,
     use: (addresses: ReadonlyMap<string, string>) => Promise<EngineOutcome<Result>>,

@@ -47,6 +47,8 @@ export interface ContainerAttachments {
    * @returns undefined when the cluster has no such network
    */
   findNetwork(ref: string, signal: AbortSignal): Promise<BridgedNetwork | undefined>;
+  /** Asks a manager whether a stack of this name is deployed. Undefined if none can tell. */
+  isStack(name: string, signal: AbortSignal): Promise<boolean | undefined>;
   /**
    * Allocates the addresses, prepares bridges, routes and DNS, and calls `use`, which creates or connects the container. The addresses are
    * released if the engine refuses.

@@ -26,6 +26,7 @@ import {
 } from '../../proto/gen/volumes.ts';
 import type { NodeVolumesServer } from '../../proto/rpc/volumes.ts';
 import { mayLeaveVolumes } from '../task/image-volumes.ts';
+import { digestsOf } from './digests.ts';
 import { bounded, describeCopies } from './inventory.ts';
 import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.ts';
 import { SlowWalks, walkKey } from './slow-walks.ts';
@@ -64,20 +65,22 @@ export class VolumeServer implements NodeVolumesServer {
   }
 
   async inspectVolumes(
-    { names, measure }: InspectVolumesRequest,
+    { names, measure, digest }: InspectVolumesRequest,
     { signal }: ServerCall,
   ): Promise<InspectVolumesResponse> {
-    const { copies, nodeId } = this.#parts;
+    const { copies, nodeId, clock } = this.#parts;
     const { host } = copies;
     const volumes = names.length === 0 ? await host.list(signal) : await this.#find(names, signal);
     const { kept } = bounded(await describeCopies({ host, nodeId }, volumes, signal), listedBytes);
     const usages = await this.#usages(measure ? volumes : [], signal);
+    const digests = await digestsOf({ host, clock }, digest ? volumes : [], signal);
     return newInspectVolumesResponse({
       ...(await host.storage(signal)),
       copies: kept.map((copy) =>
         newCopyDetails({
           copy,
           usage: usages.get(copy.name),
+          digest: digests.get(copy.name),
           activity: copies.activityOf(copy.name),
         }),
       ),

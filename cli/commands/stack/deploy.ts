@@ -46,6 +46,8 @@ export async function runDeploy(
     ...request,
     Services: request.Services.map((one) => (flags.pull === true ? { ...one, Pull: true } : one)),
     Prune: flags.prune,
+    Origin: disk.origin(project.directory),
+    NamedByFolder: project.isNamedByFolder,
     PathClasses: prepared.classes,
     TimeoutSeconds,
   };
@@ -77,7 +79,10 @@ export async function runDeploy(
     ({ path }) => context.err(`uploading ${printable(path)}\n`),
     signal,
   );
-  const accepted = { name, body: { ...body, Answers, Basis: plan.Basis } };
+  const accepted = {
+    name,
+    body: { ...body, Answers, Basis: plan.Basis, HostPaths: plan.HostPaths },
+  };
   const started = await callRoute(context, 'POST /shoal/stacks/:name/releases', accepted, signal);
   await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
 }

@@ -79,7 +79,7 @@ export async function runStackRollback(
   const started = await callRoute(
     context,
     route,
-    { name, body: { ...body, Answers, Basis: plan.Basis } },
+    { name, body: { ...body, Answers, Basis: plan.Basis, HostPaths: plan.HostPaths } },
     signal,
   );
   const isRollbackWanted = started.Release === latest?.Number;

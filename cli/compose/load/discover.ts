@@ -15,12 +15,14 @@ export interface ComposeOptions {
 
 export interface Discovery {
   readonly name: string;
+  readonly isNamedByFolder: boolean;
   readonly files: readonly string[];
   readonly directory: string;
   readonly variables: Variables;
   readonly profiles: readonly string[];
 }
 
+const nameRule = 'lowercase letters, digits, - and _, and start with a letter or digit';
 const mainNames = ['compose.yaml', 'compose.yml', 'docker-compose.yml', 'docker-compose.yaml'];
 const overrideNames = [
   'compose.override.yml',
@@ -69,9 +71,11 @@ export function discover(options: ComposeOptions, sources: Sources): Discovery |
   }
   const directory = directoryOf(files);
   const variables = directory === start ? early : withDotenv(early, directory);
-  const name = projectName(options.projectName, { files, directory, variables }, sources);
+  const chosen = chosenName(options.projectName, { files, variables }, sources);
+  const name = chosen || folderName(directory, sources);
   return {
     name,
+    isNamedByFolder: chosen === '',
     files,
     directory,
     variables: (key) => (key === 'COMPOSE_PROJECT_NAME' ? name : variables(key)),
@@ -98,17 +102,17 @@ function searchUpwards(directory: string, sources: Sources): string[] {
   return directory === '/' ? [] : searchUpwards(parentOf(directory), sources);
 }
 
-function projectName(
+/** The name that a flag, a variable or a file gives the project, or an empty text. */
+function chosenName(
   flag: string | undefined,
-  { files, directory, variables }: Omit<Discovery, 'name' | 'profiles'>,
+  { files, variables }: Pick<Discovery, 'files' | 'variables'>,
   sources: Sources,
 ): string {
-  const rule = 'lowercase letters, digits, - and _, and start with a letter or digit';
   const chosen = flag || variables('COMPOSE_PROJECT_NAME');
   if (chosen) {
     const from = flag ? 'the project name' : 'COMPOSE_PROJECT_NAME';
     if (chosen !== asName(chosen))
-      sources.problems.error(undefined, `${from} must have only ${rule}`);
+      sources.problems.error(undefined, `${from} must have only ${nameRule}`);
     return chosen;
   }
   const declared = files
@@ -121,9 +125,13 @@ function projectName(
     { file: '' },
     { variables, problems: new Problems() },
   );
-  const name = asName(written ?? '') || asName(directory.slice(directory.lastIndexOf('/')));
+  return asName(written ?? '');
+}
+
+function folderName(directory: string, sources: Sources): string {
+  const name = asName(directory.slice(directory.lastIndexOf('/')));
   if (name === '')
-    sources.problems.error(undefined, `give the project a name with -p; it may have ${rule}`);
+    sources.problems.error(undefined, `give the project a name with -p; it may have ${nameRule}`);
   return name;
 }
 

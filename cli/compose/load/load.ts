@@ -14,6 +14,8 @@ export interface ComposeProject {
   readonly model: ComposeModel;
   /** The project directory, as an absolute path. */
   readonly directory: string;
+  /** True if no flag, variable or file names the project. */
+  readonly isNamedByFolder: boolean;
   /** `FILE:LINE` of a value of the model, or else of the nearest value that contains it. */
   readonly locate: (path: KeyPath) => string;
   /** A variable of the shell or the env files, as `environment` of a secret or config names it. */
@@ -63,6 +65,7 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
   return {
     model: presentTree(tree, project, problems) as unknown as ComposeModel,
     directory: found.directory,
+    isNamedByFolder: found.isNamedByFolder,
     locate: (path) => placeOf(nearestOrigin(tree, path), host),
     variable: (name) => found.variables(name) ?? assembly.includedVariables.get(name),
     isRelativeSource: (path) => assembly.relativeSources.has(path),

@@ -1,3 +1,5 @@
+import type { StackOrigin } from '../../../proto/http/stacks.ts';
+
 export interface FileStatus {
   readonly kind: 'file' | 'directory' | 'link' | 'special';
   /** The permission bits. */
@@ -18,6 +20,8 @@ export interface ProjectDisk {
   realPath(path: string): string | undefined;
   /** The files below a directory that git tracks and ignores. Both are empty outside a repository. */
   git(path: string): { readonly tracked: readonly string[]; readonly ignored: readonly string[] };
+  /** Undefined outside a git repository. */
+  origin(directory: string): StackOrigin | undefined;
   /** In hex. */
   sha256(bytes: Uint8Array): string;
 }

@@ -51,6 +51,7 @@ function Verdict({ release }: { readonly release: ReleaseSummary }): VNode {
       {RollbackFailure && <div>The rollback failed too: {RollbackFailure.Cause}</div>}
       <div class="detail">
         {what} · by {Actor.replace(/^user:/, '')} · <TimeAgo time={release.StartedAt} />
+        {release.Origin?.Commit && ` · commit ${release.Origin.Commit.slice(0, 8)}`}
       </div>
     </div>
   );

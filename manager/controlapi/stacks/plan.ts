@@ -8,6 +8,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { FileReference, ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlannedService, StackPlan } from '../../../proto/http/stacks.ts';
 import { conditionOf } from '../../releases/condition.ts';
+import type { PathSurvey } from '../../releases/path-survey.ts';
 import { currentRelease, latestRelease, servicesOfStack, shortName } from '../../releases/stack.ts';
 import { trySchedule, type TrialOutcome } from '../../releases/trial.ts';
 import { isJobSpec } from '../../store/job.ts';
@@ -16,6 +17,7 @@ import type { StoreView } from '../../store/view.ts';
 import { errorText, type PlanDraft } from './draft.ts';
 import { Handovers } from './handovers.ts';
 import { inDependencyOrder } from './order.ts';
+import { checkOrigin } from './origin.ts';
 import { checkData } from './plan-data.ts';
 import { checkImageVolumes } from './plan-image-volumes.ts';
 import type { ImageChoice } from './plan-images.ts';
@@ -27,6 +29,7 @@ import {
   type Naming,
   type StoredFiles,
 } from './plan-objects.ts';
+import { planPaths } from './plan-paths.ts';
 import {
   isRestorable,
   type ServiceContext,
@@ -41,6 +44,8 @@ const removalsMax = 200;
 export interface PlanContext extends Omit<ServiceContext, 'planned'>, Naming {
   /** The store without the plan's changes. */
   readonly stored: StoreView;
+  /** Absent unless the nodes were asked about host paths. */
+  readonly survey?: PathSurvey | undefined;
 }
 
 /** What a stack is to run. */
@@ -73,6 +78,7 @@ export function goalOfProject(
 ): Goal {
   const { draft } = context;
   draft.errors.push(...project.errors);
+  checkOrigin(draft, context.stored, project);
   const unusable = planNetworks(draft, project, context);
   const files = planFiles(draft, project, context);
   planExternalVolumes(draft, project);
@@ -133,11 +139,13 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     draft.view,
     members.map((member) => ({ ...member, isChanged: changed.includes(member) })),
     new Set(services.filter(isRestorable).flatMap(({ before }) => before?.id ?? [])),
+    context.survey,
   );
   for (const [Service, { error, warnings }] of outcomes) {
     if (error !== undefined) draft.errors.push({ Service, Message: error });
     draft.warnings.push(...warnings.map((Message) => ({ Service, Message })));
   }
+  const HostPaths = context.survey && planPaths(draft, context.survey, members, outcomes);
   const isWorking = checkUnchanged(context, members);
   const plan = {
     Stack: draft.stack,
@@ -149,6 +157,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
       services.every(({ action }) => action === 'unchanged' || action === 'orphan'),
     Services: services.map((service) => shown(service, outcomes.get(service.name))),
     Creates: draft.creates,
+    HostPaths,
     Questions: draft.questions,
     Errors: draft.errors,
     Warnings: draft.warnings,

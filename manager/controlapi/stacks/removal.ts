@@ -78,7 +78,13 @@ export async function removeStack(
     await lock.write((_, row) => {
       const isGone = withVolumes && KeptVolumes.length === 0;
       const pathClasses = isGone ? new Map<string, string>() : row.memory.pathClasses;
-      const value = { ...row.memory, pathClasses, volumes: withVolumes ? KeptVolumes : volumes };
+      const origin = isGone ? undefined : row.memory.origin;
+      const value = {
+        ...row.memory,
+        pathClasses,
+        origin,
+        volumes: withVolumes ? KeptVolumes : volumes,
+      };
       const memory = putOp({ ...homeOf.stackMemory, key: stack }, { kind: 'stackMemory', value });
       const change = stagingChange([memory, putReleases(row, { lock: undefined })]);
       return { ...change, reason: `stack ${stack} removed` };

@@ -23,11 +23,14 @@ import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { findService } from '../services/service.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
+import { askNodes } from '../volumes/survey.ts';
 import { authorizePlan, authorizeStop } from './authorize.ts';
 import { compareSpecs } from './compare.ts';
 import { PlanDraft } from './draft.ts';
 import { withLocalCopies } from './local-images.ts';
+import { nextOrigin } from './origin.ts';
 import { chooseImages } from './plan-images.ts';
+import { checkAcceptedPaths, newPathsOf } from './plan-paths.ts';
 import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } from './plan.ts';
 import { removeStack } from './removal.ts';
 import { goalOfRelease, rollbackTarget } from './rollback.ts';
@@ -56,6 +59,12 @@ export interface StackParts extends SubmitParts {
 /** A plan, and whether the caller's role is among its errors. */
 interface Checked extends Planned {
   readonly isDenied: boolean;
+}
+
+interface PlanOptions extends Pick<PlanContext, 'runsJobs' | 'survey'> {
+  readonly stack: string;
+  readonly pendingTrees?: readonly string[];
+  readonly accepted?: http.ReleaseOptions['HostPaths'];
 }
 
 /** Implements the API for stacks on a manager. `ReleaseDecider` carries out the releases that it starts. */
@@ -94,7 +103,7 @@ export class StackControl implements StackApi {
 
   async plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan> {
     const staging = await this.#staging(caller.context, stack);
-    return this.#shown(await this.#planProject(staging, caller, stack, project));
+    return this.#shown(await this.#planProject(staging, caller, { stack }, project));
   }
 
   async deploy(
@@ -105,9 +114,20 @@ export class StackControl implements StackApi {
   ): Promise<http.ReleaseStart> {
     const staging = await this.#staging(caller.context, stack);
     const stored = { ...project, pendingImages: new Map<string, string>(), pendingTrees: [] };
-    const checked = await this.#planProject(staging, caller, stack, stored);
+    const checked = await this.#planProject(
+      staging,
+      caller,
+      { stack, accepted: options.HostPaths },
+      stored,
+    );
     const { pathClasses } = project;
-    return await this.#start(staging, caller, { ...checked, pathClasses, rollbackTo: 0 }, options);
+    const origin = hasFeature(staging.proposer.view, 'stackOrigins') ? project.origin : undefined;
+    return await this.#start(
+      staging,
+      caller,
+      { ...checked, pathClasses, origin, rollbackTo: 0 },
+      options,
+    );
   }
 
   async rollBack(
@@ -122,9 +142,19 @@ export class StackControl implements StackApi {
       return await this.#stop(caller, stack, request);
     const target = rollbackTarget(stack, row, request.To);
     const goalOf = ({ stored }: PlanContext): Goal => goalOfRelease(stored, target);
-    const checked = await this.#plan(staging, caller, { stack, runsJobs: false }, goalOf);
+    const checked = await this.#plan(
+      staging,
+      caller,
+      { stack, runsJobs: false, accepted: request.HostPaths },
+      goalOf,
+    );
     if (request.PlanOnly === true) return { Plan: this.#shown(checked) };
-    const staged = { ...checked, pathClasses: new Map(), rollbackTo: target.number };
+    const staged = {
+      ...checked,
+      pathClasses: new Map(),
+      origin: target.origin,
+      rollbackTo: target.number,
+    };
     return await this.#start(staging, caller, staged, request);
   }
 
@@ -170,7 +200,7 @@ export class StackControl implements StackApi {
   async #planProject(
     staging: StagingParts,
     caller: ReleaseCaller,
-    stack: string,
+    { stack, accepted }: Pick<PlanOptions, 'stack' | 'accepted'>,
     project: Project,
   ): Promise<Checked> {
     const { view } = staging.proposer;
@@ -184,19 +214,33 @@ export class StackControl implements StackApi {
     return await this.#plan(
       staging,
       caller,
-      { stack, runsJobs: true, pendingTrees: project.pendingTrees },
+      { stack, accepted, runsJobs: true, pendingTrees: project.pendingTrees },
       goalOf,
     );
   }
 
+  /** Plans a second time if the nodes must be asked about host paths. Only a caller who may mount them learns the answers. */
   async #plan(
     staging: StagingParts,
     caller: ReleaseCaller,
-    {
-      stack,
-      runsJobs,
-      pendingTrees,
-    }: { stack: string; runsJobs: boolean; pendingTrees?: readonly string[] },
+    options: PlanOptions,
+    goalOf: (context: PlanContext) => Goal,
+  ): Promise<Checked> {
+    const { view } = staging.proposer;
+    const first = await this.#planOnce(staging, caller, options, goalOf);
+    const names = [...new Set(first.services.flatMap((service) => newPathsOf(view, service)))];
+    if (first.isDenied || names.length === 0) return first;
+    const channelTo: ClusterApi['channelTo'] = (id) => this.#cluster.channelTo(id);
+    const query = { names, measure: false, digest: true };
+    const answers = await askNodes({ channelTo }, view.nodes(), query, caller.context.signal);
+    const survey = { answers, accepted: options.accepted ?? [] };
+    return await this.#planOnce(staging, caller, { ...options, survey }, goalOf);
+  }
+
+  async #planOnce(
+    staging: StagingParts,
+    caller: ReleaseCaller,
+    { stack, runsJobs, pendingTrees, survey }: PlanOptions,
     goalOf: (context: PlanContext) => Goal,
   ): Promise<Checked> {
     const { calendar, certificates, pendingView, proposer } = this.#parts;
@@ -216,6 +260,7 @@ export class StackControl implements StackApi {
         draft,
         admission,
         runsJobs,
+        survey,
         stored: proposer.view,
         nowMs: this.#nowMs(),
       };
@@ -239,31 +284,35 @@ export class StackControl implements StackApi {
     checked: Checked & Omit<Staged, 'timeoutMs'>,
     options: http.ReleaseOptions,
   ): Promise<http.ReleaseStart> {
-    const { plan, pathClasses } = checked;
+    const { plan } = checked;
     const busy = busyText(staging.proposer.view.row(Table.stacks, plan.Stack));
     if (busy !== undefined) throw new ShoalError('conflict', busy);
     checkAccepted(checked, options);
+    checkAcceptedPaths(plan, options.HostPaths);
     if (plan.Unchanged) {
-      await this.#remember(context, plan.Stack, pathClasses);
+      await this.#remember(context, plan.Stack, checked);
       return { Plan: plan };
     }
     const timeoutMs = Math.ceil(1000 * (options.TimeoutSeconds || timeoutSecondsDefault));
     return { Plan: plan, Release: await startRelease(staging, context, { ...checked, timeoutMs }) };
   }
 
-  /** Stores path classes that change no spec. */
+  /** Stores the path classes and the origin of a deploy that changes no spec. */
   async #remember(
     context: RequestContext,
     name: string,
-    pathClasses: Staged['pathClasses'],
+    { pathClasses, origin }: Pick<Staged, 'pathClasses' | 'origin'>,
   ): Promise<void> {
-    const known = this.#parts.proposer.view.row(Table.stacks, name)?.memory.pathClasses;
-    if ([...pathClasses].every(([path, pathClass]) => known?.get(path) === pathClass)) return;
+    const known = this.#parts.proposer.view.row(Table.stacks, name)?.memory;
+    const hasClasses = [...pathClasses].every(
+      ([path, one]) => known?.pathClasses.get(path) === one,
+    );
+    if (hasClasses && nextOrigin(known?.origin, origin) === known?.origin) return;
     await submitChange(this.#parts, context, (view) => {
       const stack = view.row(Table.stacks, name);
       if (stack === undefined) throw stalePlan(name);
-      const reason = `the classes of the paths of stack ${name} changed`;
-      const ops = [putMemory(stack, { pathClasses })];
+      const reason = `the ${hasClasses ? 'origin' : 'classes of the paths'} of stack ${name} changed`;
+      const ops = [putMemory(stack, { pathClasses, origin })];
       return { reason, reads: [readReleases(stack)], claims: [], ops, result: undefined };
     });
   }

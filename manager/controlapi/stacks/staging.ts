@@ -17,6 +17,7 @@ import {
   Table,
   type Release,
   type StackMemory,
+  type StackOrigin,
 } from '../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
@@ -37,6 +38,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
+import { nextOrigin } from './origin.ts';
 import type { Naming } from './plan-objects.ts';
 import { isRestorable, type ServicePlan } from './plan-service.ts';
 import { basisOf, type Planned } from './plan.ts';
@@ -53,6 +55,7 @@ export interface StagingParts extends SubmitParts, Naming {
 export interface Staged extends Planned {
   readonly timeoutMs: number;
   readonly rollbackTo: number;
+  readonly origin: StackOrigin | undefined;
   readonly pathClasses: ReadonlyMap<string, string>;
 }
 
@@ -242,7 +245,7 @@ function startChange(
   staged: Staged & Pick<Naming, 'key'>,
   begun: Release,
 ): Change<number> {
-  const { services, timeoutMs, rollbackTo, pathClasses, key } = staged;
+  const { services, timeoutMs, rollbackTo, pathClasses, key, origin } = staged;
   const latest = latestRelease(stack);
   const present = servicesOfStack(view, stack.id);
   const changed = services.filter(({ action }) => action !== 'unchanged' && action !== 'orphan');
@@ -255,6 +258,7 @@ function startChange(
     number: (latest?.number ?? 0) + 1,
     summary: shortList(changed.map(({ name }) => name)) || 'no changes',
     timeoutMs,
+    origin,
     rollbackTo,
     hasFallback:
       present.length > 0 && (latest?.state !== ReleaseState.releaseFailed || present.every(works)),
@@ -271,16 +275,21 @@ function startChange(
     reads: present.map((row) => readServiceSpec(row.id, row)),
     claims: [],
     ops: [
-      putMemory(stack, { nameKey: key, volumes, pathClasses }),
+      putMemory(stack, { nameKey: key, volumes, pathClasses, origin }),
       putReleases(stack, { history, lock: undefined }),
     ],
     result: release.number,
   };
 }
 
-/** Changes what a stack remembers. Path classes are added to the known ones. */
+/** Changes what a stack remembers. Path classes are added to the known ones, and an unknown origin erases none. */
 export function putMemory({ id, memory }: StackRow, change: Partial<StackMemory>): Op {
   const pathClasses = new Map([...memory.pathClasses, ...(change.pathClasses ?? [])]);
-  const value = { ...memory, ...change, pathClasses };
+  const value = {
+    ...memory,
+    ...change,
+    pathClasses,
+    origin: nextOrigin(memory.origin, change.origin),
+  };
   return putOp({ ...homeOf.stackMemory, key: id }, { kind: 'stackMemory', value });
 }

@@ -36,6 +36,7 @@ export interface Survey {
 interface CopyQuery extends VolumeQuery {
   /** Undefined for all volumes. */
   readonly names: readonly string[] | undefined;
+  readonly digest?: boolean;
 }
 
 /** Describes the volumes that `names` selects, after asking the nodes that may have them. */
@@ -100,8 +101,9 @@ function holdersOf(view: StoreView, name: string): readonly NodeRow[] {
     );
 }
 
-async function askNodes(
-  parts: VolumeParts,
+/** Returns each node's copies, or why it cannot be asked, by node id. */
+export async function askNodes(
+  parts: Pick<VolumeParts, 'channelTo'>,
   nodes: readonly NodeRow[],
   query: CopyQuery,
   signal: AbortSignal,
@@ -114,16 +116,16 @@ async function askNodes(
 }
 
 async function askNode(
-  { channelTo }: VolumeParts,
+  { channelTo }: Pick<VolumeParts, 'channelTo'>,
   { id, status }: NodeRow,
-  { names = [], measure }: CopyQuery,
+  { names = [], measure, digest = false }: CopyQuery,
   signal: AbortSignal,
 ): Promise<NodeAnswer> {
   if (status.state === NodeState.nodeDown) return 'it is down';
   if (status.description?.capabilities.includes(Capability.volumes) === false)
     return 'it runs an older release of Shoal';
   try {
-    const request = newInspectVolumesRequest({ names: [...names], measure });
+    const request = newInspectVolumesRequest({ names: [...names], measure, digest });
     const options = { signal, deadlineMs: volumeInspectMs };
     return (await nodeVolumesClient(channelTo(id)).inspectVolumes(request, options)).copies;
   } catch (error) {

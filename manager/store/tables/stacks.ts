@@ -11,7 +11,7 @@ import {
   type StackReleases,
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { featureLevel } from '../levels.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -56,6 +56,7 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'memory',
       versionProperty: 'specVersion',
       empty: newStackMemory,
+      levelOf: ({ origin }: StackMemory) => levelNeeded({ stackOrigins: origin !== undefined }),
     },
     {
       facet: Facet.lifecycle,
@@ -64,6 +65,8 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'releases',
       versionProperty: 'lifecycleVersion',
       empty: newStackReleases,
+      levelOf: ({ history }: StackReleases) =>
+        levelNeeded({ stackOrigins: history.some(({ origin }) => origin !== undefined) }),
     },
   ],
 });

@@ -1,6 +1,8 @@
 import type { Project, ProjectService } from '../../../common/ports/stack-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
+import { plainRemote } from '../../../common/pure/git-remote.ts';
+import { newStackOrigin, type StackOrigin } from '../../../proto/gen/objects.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import type { JsonValue } from '../../../proto/http/json.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
@@ -15,6 +17,7 @@ const objectsMax = 200;
 /** Characters of a service's name in the Compose file, and of all path classes together. */
 const nameLengthMax = 255;
 const pathClassesLengthMax = 16_384;
+const originLengthMax = 1024;
 const timeoutSecondsMax = 86_400;
 
 const conditions: Readonly<Record<string, ReleaseDependency['Condition']>> = {
@@ -62,6 +65,8 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     files: [...each('Secrets', fileReader('secret')), ...each('Configs', fileReader('config'))],
     externalVolumes: body.texts('ExternalVolumes'),
     prune: body.flag('Prune'),
+    origin: readOrigin(body.child('Origin')),
+    isNamedByFolder: body.flag('NamedByFolder'),
     pathClasses: readPathClasses(body),
     pendingImages: new Map(pending.map((image) => [image.text('Tag'), image.text('ID')])),
     pendingTrees: body.texts('PendingTrees'),
@@ -138,6 +143,20 @@ function fileReader(
   };
 }
 
+function readOrigin(fields: JsonFields | undefined): StackOrigin | undefined {
+  if (fields === undefined) return undefined;
+  const [remote, path, commit] = [
+    fields.text('Remote'),
+    fields.text('Path'),
+    fields.text('Commit'),
+  ];
+  if (remote.length + path.length > originLengthMax)
+    throw new ShoalError('limitExceeded', `Origin may have at most ${originLengthMax} characters`);
+  if (!/^[\da-f]{0,64}$/.test(commit))
+    throw new ShoalError('invalidArgument', 'Origin.Commit must be the hash of a commit');
+  return newStackOrigin({ remote: plainRemote(remote), path, commit });
+}
+
 function readPathClasses(body: JsonFields): ReadonlyMap<string, string> {
   const classes = body.textMap('PathClasses');
   if ([...classes].flat().join('').length <= pathClassesLengthMax) return classes;
@@ -155,5 +174,11 @@ export function readReleaseOptions(body: JsonFields): ReleaseOptions {
       'invalidArgument',
       `the timeout must be between 0 and ${timeoutSecondsMax} seconds`,
     );
-  return { Answers: body.texts('Answers'), Basis: body.text('Basis'), TimeoutSeconds };
+  const states = { data: 'data', empty: 'empty', missing: 'missing' } as const;
+  const HostPaths = body.children('HostPaths').map((one) => ({
+    Path: one.text('Path'),
+    Node: one.text('Node'),
+    State: one.choice('State', 'state', states, 'missing'),
+  }));
+  return { Answers: body.texts('Answers'), HostPaths, Basis: body.text('Basis'), TimeoutSeconds };
 }

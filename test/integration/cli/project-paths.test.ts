@@ -219,3 +219,13 @@ test('a mount names the copies that may hold data, and the databases among the f
   expect(mounts.map(({ dataCopy }) => dataCopy !== undefined)).toEqual([true, false, false]);
   expect(mounts.map(({ database }) => database?.Name)).toEqual([undefined, undefined, 'SQLite']);
 });
+
+test('the origin has the remote without its credentials, and the folder', () => {
+  const { directory } = project({ 'docker/x': 'x' }, ['docker/x']);
+  execFileSync('git', ['-C', directory, 'remote', 'add', 'up', 'https://me:pw@git.test/wiki.git']);
+  expect(projectDisk.origin(join(directory, 'docker'))).toEqual({
+    Remote: 'git.test/wiki',
+    Path: 'docker',
+  });
+  expect(projectDisk.origin(project({}).directory)).toBeUndefined();
+});

@@ -2,6 +2,7 @@ import { TrafficTable } from '../../../manager/traffic/traffic-table.ts';
 import { createHash } from 'node:crypto';
 import { translateProject } from '../../../cli/compose/translate/translate.ts';
 import { systemCalendar } from '../../../common/platform/calendar.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { ControlApi } from '../../../manager/controlapi/control-api.ts';
 import { ReleaseDecider } from '../../../manager/controlapi/stacks/release-decider.ts';
 import { standardDeciders } from '../../../manager/deciders.ts';
@@ -76,6 +77,10 @@ export class ReleasesRig extends DeciderRig {
   onReport = () => undefined;
   /** The paths that each image, such as `db:1`, declares as volumes. */
   imageVolumes = {};
+  /** By node: the content of each host path (empty for an empty directory, null if unreadable), or why the node does not answer. */
+  hostPaths = {};
+  /** The nodes that were asked about host paths. */
+  readonly surveyed = [];
   readonly api;
   /** The figures that the leader has heard. */
   traffic = new TrafficTable();
@@ -121,6 +126,7 @@ export class ReleasesRig extends DeciderRig {
         entropy: { bytes: () => sha256(this.#newId()) },
       },
       proposer: this.proposer,
+      calls: { channelTo: (id) => ({ unary: async (_, request) => this.#survey(id, request) }) },
       newSetId: this.proposer.newSetId,
       newServiceId: () => this.#newId(),
       wallMs: () => this.fixture.wallMs,
@@ -129,6 +135,19 @@ export class ReleasesRig extends DeciderRig {
     });
     this.newLeader();
     this.run();
+  }
+
+  #survey(nodeId, { names, digest }) {
+    const paths = digest ? (this.hostPaths[nodeId] ?? {}) : 'this manager cannot call nodes';
+    if (typeof paths === 'string') throw new ShoalError('unavailable', paths);
+    this.surveyed.push(nodeId);
+    const copies = Object.entries(paths)
+      .filter(([name]) => names.includes(name))
+      .map(([name, hash]) => ({
+        copy: { name, empty: hash === '', foreignContainer: '' },
+        digest: hash === null ? undefined : { hash, hasFiles: hash !== '' },
+      }));
+    return { copies };
   }
 
   #newId() {

@@ -24,7 +24,9 @@ import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
 import { showsHost } from '../../../common/pure/volume-options.ts';
+import type { CopyDigest } from '../../../proto/gen/volumes.ts';
 import { isHostPath } from '../users.ts';
+import { digestTree } from './digest-tree.ts';
 import { explained, unless } from './file-errors.ts';
 import { measureTree } from './measure-tree.ts';
 import {
@@ -165,6 +167,10 @@ export class EngineVolumeHost implements VolumeHost {
     return await explained(`read volume ${name}`, readContents(directory, signal)).catch(
       ifUnreadable(undefined),
     );
+  }
+
+  async digest({ name, directory }: HostVolume, signal: AbortSignal): Promise<CopyDigest> {
+    return await explained(`read ${name}`, digestTree(directory, signal));
   }
 
   async flush(volume: HostVolume, signal: AbortSignal): Promise<void> {

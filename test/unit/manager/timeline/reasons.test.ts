@@ -37,7 +37,7 @@ const catalogue = {
     node status: without its Docker Engine|manager comes back without its log|something new`,
   'update secrets/key spec': 'secret update|secret update: no changes',
   'update stacks/shop status': `stack shop removed|release 3 of stack shop started as a rollback to release 1: db, web
-    release 3 of stack shop started: no changes|the classes of the paths of stack shop changed
+    release 3 of stack shop started: no changes|the classes of the paths of stack shop changed|the origin of stack shop changed
     an unfinished request to change stack shop was given up`,
   'update services/web lifecycle': `update in progress: the canary gets 5% of the requests for 60 s
     update in progress: canary promoted|update waiting for db to be healthy|rollback in progress|manually requested rollback
@@ -56,7 +56,7 @@ const catalogue = {
     volume is moved, restored or backed up|tasks cannot be allocated|waiting for db to be healthy|something new`,
   'update volumes/data status': `volume created: data on n1|volume adopt: /srv/a on n1|volume adopted: data on n1
     volume recover: data on n1, from its stale copy|volume found: data on n1|volume remove: data
-    volume is gone, so the next task starts empty: data on n1|shared volumes placed: data, logs on n1
+    volume is gone, so the next task starts empty: data on n1|shared volumes placed: data, logs on n1|host path placed: /srv/pg on n1
     volume was never created, so the next task may use another node: data on n1|volume prune: data on n1, n2
     volume move: data, logs to n2|volume move failed: data|volume move cancelled: data|volume stays: data on n1
     volume cannot move: data (no node has room)|volume restore: data from snapshot 0a1b2c3d|volume restore done: data

@@ -8,6 +8,7 @@ import { nodeNetworkOf } from '../../../../manager/dispatcher/assignment.ts';
 import type { EngineHttp } from '../../../../node/httpapi/engine-port.ts';
 import { remoteContainerView } from '../../../../node/httpapi/routes/container-views.ts';
 import { newNodeNetwork, type NodeNetwork } from '../../../../proto/gen/dispatcher.ts';
+import { newServiceSpec } from '../../../../proto/gen/specs.ts';
 import { NodeAttachments } from '../../../../worker/attachments/node-attachments.ts';
 import { ApiFixture, silentLog } from '../../../lib/api-fixture.ts';
 import { AttachmentRig } from '../../../lib/manager/attachment-rig.ts';
@@ -318,4 +319,28 @@ test("inspect of another node's task asks the cluster for the bridge's name, and
   expect(await shown(() => Promise.reject(new ShoalError('lostQuorum', 'no leader')))).toEqual(
     body,
   );
+});
+
+describe('a Compose container', () => {
+  const labelled = (name, Labels) =>
+    ask('POST', `/containers/create?name=${name}`, { Image: webImage, Labels });
+  const ofProject = (project, name) =>
+    labelled(name, { 'com.docker.compose.project': project, 'com.docker.compose.service': 'db' });
+
+  test('is neither created nor started while its project is a stack', async () => {
+    await ofProject('shop', 'old');
+    const labels = new Map([['com.docker.stack.namespace', 'shop']]);
+    rig.proposer.fixture.service('s1', { spec: newServiceSpec({ name: 'shop_db', labels }) });
+    const refusal = { status: 409, text: expect.stringContaining('shoal exec shop_db') };
+    expect(await ofProject('shop', 'new')).toMatchObject(refusal);
+    expect(await ask('POST', '/containers/old/start')).toMatchObject(refusal);
+    expect((await ofProject('blog', 'other')).status).toBe(201);
+  });
+
+  test("is judged by the node's containers while no manager answers", async () => {
+    session.abort();
+    await labelled('task', { 'com.docker.stack.namespace': 'shop' });
+    expect((await ofProject('shop', 'new')).status).toBe(409);
+    expect((await ofProject('blog', 'other')).status).toBe(201);
+  });
 });

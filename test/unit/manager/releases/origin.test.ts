@@ -1,0 +1,60 @@
+import { expect, it } from 'vitest';
+import { isSameRemote, plainRemote } from '../../../../common/pure/git-remote.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const services = { db: { volumes: [{ type: 'volume', source: 'data', target: '/data' }] } };
+const wiki = { Remote: 'https://me:token@git.test/acme/wiki.git', Path: 'docker', Commit: 'abc1' };
+const crm = { ...wiki, Remote: 'git@git.test:acme/crm' };
+const from = (Origin, NamedByFolder = true) => ({
+  volumes: { data: { name: 'shop_data' } },
+  options: { Origin, NamedByFolder },
+});
+const asks = async (rig, more) =>
+  (await rig.plan(services, more)).Questions.some(({ ID }) => ID === 'origin');
+
+it.each([
+  'git@git.test:acme/wiki.git',
+  'ssh://git@git.test:2222/acme/wiki.git/',
+  'https://me:p@ss/w#rd@git.test/acme/wiki?token=1',
+  'git.test/acme/wiki',
+])('drops everything but the host and path of %s', (url) => {
+  expect(plainRemote(url)).toBe('git.test/acme/wiki');
+});
+
+it.each([
+  ['git@ssh.dev.azure.com:v3/acme/it/wiki', 'https://acme@dev.azure.com/acme/it/_git/wiki'],
+  ['ssh://git@git.test:7999/it/wiki.git', 'https://git.test/scm/IT/wiki.git'],
+])('takes %s for %s', (ssh, https) => {
+  expect(isSameRemote(plainRemote(ssh), plainRemote(https))).toBe(true);
+});
+
+it('asks before another origin takes over the stack or the volumes that it has left', async () => {
+  const rig = new ReleasesRig();
+  expect((await rig.deploy(services, from(wiki))).Origin).toEqual({
+    ...wiki,
+    Remote: 'git.test/acme/wiki',
+  });
+  await expect(rig.start(services, from(crm))).rejects.toThrow(
+    /acme\/wiki \(folder docker\).*acme\/crm .*-p NAME/,
+  );
+  expect(await asks(rig, from({ ...wiki, Path: 'old/docker' }))).toBe(true);
+  expect(await asks(rig, from({ ...wiki, Remote: 'git@git.test:acme/wiki' }))).toBe(false);
+  expect(await asks(rig, from(crm, false))).toBe(false);
+  await rig.api.stacks.remove(rig.caller, 'shop', false);
+  rig.run(120_000);
+  expect(await asks(rig, from(crm))).toBe(true);
+});
+
+it('records the origin in an unchanged deploy, and keeps it when a deploy has none', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy(services, from(undefined));
+  const { Plan } = await rig.deploy(services, from(wiki));
+  expect([Plan.Unchanged, rig.started]).toEqual([true, ['db db:1']]);
+  await rig.deploy({ ...services, web: {} }, from(undefined));
+  await rig.deploy(services, from({ ...wiki, Remote: '' }));
+  expect((await rig.api.stacks.get(context, 'shop')).Origin).toEqual({
+    Remote: 'git.test/acme/wiki',
+    Path: 'docker',
+  });
+});
