@@ -31,11 +31,12 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
         const { runDeploy } = await import('./commands/stack/deploy.ts');
         const { composeHost } = await import('./compose-host.ts');
         const { projectDisk: disk } = await import('./project-disk.ts');
+        const { archiveHost: archives } = await import('./archive-host.ts');
         const { dockerHost } = await import('./docker-host.ts');
         await run((context, signal) =>
           runDeploy(
             context,
-            { stack, flags, host: composeHost(), disk, docker: dockerHost() },
+            { stack, flags, host: composeHost(), disk, archives, docker: dockerHost() },
             signal,
           ),
         );

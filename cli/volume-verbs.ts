@@ -1,5 +1,7 @@
 import { type Command, Option } from 'commander';
 
+import { archiveHost as host } from './archive-host.ts';
+import type { ArchiveArgs } from './commands/archives/import.ts';
 import type { OutputFlags } from './commands/context.ts';
 import type { RecoverFlags } from './commands/volume-home.ts';
 import type { VolumeMoveFlags } from './commands/volume-move.ts';
@@ -20,6 +22,7 @@ export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void
   lazy.add(program, group, () => {
     addListVerbs(group, run);
     addMoveVerb(group, run);
+    addArchiveVerbs(group, run);
     addRemovalVerbs(group, run);
     addHomeVerbs(group, run);
     addVolumeBackupVerbs(group, run);
@@ -39,6 +42,32 @@ function addMoveVerb(group: Command, run: RunBody): void {
     .action(async (name: string, node: string | undefined, flags: VolumeMoveFlags) => {
       const { runVolumeMove } = await import('./commands/volume-move.ts');
       await run((context, signal) => runVolumeMove(context, { name, node, flags }, signal));
+    });
+}
+
+function addArchiveVerbs(group: Command, run: RunBody): void {
+  group
+    .command('import')
+    .description('fill a volume from a directory or a tar archive')
+    .argument('<volume>', 'name')
+    .argument('<path>', 'a directory, a tar file that may be gzipped, or - for standard input')
+    .option('--node <node>', 'the home of a new volume; by default one that suits its services')
+    .option('--overwrite', "replace the volume's data; its tasks stop for a moment")
+    .action(async (name: string, path: string, flags: ArchiveArgs['flags']) => {
+      const { runVolumeImport } = await import('./commands/archives/import.ts');
+      await run((context, signal) => runVolumeImport(context, { name, path, flags, host }, signal));
+    });
+  group
+    .command('export')
+    .description("copy a volume's files to a new directory or a tar archive")
+    .argument('<volume>', 'name')
+    .argument('<path>', 'a new directory, a .tar, .tar.gz or .tgz file, or - for standard output')
+    .option('--node <node>', "read this node's copy; by default the home's")
+    .option('--overwrite', 'replace an existing archive file')
+    .option('--live', 'keep the copy even if the volume is written to meanwhile')
+    .action(async (name: string, path: string, flags: ArchiveArgs['flags']) => {
+      const { runVolumeExport } = await import('./commands/archives/export.ts');
+      await run((context, signal) => runVolumeExport(context, { name, path, flags, host }, signal));
     });
 }
 

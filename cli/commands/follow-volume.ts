@@ -30,8 +30,9 @@ export function followVolumeOperation(
           `the operation on ${name} was withdrawn or replaced: see "shoal volume inspect ${name}"`,
         ),
       );
+    const kind = operation.Import === true ? 'import' : operation.Kind;
     if (operation.State === 'failed')
-      throw new CliError(printable(`the ${operation.Kind} of ${name} failed: ${operation.Error}`));
+      throw new CliError(printable(`the ${kind} of ${name} failed: ${operation.Error}`));
     if (operation.State === 'done') return { lines: new Map(), result: volume };
     return { lines: new Map([[name, progress.lineOf(volume)]]), result: undefined };
   };

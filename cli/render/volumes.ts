@@ -72,7 +72,8 @@ export function operationProgress(volume: ClusterVolume): { step: string; bytes:
 
 function operationText({ Operation }: ClusterVolume): string {
   if (Operation === undefined) return '';
-  return operationVerbs[Operation.Kind] + (Operation.To === '' ? '' : ` to ${Operation.To}`);
+  const verb = Operation.Import === true ? 'importing' : operationVerbs[Operation.Kind];
+  return verb + (Operation.To === '' ? '' : ` to ${Operation.To}`);
 }
 
 function latestOperationText(volume: ClusterVolume, nowMs: number): string {

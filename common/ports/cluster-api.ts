@@ -35,6 +35,7 @@ import type { TokenApi } from './token-api.ts';
 import type { HistoryApi, UsageApi } from './usage-api.ts';
 import type { VolumeApi } from './volume-api.ts';
 import type { VolumeMoveApi } from './volume-move-api.ts';
+import type { VolumeArchiveApi } from './volume-archive-api.ts';
 import type { VolumeBackupApi } from './volume-backup-api.ts';
 import type { Schedule } from '../pure/calendar.ts';
 import type { MoveApi } from './move-api.ts';
@@ -251,6 +252,7 @@ export interface ClusterApi {
   readonly volumes: VolumeApi;
   readonly volumeMoves: VolumeMoveApi;
   readonly volumeBackups: VolumeBackupApi;
+  readonly volumeArchives: VolumeArchiveApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;

@@ -85,6 +85,7 @@ import {
 import { TokenControl } from './tokens/token-control.ts';
 import { HistoryControl } from './usage/history-control.ts';
 import { UsageControl } from './usage/usage-control.ts';
+import { ArchiveControl } from './volumes/archive-control.ts';
 import { BackupControl } from './volumes/backup-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
 import { VolumeMoveControl } from './volumes/volume-move-control.ts';
@@ -148,6 +149,7 @@ export class ControlApi implements ClusterApi {
   readonly volumes: VolumeControl;
   readonly volumeMoves: VolumeMoveControl;
   readonly volumeBackups: BackupControl;
+  readonly volumeArchives: ArchiveControl;
   readonly #parts: ControlApiParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
@@ -168,6 +170,7 @@ export class ControlApi implements ClusterApi {
     this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });
     this.volumeMoves = new VolumeMoveControl(parts, parts.newServiceId, parts.wallMs);
     this.volumeBackups = new BackupControl(parts, this);
+    this.volumeArchives = new ArchiveControl(parts, this);
     this.stacks = new StackControl(parts, this);
     this.trees = new TreeControl(parts);
     this.tokens = new TokenControl(parts, parts.newServiceId);

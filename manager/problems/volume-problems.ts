@@ -92,7 +92,8 @@ function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly 
   if (kind === VolumeOperationKind.operationBackup || nowMs - endedAtMs > failureShownMs) return [];
   // A person who has cancelled the operation knows of it.
   if (/^(?:it was )?cancelled/.test(error)) return [];
-  const verb = kind === VolumeOperationKind.operationMove ? 'move' : 'restore';
+  const refill = operation.importSource === '' ? 'restore' : 'import';
+  const verb = kind === VolumeOperationKind.operationMove ? 'move' : refill;
   const Message = `the ${verb} of ${describeVolume(id)} failed: ${error}`;
   return [{ Kind: 'operation-failed', Volume: id, Message, Remedy: `repeat the ${verb}` }];
 }

@@ -61,7 +61,8 @@ export function canMoveVolumes({ status }: NodeRow): boolean {
   return status.description?.capabilities.includes(Capability.volumes) === true;
 }
 
-function firstRefusal(
+/** Returns why the services of the slots could not run on `node`, or undefined. */
+export function firstRefusal(
   view: StoreView,
   slots: readonly SlotUses[],
   node: NodeRow,
@@ -87,7 +88,7 @@ function whyOccupied(volumes: readonly VolumeRow[], node: NodeRow): string | und
 }
 
 /** The node's tasks and the volumes that are on their way to it. */
-function loadOf(view: StoreView, { id }: NodeRow): number {
+export function loadOf(view: StoreView, { id }: NodeRow): number {
   const arriving = view.rows(Table.volumes).filter((row) => activeOperation(row)?.toNodeId === id);
   return view.tasksOfNode(id).filter(isLive).length + arriving.length;
 }

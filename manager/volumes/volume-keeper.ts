@@ -130,7 +130,7 @@ export class VolumeKeeper {
     const volumes = this.#volumesOf(id);
     const operation = volumes[0]?.operation;
     if (operation === undefined) return;
-    const verb = verbs[operation.kind];
+    const verb = operation.importSource === '' ? verbs[operation.kind] : 'import';
     try {
       const runner = this.#parts.runners.get(operation.kind);
       if (runner === undefined) throw new ShoalError('notImplemented', `no manager runs a ${verb}`);

@@ -34,6 +34,7 @@ import { taskContainerRoutes } from './routes/task-containers.ts';
 import { taskRoutes } from './routes/tasks.ts';
 import { tokenRoutes } from './routes/tokens.ts';
 import { versionRoutes } from './routes/version.ts';
+import { volumeArchiveRoutes } from './routes/volume-archives.ts';
 import { volumeBackupRoutes } from './routes/volume-backups.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 import { treeRoutes } from './routes/trees.ts';
@@ -79,6 +80,7 @@ export function allRoutes(
     ...notifierRoutes(parts),
     ...imageRoutes(parts),
     ...volumeRoutes(parts),
+    ...volumeArchiveRoutes(parts),
     ...volumeBackupRoutes(parts),
   ];
 }

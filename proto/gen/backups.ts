@@ -44,7 +44,11 @@ export type BackupJobJob =
   | { readonly kind: 'dump'; readonly value: DumpSnapshotJob }
   /** The caller sends the file's bytes and ends its direction of the stream. */
   | { readonly kind: 'storeFile'; readonly value: StoreFileJob }
-  | { readonly kind: 'storeImage'; readonly value: StoreImageJob };
+  | { readonly kind: 'storeImage'; readonly value: StoreImageJob }
+  /** Like `stage`, from a tar archive that the caller sends. It uses no repository. */
+  | { readonly kind: 'importVolume'; readonly value: ImportVolumeJob }
+  /** The node sends the frames of `POST /shoal/volumes/export` instead of a `BackupResult`. It uses no repository. */
+  | { readonly kind: 'exportVolume'; readonly value: ExportVolumeJob };
 
 export interface BackupJob {
   /** The node uses it for this job and stores nothing of it. */
@@ -142,13 +146,25 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'importVolume': {
+      const mark = writer.begin(1282);
+      writeImportVolumeJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'exportVolume': {
+      const mark = writer.begin(1290);
+      writeExportVolumeJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -222,6 +238,18 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 90: {
         const outerEnd = reader.enter('storeImage');
         value.job = { kind: 'storeImage', value: readStoreImageJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1282: {
+        const outerEnd = reader.enter('importVolume');
+        value.job = { kind: 'importVolume', value: readImportVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1290: {
+        const outerEnd = reader.enter('exportVolume');
+        value.job = { kind: 'exportVolume', value: readExportVolumeJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -679,6 +707,8 @@ export interface RestoreVolumeJob {
   readonly recover: boolean;
   /** The engine's labels for a volume that the node has to create. */
   readonly labels: ReadonlyMap<string, string>;
+  /** The swap fails if the volume has data. */
+  readonly onlyEmpty: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -693,6 +723,7 @@ export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): Res
     snapshot: fields.snapshot ?? '',
     recover: fields.recover ?? false,
     labels: fields.labels ?? noEntries,
+    onlyEmpty: fields.onlyEmpty ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -717,10 +748,11 @@ export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): 
   if (value.snapshot !== '') writer.string(42, value.snapshot);
   if (value.recover) writer.bool(48, value.recover);
   writer.stringMap(58, value.labels);
+  if (value.onlyEmpty) writer.bool(1280, value.onlyEmpty);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160];
 
 export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
   const value: Draft<RestoreVolumeJob> = {
@@ -731,6 +763,7 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
     snapshot: '',
     recover: false,
     labels: noEntries,
+    onlyEmpty: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -757,8 +790,153 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
       case 58:
         value.labels = reader.stringEntry('labels', value.labels);
         break;
+      case 1280:
+        value.onlyEmpty = reader.bool('onlyEmpty');
+        break;
       default:
         unknown = reader.skip(tag, restoreVolumeJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ImportVolumeJob {
+  readonly name: string;
+  readonly operationId: string;
+  /** As in `RestoreVolumeJob`. */
+  readonly labels: ReadonlyMap<string, string>;
+  readonly onlyEmpty: boolean;
+  /** The free space that the node must have. */
+  readonly sizeBytes: number;
+  /** Keeps devices, extended attributes, and the setuid and setgid bits of files. */
+  readonly keepsPrivileges: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImportVolumeJob of `fields`, with defaults for the rest. */
+export function newImportVolumeJob(fields: Partial<ImportVolumeJob> = {}): ImportVolumeJob {
+  const value: ImportVolumeJob = {
+    name: fields.name ?? '',
+    operationId: fields.operationId ?? '',
+    labels: fields.labels ?? noEntries,
+    onlyEmpty: fields.onlyEmpty ?? false,
+    sizeBytes: fields.sizeBytes ?? 0,
+    keepsPrivileges: fields.keepsPrivileges ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImportVolumeJob(value: ImportVolumeJob): Uint8Array {
+  const writer = new Writer();
+  writeImportVolumeJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImportVolumeJob(bytes: Uint8Array): ImportVolumeJob {
+  return readImportVolumeJob(new Reader(bytes, 'ImportVolumeJob'));
+}
+
+export function writeImportVolumeJob(writer: Writer, value: ImportVolumeJob): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.operationId !== '') writer.string(18, value.operationId);
+  writer.stringMap(26, value.labels);
+  if (value.onlyEmpty) writer.bool(32, value.onlyEmpty);
+  if (value.sizeBytes !== 0) writer.uint64(40, value.sizeBytes, 'ImportVolumeJob.sizeBytes');
+  if (value.keepsPrivileges) writer.bool(48, value.keepsPrivileges);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const importVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readImportVolumeJob(reader: Reader): ImportVolumeJob {
+  const value: Draft<ImportVolumeJob> = {
+    name: '',
+    operationId: '',
+    labels: noEntries,
+    onlyEmpty: false,
+    sizeBytes: 0,
+    keepsPrivileges: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.operationId = reader.string('operationId');
+        break;
+      case 26:
+        value.labels = reader.stringEntry('labels', value.labels);
+        break;
+      case 32:
+        value.onlyEmpty = reader.bool('onlyEmpty');
+        break;
+      case 40:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 48:
+        value.keepsPrivileges = reader.bool('keepsPrivileges');
+        break;
+      default:
+        unknown = reader.skip(tag, importVolumeJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ExportVolumeJob {
+  readonly name: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ExportVolumeJob of `fields`, with defaults for the rest. */
+export function newExportVolumeJob(fields: Partial<ExportVolumeJob> = {}): ExportVolumeJob {
+  const value: ExportVolumeJob = {
+    name: fields.name ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeExportVolumeJob(value: ExportVolumeJob): Uint8Array {
+  const writer = new Writer();
+  writeExportVolumeJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeExportVolumeJob(bytes: Uint8Array): ExportVolumeJob {
+  return readExportVolumeJob(new Reader(bytes, 'ExportVolumeJob'));
+}
+
+export function writeExportVolumeJob(writer: Writer, value: ExportVolumeJob): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const exportVolumeJobFields: readonly number[] = [1];
+
+export function readExportVolumeJob(reader: Reader): ExportVolumeJob {
+  const value: Draft<ExportVolumeJob> = {
+    name: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      default:
+        unknown = reader.skip(tag, exportVolumeJobFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -949,6 +1127,8 @@ export interface BackupResult {
   readonly warmSnapshotId: string;
   /** For `PASS_PAUSE`. */
   readonly pausedMs: number;
+  /** For `import_volume`: the name of the only entry at the archive's top, if that is a directory. */
+  readonly onlyDirectory: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -960,6 +1140,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     repositoryExists: fields.repositoryExists ?? false,
     warmSnapshotId: fields.warmSnapshotId ?? '',
     pausedMs: fields.pausedMs ?? 0,
+    onlyDirectory: fields.onlyDirectory ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -985,10 +1166,11 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.repositoryExists) writer.bool(16, value.repositoryExists);
   if (value.warmSnapshotId !== '') writer.string(26, value.warmSnapshotId);
   if (value.pausedMs !== 0) writer.uint64(32, value.pausedMs, 'BackupResult.pausedMs');
+  if (value.onlyDirectory !== '') writer.string(1282, value.onlyDirectory);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 160];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -996,6 +1178,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     repositoryExists: false,
     warmSnapshotId: '',
     pausedMs: 0,
+    onlyDirectory: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1015,6 +1198,9 @@ export function readBackupResult(reader: Reader): BackupResult {
         break;
       case 32:
         value.pausedMs = reader.uint64('pausedMs');
+        break;
+      case 1282:
+        value.onlyDirectory = reader.string('onlyDirectory');
         break;
       default:
         unknown = reader.skip(tag, backupResultFields, unknown);

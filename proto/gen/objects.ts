@@ -3883,6 +3883,8 @@ export interface VolumeOperation {
   readonly error: string;
   /** The destinations to which earlier attempts of an automatic move failed, oldest first. */
   readonly failedNodeIds: readonly string[];
+  /** Set for a restore whose files an import has staged: the client's fingerprint of them, or `archive`. Needs the feature `volumeImports`. */
+  readonly importSource: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3902,6 +3904,7 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     endedAtMs: fields.endedAtMs ?? 0,
     error: fields.error ?? '',
     failedNodeIds: fields.failedNodeIds ?? noItems,
+    importSource: fields.importSource ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3931,10 +3934,11 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
   if (value.endedAtMs !== 0) writer.uint64(80, value.endedAtMs, 'VolumeOperation.endedAtMs');
   if (value.error !== '') writer.string(90, value.error);
   for (const item of value.failedNodeIds) writer.string(98, item);
+  if (value.importSource !== '') writer.string(1282, value.importSource);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -3950,6 +3954,7 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     endedAtMs: 0,
     error: '',
     failedNodeIds: noItems,
+    importSource: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3990,6 +3995,9 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
         break;
       case 98:
         value.failedNodeIds = reader.added('failedNodeIds', value.failedNodeIds, reader.string('failedNodeIds'));
+        break;
+      case 1282:
+        value.importSource = reader.string('importSource');
         break;
       default:
         unknown = reader.skip(tag, volumeOperationFields, unknown);

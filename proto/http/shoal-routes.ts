@@ -20,6 +20,7 @@ import type { TimelineQuery, TimelineReport } from './timeline.ts';
 import type { ApiToken, NewToken, NewTokenRequest } from './tokens.ts';
 import type { SeedRequest, SeedState, TreeHashes } from './trees.ts';
 import type { ClusterUsage } from './usage.ts';
+import type { ExportQuery, ImportQuery, VolumeImport } from './volume-archives.ts';
 import type * as backups from './volume-backups.ts';
 import type { VolumeMove, VolumeMoveRequest } from './volume-moves.ts';
 import type { VolumeProblem } from './volume-problem.ts';
@@ -243,6 +244,13 @@ export const shoalRoutes = {
   'GET /shoal/volumes/snapshots': reader as Route<readonly backups.VolumeSnapshot[], OfVolume>,
   /** Replaces a volume's data with a snapshot. */
   'POST /shoal/volumes/restore': admin as Post<backups.RestoreRequest, backups.RestoreResponse>,
+  /** Unpacks a tar archive on the volume's node, then starts to put it in place. Only an admin may import into a volume that has data or is in use. */
+  'POST /shoal/volumes/import': operator as Route<
+    VolumeImport,
+    { query: ImportQuery; body: Uint8Array }
+  >,
+  /** A volume's files in frames of a type byte, a 32-bit big-endian length and that many bytes: JSON with `Size` (type 1), a tar archive (2), its end (4), and JSON with `Changed` or `Error` (1). */
+  'POST /shoal/volumes/export': admin as Route<Uint8Array, { query: ExportQuery }>,
   /** The content of a snapshot. It is not a GET, so that a proxy which allows only reads refuses it. */
   'POST /shoal/volumes/dump': admin as Route<
     Uint8Array,

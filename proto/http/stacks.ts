@@ -64,6 +64,8 @@ export interface StackPlan {
   readonly Unchanged: boolean;
   /** In the order of their dependencies, followed by the services that the request lacks. */
   readonly Services: readonly PlannedService[];
+  /** For each volume that ties services to one node, the id of a node on which they fit. */
+  readonly VolumeNodes?: Readonly<Record<string, string>> | undefined;
   /** The networks, secrets and configs that the release creates. */
   readonly Creates: readonly {
     readonly Kind: 'network' | 'secret' | 'config';

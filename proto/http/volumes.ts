@@ -58,6 +58,8 @@ export interface VolumeCopyInfo {
 export interface VolumeOperationInfo {
   readonly ID: string;
   readonly Kind: 'move' | 'restore' | 'backup';
+  /** True for a restore whose files come from `shoal volume import`. */
+  readonly Import?: boolean | undefined;
   /** The tasks run while it is `preparing`, and are stopped while it is `stopping`. */
   readonly State: 'preparing' | 'stopping' | 'done' | 'failed';
   /** The name of the node that becomes the home, or empty. */

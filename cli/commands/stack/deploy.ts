@@ -4,6 +4,7 @@ import type { ComposeHost } from '../../compose/load/sources.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { renderPlan } from '../../render/stacks.ts';
 import { printable } from '../../render/text.ts';
+import type { ArchiveHost } from '../archives/port.ts';
 import type { DockerHost } from '../build/host.ts';
 import { loadProject } from '../compose-project.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
@@ -11,6 +12,7 @@ import { isNotFound, printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
+import { importLargeData, planLargeData } from './large-data.ts';
 import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
@@ -25,13 +27,14 @@ export interface DeployArgs {
   readonly flags: DeployFlags;
   readonly host: ComposeHost;
   readonly disk: ProjectDisk;
+  readonly archives: ArchiveHost;
   readonly docker: DockerHost;
 }
 
 /** `shoal deploy`. Nothing changes in the cluster until the whole plan is accepted. */
 export async function runDeploy(
   context: CommandContext,
-  { stack, flags, host, disk, docker }: DeployArgs,
+  { stack, flags, host, disk, archives, docker }: DeployArgs,
   signal: AbortSignal,
 ): Promise<void> {
   const { projectName = stack } = flags;
@@ -66,12 +69,15 @@ export async function runDeploy(
   );
   const plan = await images.withHints(planned, signal);
   printPlan(context, plan, prepared, flags);
+  const imports = await planLargeData(context, { plan, paths, archives }, signal);
   const Answers = await acceptPlan(
     context,
     { plan, flags, locate, more: paths.flatMap(pathQuestions) },
     signal,
   );
   if (Answers === undefined) return;
+  // The cluster keeps an unused tree only for a while, so the slow uploads go first.
+  await importLargeData(context, imports, signal);
   await images.push(signal);
   await uploadTrees(
     context,

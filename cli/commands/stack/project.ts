@@ -70,13 +70,14 @@ function readFile(disk: ProjectDisk, path: string): Uint8Array | { readonly erro
 }
 
 /** The plan's line about a path of the project. */
-export function pathText({ path, pathClass, reason, volume, tree }: ProjectPath): string {
+export function pathText({ path, pathClass, reason, volume, tree, large }: ProjectPath): string {
   const size =
     tree &&
     `${tree.files} ${tree.files === 1 ? 'file' : 'files'}, ${humanBytes(tree.archive.length)}`;
   if (pathClass === 'config')
     return `${path} is configuration, because ${reason}: ${volume ? 'a writable' : 'a read-only'} copy of ${size}`;
-  return `${path} is data, because ${reason}: the volume ${volume}${size ? `, filled once with ${size}` : ''}`;
+  const content = large ? 'its files' : size;
+  return `${path} is data, because ${reason}: the volume ${volume}${content ? `, filled once with ${content}` : ''}`;
 }
 
 /** What the user must agree to before a path is shipped. */

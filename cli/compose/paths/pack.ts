@@ -30,7 +30,7 @@ export interface PackOptions {
  * Packs a file or directory. Links are stored, never followed. The limits are checked before any
  * file is read.
  *
- * @throws ShoalError
+ * @throws ShoalError `limitExceeded` if it is too large for a tree
  */
 export function packTree(disk: ProjectDisk, root: string, options: PackOptions): PackedTree {
   const found: { readonly path: string; readonly status: FileStatus }[] = [];
@@ -47,8 +47,10 @@ export function packTree(disk: ProjectDisk, root: string, options: PackOptions):
     if (isLeftOut && status.kind !== 'directory') return;
     found.push({ path, status });
     bytes += path.length + 64 + (status.kind === 'file' ? status.size : 0);
-    if (found.length > maxTreeEntries) throw refusal(`it has more than ${maxTreeEntries} files`);
-    if (bytes > maxTreeBytes) throw refusal(`it is larger than ${humanBytes(maxTreeBytes)}`);
+    if (found.length > maxTreeEntries)
+      throw new ShoalError('limitExceeded', `it has more than ${maxTreeEntries} files`);
+    if (bytes > maxTreeBytes)
+      throw new ShoalError('limitExceeded', `it is larger than ${humanBytes(maxTreeBytes)}`);
     if (status.kind !== 'directory' || isLeftOut) return;
     for (const name of disk.list(root + path).toSorted()) visit(`${path}/${name}`);
   };

@@ -29,6 +29,8 @@ export interface ProjectPath extends Classified {
   readonly database?: string | undefined;
   /** The configuration to ship, or the data to upload once the user has agreed. */
   readonly tree: PackedTree | undefined;
+  /** Replaces `tree` for data that is too large for one. The directories `leftOut` below it have their own volumes. */
+  readonly large?: { readonly directory: string; readonly leftOut: readonly string[] } | undefined;
 }
 
 export interface ProjectPaths {
@@ -97,6 +99,7 @@ export function readProjectPaths(
         services: [...new Set(usesOf(source).map(({ service }) => service))],
         volume: hasVolume ? pathVolumeName(project.model.name, shown(source)) : undefined,
         tree,
+        large: one.pathClass === 'data' && !tree ? largeData(disk, source, classified) : undefined,
       });
     });
   }
@@ -173,7 +176,23 @@ function packPath(
       'invalidArgument',
       'PostgreSQL runs in it or was not shut down: start it, then stop it with docker compose stop',
     );
-  return packTree(disk, real, options);
+  try {
+    return packTree(disk, real, options);
+  } catch (error) {
+    if (pathClass === 'data' && isShoalError(error, 'limitExceeded')) return undefined;
+    throw error;
+  }
+}
+
+function largeData(
+  disk: ProjectDisk,
+  source: string,
+  classified: ReadonlyMap<string, Classified>,
+): ProjectPath['large'] {
+  const leftOut = [...classified]
+    .filter(([other, { pathClass }]) => pathClass !== 'config' && other.startsWith(`${source}/`))
+    .map(([other]) => other.slice(source.length + 1));
+  return { directory: disk.realPath(source) ?? source, leftOut };
 }
 
 function mountsOf(

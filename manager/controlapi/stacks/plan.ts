@@ -156,6 +156,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
       currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined &&
       services.every(({ action }) => action === 'unchanged' || action === 'orphan'),
     Services: services.map((service) => shown(service, outcomes.get(service.name))),
+    VolumeNodes: volumeNodes([...outcomes.values()]),
     Creates: draft.creates,
     HostPaths,
     Questions: draft.questions,
@@ -163,6 +164,12 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     Warnings: draft.warnings,
   };
   return { plan, services, creations: draft.creations };
+}
+
+function volumeNodes(outcomes: readonly TrialOutcome[]): Record<string, string> {
+  return Object.fromEntries(
+    outcomes.flatMap(({ volumes, home }) => (home ? volumes.map((name) => [name, home.id]) : [])),
+  );
 }
 
 function planOther(stack: string, before: ServiceRow, { prune, spared }: Goal): ServicePlan {

@@ -49,8 +49,7 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   const { name } = target;
   if (isHostPath(name))
     refuse(`Shoal never overwrites a host path: restore ${name} with restic itself`);
-  if (!/^[A-Za-z\d][\w.-]+$/.test(name))
-    throw new ShoalError('invalidArgument', `${JSON.stringify(name)} is not a volume's name`);
+  checkVolumeName(name);
   const row = volumeRow(view, name);
   if (activeOperation(row) !== undefined)
     throw new ShoalError('conflict', `volume ${name} is busy: see "shoal volume inspect ${name}"`);
@@ -69,6 +68,12 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   if (slots.some(({ uses }) => uses.some((use) => use.name === name && !isBound(use))))
     consequences.push('Per-node tasks on other nodes keep their own copies.');
   return { name, node, isInPlace, consequences };
+}
+
+/** @throws ShoalError `invalidArgument` */
+export function checkVolumeName(name: string): void {
+  if (!/^[A-Za-z\d][\w.-]+$/.test(name))
+    throw new ShoalError('invalidArgument', `${JSON.stringify(name)} is not a volume's name`);
 }
 
 function destination(view: StoreView, { name, to, ownNodeId }: RestoreTarget): NodeRow {

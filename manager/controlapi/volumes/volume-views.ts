@@ -204,6 +204,7 @@ function operationView(view: StoreView, operation: VolumeOperation): VolumeOpera
   return {
     ID: operation.id,
     Kind: kindNames[operation.kind],
+    Import: operation.importSource === '' ? undefined : true,
     State: stateNames[operation.state],
     To: to === undefined ? operation.toNodeId : nodeName(to),
     Automatic: operation.automatic,

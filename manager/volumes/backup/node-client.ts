@@ -2,6 +2,7 @@ import { backupStream } from '../../../common/ports/backup-stream.ts';
 import type { ByteStream, StreamOpener } from '../../../common/ports/streams.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { piecesOf } from '../../../common/run/streams/join.ts';
 import {
   decodeBackupResult,
   encodeBackupJob,
@@ -13,6 +14,7 @@ import {
   type BackupResult,
   type BackupSnapshot,
   type BackUpVolumeJob,
+  type ImportVolumeJob,
   type KeepPolicy,
   type ResticRepository,
   type RestoreVolumeJob,
@@ -85,7 +87,35 @@ export class NodeBackupClient {
     content: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<BackupResult> {
-    using stream = await this.#open({ kind: 'storeFile', value: file }, signal);
+    return await this.#upload({ kind: 'storeFile', value: file }, content, signal);
+  }
+
+  /** Stages the files of a tar archive for `restore('swap')`. If `archive` throws, nothing is staged. */
+  async importVolume(
+    job: ImportVolumeJob,
+    archive: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    return await this.#upload({ kind: 'importVolume', value: job }, archive, signal);
+  }
+
+  /** Resolves once the node has begun to send, so that its refusal is this call's error. */
+  async exportVolume(name: string, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
+    const stream = await this.#open({ kind: 'exportVolume', value: { name } }, signal);
+    const first = await stream.read();
+    return (async function* (): AsyncGenerator<Uint8Array> {
+      using rest = stream;
+      if (first !== undefined) yield first;
+      yield* piecesOf(rest);
+    })();
+  }
+
+  async #upload(
+    job: BackupJob['job'],
+    content: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    using stream = await this.#open(job, signal);
     for await (const bytes of content) await stream.write(bytes);
     stream.end();
     return await readResult(stream);

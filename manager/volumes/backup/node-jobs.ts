@@ -4,7 +4,7 @@ import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import type { ResticRepository } from '../../../proto/gen/backups.ts';
+import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
 import { NodeState, type BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import { backupRepository } from '../../homes/backups.ts';
 import { nodeName } from '../../homes/copies.ts';
@@ -45,11 +45,16 @@ export function jobNodeOf(node: NodeRow): JobNode {
 
 /** Runs restic jobs on one node and one repository. Its errors name the node. */
 export class NodeJobs {
-  readonly #parts: NodeJobParts;
+  readonly #parts: Omit<NodeJobParts, 'sha256'>;
   readonly #node: JobNode;
   readonly #client: NodeBackupClient;
 
-  constructor(parts: NodeJobParts, node: JobNode, repository: ResticRepository) {
+  /** Imports and exports need no `repository`. */
+  constructor(
+    parts: Omit<NodeJobParts, 'sha256'>,
+    node: JobNode,
+    repository: ResticRepository = newResticRepository(),
+  ) {
     this.#parts = parts;
     this.#node = node;
     this.#client = new NodeBackupClient(parts.streams, node.nodeId, repository);

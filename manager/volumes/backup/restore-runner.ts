@@ -27,17 +27,21 @@ interface RestoreParts extends NodeJobParts {
  */
 export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): OperationRunner {
   return async (run, signal) => {
-    const { id: operationId, toNodeId: nodeId, snapshot, state } = run.operation;
+    const { id: operationId, toNodeId: nodeId, snapshot, state, overwrite } = run.operation;
+    // An import has staged its files before the operation began.
+    const isImport = run.operation.importSource !== '';
+    const onlyEmpty = isImport && !overwrite;
     for (const { id: name, home } of run.volumes) {
       const { view } = parts.proposer;
-      const jobs = NodeJobs.ofVolume(parts, { nodeId, nodeName: nodeNameOf(view, nodeId) }, name);
+      const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
+      const jobs = isImport ? new NodeJobs(parts, node) : NodeJobs.ofVolume(parts, node, name);
       const { lineage, generation } = home;
       const recover = home.nodeId !== nodeId;
       const labels = volumeLabels(view, name);
-      const job = { name, lineage, generation, operationId, snapshot, recover, labels };
+      const job = { name, lineage, generation, operationId, snapshot, recover, labels, onlyEmpty };
       try {
         // After the stop, an earlier leader may have swapped. A failure here would hide that.
-        if (state === VolumeOperationState.operationPreparing)
+        if (state === VolumeOperationState.operationPreparing && !isImport)
           await jobs.run((client) => client.restore('stage', job, signal), signal, stageRetryMs);
         if (!recover) await run.stopTasks();
         await jobs.run((client) => client.restore('swap', job, signal), signal, swapRetryMs);
@@ -66,7 +70,7 @@ async function discard(
 }
 
 /** The labels with which a task would have created the volume, such as its stack's name. */
-function volumeLabels(view: StoreView, name: string): ReadonlyMap<string, string> {
+export function volumeLabels(view: StoreView, name: string): ReadonlyMap<string, string> {
   const mounts = slotsUsing(view, name).flatMap(
     ({ service }) => service.current.spec.task?.container?.mounts ?? [],
   );

@@ -1,8 +1,9 @@
 /** Shows what the real `shoal deploy` sends, asks and prints. */
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
+import { pathVolumeName } from '../../../cli/compose/translate/names.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
 
@@ -195,4 +196,42 @@ test('passes over a directory of the PATH that it cannot search', async () => {
   const variables = { PATH: `${loop}:/usr/bin:/bin` };
   const args = ['deploy', 'shop', '--plan', '-f', file];
   expect(await runShoal(daemon.host, args, '', variables)).toMatchObject({ code: 0, err: '' });
+});
+
+test('large data is imported on the planned node before the release, and only once', async () => {
+  mkdirSync(join(daemon.folder, 'big'));
+  writeFileSync(join(daemon.folder, 'big/app.db'), '');
+  truncateSync(join(daemon.folder, 'big/app.db'), 2 ** 32);
+  const [route, name] = ['POST /shoal/volumes/import', pathVolumeName('shop', './big')];
+  const answer = (earlier: string, State: string) =>
+    daemon
+      .answer('POST /shoal/stacks/shop/plan', { json: { ...plan, VolumeNodes: { [name]: 'id2' } } })
+      .answer(route, ({ query }) => ({
+        json: {
+          Node: 'n2',
+          NodeID: query.defaultNode,
+          OperationID: query.dryRun ? earlier : 'op',
+          Warnings: [],
+        },
+      }))
+      .answer('GET /shoal/volumes/inspect', {
+        json: { Operation: { ID: 'op', Import: true, State, Error: 'n2 is down' } },
+      });
+  const run = () => deploy('    volumes: [./big:/data]\n', '--yes');
+  answer('', 'failed');
+  expect(await run()).toMatchObject({
+    code: 1,
+    err: expect.stringContaining(`the import of ${name} failed`),
+  });
+  expect(daemon.seen(releaseRoute)).toEqual([]);
+  answer('op', 'done');
+  expect(await run()).toMatchObject({
+    code: 0,
+    err: expect.stringContaining('already been uploaded'),
+  });
+  const uploads = daemon.seen(route).filter(({ text }) => text !== '');
+  expect(uploads.map(({ query }) => query)).toMatchObject([
+    { name, defaultNode: 'id2', stack: 'shop' },
+  ]);
+  expect(new Set(daemon.seen(route).map(({ query }) => query.source)).size).toBe(1);
 });

@@ -248,10 +248,13 @@ test('only an admin lowers the retention of backups, or reads and restores their
   expect((await update(operator, 'kept', keeping('6'))).status).toBe(403);
   expect((await update(admin, 'kept', keeping('6'))).status).toBe(200);
   await admin('DELETE', '/services/kept');
-  for (const verb of ['repository', 'restore', 'dump', 'backup']) {
+  for (const verb of ['repository', 'restore', 'dump', 'export', 'backup']) {
     const { status } = await operator('POST', `/shoal/volumes/${verb}?name=kept`, {});
     expect([verb, status]).toEqual([verb, verb === 'backup' ? 400 : 403]);
   }
+  const importing = '/shoal/volumes/import?name=fresh&dryRun=1';
+  expect((await reader('POST', importing)).status).toBe(403);
+  expect((await operator('POST', `${importing}&overwrite=1`)).status).toBe(403);
 });
 
 test('only an admin sees the join tokens and reaches the engine', async () => {

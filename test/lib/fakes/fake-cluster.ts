@@ -75,6 +75,7 @@ export class FakeCluster implements ClusterApi {
   readonly volumes: ClusterApi['volumes'] = new ControlRig().api.volumes;
   readonly volumeMoves: ClusterApi['volumeMoves'] = new ControlRig().api.volumeMoves;
   readonly volumeBackups: ClusterApi['volumeBackups'] = new ControlRig().api.volumeBackups;
+  readonly volumeArchives: ClusterApi['volumeArchives'] = new ControlRig().api.volumeArchives;
   readonly logins: ClusterApi['logins'] = new ControlRig().api.logins;
   readonly notifiers: ClusterApi['notifiers'] = new ControlRig().api.notifiers;
   readonly images: ClusterApi['images'] = new ControlRig().api.images;

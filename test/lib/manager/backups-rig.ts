@@ -154,7 +154,7 @@ export class BackupsRig extends HomesRig {
       if (step === 'dump') return new TextEncoder().encode(`dump of ${job.value.snapshot[0]}`);
       return encodeBackupResult(newBackupResult(this.#result(nodeId, repository, job)));
     };
-    return { read, [Symbol.dispose]: () => undefined };
+    return { read, end: () => undefined, [Symbol.dispose]: () => undefined };
   }
 
   #result(nodeId, { location, password }, { kind, value }) {

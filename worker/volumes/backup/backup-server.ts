@@ -24,6 +24,7 @@ import {
   validOnly,
   validTag,
 } from './snapshots.ts';
+import { VolumeArchives } from './volume-archives.ts';
 import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
 import { VolumeRestore } from './volume-restore.ts';
 
@@ -44,17 +45,20 @@ export class BackupServer implements StreamHandler {
   readonly #parts: BackupServerParts;
   readonly #backup: VolumeBackup;
   readonly #restore: VolumeRestore;
+  readonly #archives: VolumeArchives;
 
   constructor(parts: BackupServerParts) {
     this.#parts = parts;
     this.#backup = new VolumeBackup(parts);
     this.#restore = new VolumeRestore(parts);
+    this.#archives = new VolumeArchives(parts);
   }
 
   /** Ends the pauses of an earlier daemon, and cleans up after its restores. */
   async cleanUp(signal: AbortSignal): Promise<void> {
     await this.#withEngine(() => this.#parts.containers.resumeLeftovers(signal), signal);
     await this.#withEngine(() => this.#restore.removeLeftovers(signal), signal);
+    await this.#withEngine(() => this.#archives.removeLeftovers(signal), signal);
   }
 
   async serve(stream: ByteStream, request: Uint8Array): Promise<void> {
@@ -103,6 +107,11 @@ export class BackupServer implements StreamHandler {
       case 'discard':
         await this.#restore[job.kind](job.value, signal);
         return newBackupResult();
+      case 'importVolume':
+        return newBackupResult({ onlyDirectory: await this.#archives.stage(job.value, stream) });
+      case 'exportVolume':
+        await this.#archives.export(job.value.name, stream);
+        return undefined;
       case 'dump':
         await dump(repository, job.value.snapshot, stream);
         return undefined;

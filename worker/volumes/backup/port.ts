@@ -7,6 +7,28 @@ export interface BackupPorts {
   readonly repository: (access: ResticRepository) => Repository;
   readonly containers: BackupContainers;
   readonly files: BackupFiles;
+  readonly archives: Archives;
+}
+
+export interface Unpacking {
+  readonly volume: HostVolume;
+  /** Gets the directory with the archive's files as its only entry. */
+  readonly target: string;
+  readonly archive: AsyncIterable<Uint8Array>;
+  /** See `ImportVolumeJob`. */
+  readonly keepsPrivileges: boolean;
+}
+
+/** Reads and writes tar archives, and reaches nothing outside the one directory. */
+export interface Archives {
+  /** Throws unless the archive is whole and has files. Returns the name of its only top entry if that is a directory, or no text. */
+  unpack(unpacking: Unpacking, signal: AbortSignal): Promise<string>;
+  /** Returns false if a file changed while it was read. */
+  pack(
+    volume: HostVolume,
+    write: (bytes: Uint8Array) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<boolean>;
 }
 
 export interface StoredSnapshot {

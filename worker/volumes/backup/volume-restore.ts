@@ -139,6 +139,7 @@ export class VolumeRestore {
   ): Promise<void> {
     const { copies, files } = this.#parts;
     await files.settle(volume);
+    if (job.onlyEmpty) await requireEmpty(copies, job.name, signal);
     if (!job.recover) return;
     const record = volume.record?.lineage === job.lineage ? volume.record : undefined;
     if (record?.state === CopyState.copyIncoming) return;
@@ -184,6 +185,19 @@ export class VolumeRestore {
     const record = { lineage, generation, state: CopyState.copyIncoming, sealedFingerprint: '' };
     return this.#parts.copies.host.writeRecord(volume, record, signal);
   }
+}
+
+/** @throws ShoalError `conflict` if the node's copy has data, which an import without the flag must not replace */
+export async function requireEmpty(
+  copies: LocalCopies,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  if ((await copies.host.find(name, signal))?.isEmpty === false)
+    throw new ShoalError(
+      'conflict',
+      `volume ${name} already has data: "shoal volume import --overwrite" replaces it`,
+    );
 }
 
 function refusal(message: string): ShoalError {

@@ -76,6 +76,11 @@ export class ConfinedProcess implements AsyncDisposable {
     });
   }
 
+  /** The end of its standard error so far. */
+  get errorText(): string {
+    return this.#errorText;
+  }
+
   /** The socket behind the script's file descriptor 0, 1 or 3. */
   pipe(descriptor: 0 | 1 | 3): Socket {
     const pipe = this.#child.stdio[descriptor];

@@ -4,6 +4,7 @@ import type { BackupPorts } from '../../backup/port.ts';
 import { EngineBackupContainers } from './backup-containers.ts';
 import { HostBackupFiles } from './backup-files.ts';
 import { Restic } from './restic.ts';
+import { TarArchives } from './tar-archives.ts';
 
 /** The real ports of backups. `directory` is created when first needed, and holds no secret. */
 export function hostBackupPorts(engine: EngineConnection, directory: string): BackupPorts {
@@ -12,5 +13,6 @@ export function hostBackupPorts(engine: EngineConnection, directory: string): Ba
     repository: (access) => new Restic(access, { cacheDirectory: join(directory, 'cache') }),
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),
+    archives: new TarArchives(),
   };
 }

@@ -1,0 +1,132 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import type { VolumeArchiveApi } from '../../../common/ports/volume-archive-api.ts';
+import { newImportVolumeJob } from '../../../proto/gen/backups.ts';
+import {
+  newVolumeOperation,
+  VolumeOperationKind,
+  VolumeOperationState,
+} from '../../../proto/gen/objects.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import type {
+  ExportQuery,
+  ImportQuery,
+  VolumeImport,
+} from '../../../proto/http/volume-archives.ts';
+import { putOperation, readVolume, setHome } from '../../homes/changes.ts';
+import { nodeName } from '../../homes/copies.ts';
+import { volumeRow } from '../../homes/users.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
+import { jobNodeOf, NodeJobs } from '../../volumes/backup/node-jobs.ts';
+import { volumeLabels } from '../../volumes/backup/restore-runner.ts';
+import type { CaParts } from '../cluster/ca-update.ts';
+import { submitChange, type Change, type SubmitParts } from '../submit.ts';
+import { earlierImport, exportNode, importNode, perNodeWarnings } from './archive-plan.ts';
+
+interface ArchiveControlParts extends SubmitParts {
+  readonly ca: CaParts;
+  readonly wallMs: () => number;
+}
+
+/** The use cases of `shoal volume import` and `export` on one manager, which only relays the bytes. */
+export class ArchiveControl implements VolumeArchiveApi {
+  readonly #parts: ArchiveControlParts;
+  readonly #streams: StreamOpener;
+
+  constructor(parts: ArchiveControlParts, streams: StreamOpener) {
+    this.#parts = parts;
+    this.#streams = streams;
+  }
+
+  async importVolume(
+    context: RequestContext,
+    query: ImportQuery,
+    archive: AsyncIterable<Uint8Array>,
+  ): Promise<VolumeImport> {
+    const { name, stack, dryRun = false } = query;
+    const { signal } = context;
+    await this.#parts.proposer.barrier(signal);
+    const { view } = this.#parts.proposer;
+    const isAdmin = context.role === 'admin';
+    const earlier = dryRun ? earlierImport(view, query) : undefined;
+    const node = earlier?.node ?? importNode(view, query, isAdmin);
+    const Warnings = perNodeWarnings(view, name, node);
+    const result = { Node: nodeName(node), NodeID: node.id, Warnings };
+    if (dryRun) return { ...result, OperationID: earlier?.id ?? '' };
+    const job = newImportVolumeJob({
+      name,
+      operationId: this.#parts.newSetId(),
+      labels: stack ? new Map([[stackNamespaceLabel, stack]]) : volumeLabels(view, name),
+      sizeBytes: query.size ?? 0,
+      onlyEmpty: query.overwrite !== true,
+      keepsPrivileges: isAdmin,
+    });
+    const jobs = this.#jobsOn(node);
+    const { onlyDirectory } = await jobs.run(
+      (client) => client.importVolume(job, archive, signal),
+      signal,
+    );
+    if (onlyDirectory !== '' && !query.source)
+      Warnings.push(
+        `all files are in the volume's subdirectory ${onlyDirectory}; if they belong at its top, pack them with "tar -C DIRECTORY -c ."`,
+      );
+    try {
+      await submitChange(this.#parts, context, (now) =>
+        this.#begin(
+          now,
+          query,
+          importNode(now, { ...query, node: node.id }, isAdmin),
+          job.operationId,
+        ),
+      );
+    } catch (error) {
+      // If this fails too, the volume's next import or restore removes the files.
+      await jobs
+        .run((client) => client.restore('discard', job, signal), signal)
+        .catch(() => undefined);
+      throw error;
+    }
+    return { ...result, OperationID: job.operationId };
+  }
+
+  async exportVolume(
+    { signal }: RequestContext,
+    query: ExportQuery,
+    reading: AbortSignal,
+  ): Promise<AsyncIterable<Uint8Array>> {
+    await this.#parts.proposer.barrier(signal);
+    const jobs = this.#jobsOn(exportNode(this.#parts.proposer.view, query));
+    return await jobs.run((client) => client.exportVolume(query.name, reading), signal);
+  }
+
+  /** An import is a restore whose files are staged already, so it begins by stopping the tasks at the home. */
+  #begin(view: StoreView, query: ImportQuery, node: NodeRow, id: string): Change<void> {
+    const { name, source, overwrite = false } = query;
+    const nowMs = Math.max(view.clusterMs, Math.floor(this.#parts.wallMs()));
+    const row = volumeRow(view, name);
+    const isAtHome = row === undefined || row.home.nodeId === node.id;
+    const operation = newVolumeOperation({
+      id,
+      kind: VolumeOperationKind.operationRestore,
+      toNodeId: node.id,
+      overwrite,
+      importSource: source || 'archive',
+      startedAtMs: nowMs,
+      ...(isAtHome && { state: VolumeOperationState.operationStopping, stoppedAtMs: nowMs }),
+    });
+    return {
+      reason: reasonWith('volume import', `${name} on ${nodeName(node)}`),
+      reads: readVolume(view, name),
+      claims: [],
+      ops: [...(row ? [] : [setHome(view, name, node, nowMs)]), putOperation(name, operation)],
+      result: undefined,
+    };
+  }
+
+  #jobsOn(node: NodeRow): NodeJobs {
+    const { proposer, ca } = this.#parts;
+    return new NodeJobs({ proposer, streams: this.#streams, clock: ca.clock }, jobNodeOf(node));
+  }
+}

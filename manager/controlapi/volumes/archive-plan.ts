@@ -1,0 +1,170 @@
+// The node that an import writes to, and the node that an export reads from.
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import type { ExportQuery, ImportQuery } from '../../../proto/http/volume-archives.ts';
+import { adoptionOf } from '../../homes/adoption.ts';
+import { activeOperation } from '../../homes/changes.ts';
+import {
+  copiesOf,
+  copyOn,
+  homeName,
+  homeNode,
+  isDown,
+  isReporting,
+  nodeName,
+} from '../../homes/copies.ts';
+import { seedRefusal } from '../../homes/file-trees.ts';
+import { adoptionHold, holdText, lostHomeHold } from '../../homes/holds.ts';
+import { isBound } from '../../homes/mounts.ts';
+import { isHostPath } from '../../homes/policy.ts';
+import { slotsUsing, volumeRow } from '../../homes/users.ts';
+import { firstRefusal, loadOf } from '../../relocation/destination.ts';
+import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { findNode } from '../nodes/node.ts';
+import { refused } from './checks.ts';
+import { checkVolumeName, planRestore } from './restore-plan.ts';
+
+/**
+ * Whoever is not an admin may import only where a seed would be accepted.
+ * @throws ShoalError with the way out
+ */
+export function importNode(view: StoreView, query: ImportQuery, isAdmin: boolean): NodeRow {
+  const { name, overwrite } = query;
+  checkName(name);
+  if (!hasFeature(view, 'volumeImports'))
+    throw new ShoalError(
+      'levelTooLow',
+      'imports need a newer version of Shoal on every manager: upgrade all managers',
+    );
+  const row = volumeRow(view, name);
+  if (activeOperation(row) !== undefined)
+    throw new ShoalError('conflict', `volume ${name} is busy: see "shoal volume inspect ${name}"`);
+  const node = usable(row ? nodeOfHome(view, row, query) : firstHome(view, query));
+  if (overwrite !== true && copyOn(node, name)?.empty === false)
+    throw new ShoalError(
+      'conflict',
+      `volume ${name} already has data on ${nodeName(node)}: "shoal volume import --overwrite" replaces it`,
+    );
+  const refusal = isAdmin ? '' : seedRefusal(view, name);
+  if (refusal !== '')
+    throw new ShoalError('permissionDenied', `${refusal}, so an import needs the admin role`);
+  return node;
+}
+
+/** The volume's last operation, if it has imported the same content or is doing so. */
+export function earlierImport(
+  view: StoreView,
+  { name, source, overwrite }: ImportQuery,
+): { readonly id: string; readonly node: NodeRow } | undefined {
+  const row = volumeRow(view, name);
+  if (!source || overwrite === true || row?.operation?.importSource !== source) return undefined;
+  const { id, state, toNodeId } = row.operation;
+  const node = homeNode(view, row);
+  if (node?.id !== toNodeId) return undefined;
+  const isThere =
+    state === VolumeOperationState.operationDone && copyOn(node, name)?.empty === false;
+  return isThere || activeOperation(row) !== undefined ? { id, node } : undefined;
+}
+
+/** Names the services whose tasks on other nodes have copies of their own. */
+export function perNodeWarnings(view: StoreView, name: string, node: NodeRow): string[] {
+  const services = slotsUsing(view, name)
+    .filter(({ uses }) => uses.some((use) => use.name === name && !isBound(use)))
+    .map(({ service }) => service.current.spec.name);
+  return [...new Set(services)].map(
+    (service) =>
+      `${service} has a copy of ${name} on each node: only its tasks on ${nodeName(node)} see the import`,
+  );
+}
+
+/** @throws ShoalError with the way out */
+export function exportNode(view: StoreView, { name, node }: ExportQuery): NodeRow {
+  checkName(name);
+  if (node) return usable(findNode(view, node));
+  const row = volumeRow(view, name);
+  if (row !== undefined) {
+    const hold = lostHomeHold(view, row);
+    if (hold !== undefined) throw refused(hold.reason);
+    return usable(findNode(view, row.home.nodeId));
+  }
+  const copies = copiesOf(view, name);
+  const filled = copies.filter(({ copy }) => !copy.empty);
+  if (filled.length > 1) {
+    const nodes = filled.map((one) => nodeName(one.node)).join(', ');
+    throw refused(`volume ${name} has data on ${nodes}: choose a copy with --node`);
+  }
+  const only = filled[0] ?? copies[0];
+  if (only === undefined) throw new ShoalError('notFound', `volume ${name} not found`);
+  return usable(only.node);
+}
+
+function checkName(name: string): void {
+  if (isHostPath(name)) throw refused(`${name} is a host path, not a volume: copy it with rsync`);
+  checkVolumeName(name);
+}
+
+function nodeOfHome(view: StoreView, row: VolumeRow, query: ImportQuery): NodeRow {
+  const { name, overwrite } = query;
+  const [home, from] = [homeNode(view, row), homeName(view, row)];
+  const node = query.node ? findNode(view, query.node) : home;
+  if (home !== undefined && !isDown(home)) {
+    if (node?.id === home.id) return home;
+    throw refused(
+      `the home of volume ${name} is ${from}: leave out --node, or move the volume first`,
+    );
+  }
+  if (node === undefined || node.id === home?.id || overwrite !== true)
+    throw refused(
+      `the home of volume ${name}, ${from}, is not available: bring it back, or make sure that it is off and give up its data with "shoal volume import --overwrite --node NODE"`,
+    );
+  return planRestore(view, { name, to: node.id, ownNodeId: '' }).node;
+}
+
+function firstHome(view: StoreView, { name, node, defaultNode }: ImportQuery): NodeRow {
+  const adoption = adoptionOf(view, name);
+  if (adoption.kind === 'adopt') {
+    if (!node || findNode(view, node).id === adoption.node.id) return adoption.node;
+    throw refused(`volume ${name} is on ${nodeName(adoption.node)}: leave out --node`);
+  }
+  const hold = adoptionHold(name, adoption);
+  if (hold !== undefined) throw refused(holdText(hold));
+  const chosen = node || defaultNode;
+  return chosen ? findNode(view, chosen) : suitableNode(view, name);
+}
+
+/** The home of the other volumes of its services, or else the least busy node on which they can run. */
+function suitableNode(view: StoreView, name: string): NodeRow {
+  const slots = slotsUsing(view, name);
+  const [beside] = slots
+    .flatMap(({ uses }) => uses.filter(isBound))
+    .flatMap((use) => volumeRow(view, use.name) ?? [])
+    .flatMap((row) => homeNode(view, row) ?? []);
+  if (beside !== undefined) return beside;
+  const lacksCopy = (node: NodeRow): number => Number(copyOn(node, name) === undefined);
+  const [best] = view
+    .nodes()
+    .filter((node) => node.spec.availability === NodeAvailability.active)
+    .filter((node) => (whyUnusable(node) ?? firstRefusal(view, slots, node)) === undefined)
+    .toSorted(
+      (left, right) =>
+        lacksCopy(left) - lacksCopy(right) || loadOf(view, left) - loadOf(view, right),
+    );
+  if (best !== undefined) return best;
+  throw refused(`no available node suits volume ${name} and its services: choose one with --node`);
+}
+
+function usable(node: NodeRow): NodeRow {
+  const why = whyUnusable(node);
+  if (why !== undefined) throw refused(`node ${nodeName(node)} ${why}`);
+  return node;
+}
+
+function whyUnusable(node: NodeRow): string | undefined {
+  if (!isReporting(node)) return 'or its Docker Engine is not available';
+  const isCurrent = nodeHasFeature(node.status.description?.levelMax ?? 0, 'volumeImports');
+  return isCurrent ? undefined : 'runs an older release: upgrade it';
+}

@@ -1,0 +1,40 @@
+export interface ImportQuery {
+  readonly name: string;
+  /** The home of a new volume, or the node that replaces a lost home. */
+  readonly node?: string | undefined;
+  /** Like `node`, but ignored if the volume has a home or data. */
+  readonly defaultNode?: string | undefined;
+  /** Replaces data. It needs the admin role. */
+  readonly overwrite?: boolean | undefined;
+  /** The bytes that the files need, if they are known. */
+  readonly size?: number | undefined;
+  /** A SHA-256 in hex that identifies the content, by which a dry run recognises a repeated import. */
+  readonly source?: string | undefined;
+  /** The stack whose label a new volume gets. */
+  readonly stack?: string | undefined;
+  /** Only checks the request, and reads no archive. */
+  readonly dryRun?: boolean | undefined;
+}
+
+export interface VolumeImport {
+  readonly Node: string;
+  readonly NodeID: string;
+  /** The operation that puts the files in place. After a dry run it is empty, unless the volume's last operation imported this `source`. */
+  readonly OperationID: string;
+  readonly Warnings: readonly string[];
+}
+
+export interface ExportQuery {
+  readonly name: string;
+  /** The node whose copy is read. The default is the home. */
+  readonly node?: string | undefined;
+}
+
+/** The JSON before an export's data has `Size`. The JSON after it has `Changed` or `Error`. */
+export interface ExportNote {
+  /** The bytes that the files use on the node. */
+  readonly Size?: number;
+  /** True if the volume was written to while it was read. */
+  readonly Changed?: boolean;
+  readonly Error?: string;
+}

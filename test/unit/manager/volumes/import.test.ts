@@ -1,0 +1,66 @@
+import { expect, test } from 'vitest';
+
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
+import { newCopyRecord, NodeState } from '../../../../proto/gen/objects.ts';
+import { admin, BackupsRig, operator } from '../../../lib/manager/backups-rig.ts';
+
+/** With `options`, the service `db` mounts `data`. */
+async function setUp(options) {
+  const rig = new BackupsRig();
+  for (const id of ['n1', 'n2', 'n3']) rig.nodeDescription(id, { levelMax: newestLevel });
+  if (options) await rig.deploy({}, options);
+  const load = async (query = {}, as = admin) => {
+    const result = await rig.api.volumeArchives.importVolume(as, { name: 'data', ...query }, []);
+    await rig.pass();
+    return result;
+  };
+  return { rig, load };
+}
+const onN2 = { constraints: ['node.id==n2'] };
+
+test('an import replaces data only with the flag, and stops the tasks only for the swap', async () => {
+  const { rig, load } = await setUp(onN2);
+  await expect(load()).rejects.toThrow('--overwrite');
+  await expect(load({ overwrite: true, node: 'n3' })).rejects.toThrow('leave out --node');
+  rig.copy('n2', 'data', { empty: true, record: newCopyRecord(rig.volume().home) });
+  await expect(load({}, operator)).rejects.toThrow('needs the admin role');
+  await load({ overwrite: true, defaultNode: 'n3' });
+  expect(rig.jobs).toMatchObject([
+    { step: 'importVolume', nodeId: 'n2', running: ['1@n2'], keepsPrivileges: true },
+    { step: 'swap', running: [], onlyEmpty: false },
+  ]);
+  expect(rig.running('db')).toEqual(['1@n2']);
+});
+
+test('a new volume gets a home that suits its service, and only after a whole upload', async () => {
+  const { rig, load } = await setUp({ replicas: 0, constraints: ['node.id==n3'] });
+  rig.hooks.importVolume = () => Promise.reject(new ShoalError('diskFull', 'the disk is full'));
+  await expect(load()).rejects.toThrow('the disk is full');
+  expect(rig.volume()).toBeUndefined();
+  rig.hooks = {};
+  await load({}, operator);
+  expect(rig.volume().home.nodeId).toBe('n3');
+  expect(rig.jobs.slice(1)).toMatchObject([{ keepsPrivileges: false }, { onlyEmpty: true }]);
+});
+
+test('a dry run recognises the same source while its data is there', async () => {
+  const { rig, load } = await setUp();
+  const { OperationID } = await load({ source: 'a', defaultNode: 'n2' });
+  rig.copy('n2', 'data', { empty: false });
+  expect(await load({ source: 'a', dryRun: true }, operator)).toMatchObject({ OperationID });
+  await expect(load({ source: 'b', dryRun: true })).rejects.toThrow('already has data');
+  rig.copy('n2', 'data', undefined);
+  expect(await load({ source: 'a', dryRun: true })).toMatchObject({ OperationID: '' });
+});
+
+test('a lost home is given up only with the flag, and not for an older node', async () => {
+  const { rig, load } = await setUp(onN2);
+  rig.nodeState('n2', NodeState.nodeDown);
+  rig.nodeDescription('n1', { levelMax: 3 });
+  await expect(load({ node: 'n3' })).rejects.toThrow('--overwrite --node');
+  await expect(load({ node: 'n1', overwrite: true })).rejects.toThrow('older release');
+  await load({ node: 'n3', overwrite: true });
+  expect(rig.takeSteps()).toEqual(['importVolume@n3', 'swap@n3']);
+  expect(rig.volume().home.nodeId).toBe('n3');
+});

@@ -1,0 +1,113 @@
+import { chmod, chown, mkdir, opendir, stat } from 'node:fs/promises';
+import type { Socket } from 'node:net';
+import { join } from 'node:path';
+import type { HostVolume } from '../../../../common/ports/volume-host.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { tarAttributes, tarPipe } from '../../../../common/pure/tar-options.ts';
+import type { Archives, Unpacking } from '../../backup/port.ts';
+import { readBatches, writeBatched } from '../batched-pipes.ts';
+import { ConfinedProcess, type ProcessEnd } from '../confined-process.ts';
+import { requireVisible } from '../engine-volume-host.ts';
+
+const env = { PATH: '/usr/local/bin:/usr/bin:/bin:/usr/sbin:/sbin', LC_ALL: 'C' };
+const script = 'exec tar "$@"';
+/** tar accepts an archive that is cut between two entries. With these options it reads all input, and prints where it found zeros. */
+const showEnd = ['--ignore-zeros', '--block-number'];
+const endOfOutput = /block (\d+): \*\* Block of NULs \*\*\nblock (\d+): \*\* End of File \*\*\n$/;
+const dropPrivileges = String.raw`exec find . \( -type b -o -type c \) -delete -o -type f -perm /6000 -exec chmod ug-s {} +`;
+
+/** Runs GNU tar in a process that sees only one directory. */
+export class TarArchives implements Archives {
+  async unpack(unpacking: Unpacking, signal: AbortSignal): Promise<string> {
+    const directory = join(unpacking.target, 'data');
+    // These apply if the archive has no entry for its root.
+    const { uid, gid, mode } = await stat(requireVisible(unpacking.volume).directory);
+    await mkdir(directory);
+    await chown(directory, uid, gid);
+    await chmod(directory, mode);
+    await extract(directory, unpacking, signal);
+    if (!unpacking.keepsPrivileges) {
+      const command = { directory, access: 'rw', script: dropPrivileges, args: [], env } as const;
+      await using find = new ConfinedProcess(command, signal);
+      const end = await find.ended();
+      if (end.exitCode !== 0) throw new ShoalError('storageFailed', reasonOf(end));
+    }
+    await using entries = await opendir(directory);
+    const [first, second] = [await entries.read(), await entries.read()];
+    // `tar -c` writes a valid empty archive when it finds none of its arguments.
+    if (first === null) throw new ShoalError('invalidArgument', 'there are no files to import');
+    return second === null && first.isDirectory() ? first.name : '';
+  }
+
+  async pack(
+    { directory }: HostVolume,
+    write: (bytes: Uint8Array) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<boolean> {
+    const quiet = '--warning=none';
+    const args = ['-c', ...tarPipe, ...tarAttributes, '--format=posix', '--sparse', quiet, '.'];
+    await using tar = new ConfinedProcess({ directory, access: 'ro', script, args, env }, signal);
+    for await (const bytes of readBatches(tar.pipe(1))) await write(bytes);
+    const end = await tar.ended();
+    // The programs that confine tar also exit with 1, but they print why.
+    if (end.exitCode === 1 && end.errors.length === 0) return false;
+    if (end.exitCode === 0) return true;
+    throw new ShoalError('storageFailed', `cannot read the volume: ${reasonOf(end)}`);
+  }
+}
+
+async function extract(
+  directory: string,
+  { archive, keepsPrivileges }: Unpacking,
+  signal: AbortSignal,
+): Promise<void> {
+  const quiet = ['--warning=no-timestamp', '--warning=no-unknown-keyword'];
+  const args = [
+    '-xpB',
+    ...tarPipe,
+    ...showEnd,
+    ...quiet,
+    ...(keepsPrivileges ? tarAttributes : []),
+  ];
+  await using tar = new ConfinedProcess({ directory, access: 'rw', script, args, env }, signal);
+  let output = '';
+  tar.pipe(1).on('data', (bytes: Buffer) => (output = (output + bytes.toString()).slice(-200)));
+  // tar goes on after a failed write, and would keep the disk full until the archive ends.
+  const checkSpace = (): void => {
+    if (
+      /: (?:No space left on device|Disk quota exceeded|Wrote only \d+ of \d+ bytes)$/m.test(
+        tar.errorText,
+      )
+    )
+      throw new ShoalError('diskFull', 'the disk is full');
+  };
+  const ended = tar.ended();
+  await Promise.race([feed(archive, tar.pipe(0), checkSpace), ended]);
+  const end = await ended;
+  checkSpace();
+  if (/not look like a tar archive|Archive is compressed/.test(tar.errorText))
+    throw new ShoalError('invalidArgument', 'the input is not a tar archive');
+  if (end.exitCode !== 0 && !tar.errorText.includes('Unexpected EOF'))
+    throw new ShoalError('invalidArgument', `cannot unpack the archive: ${reasonOf(end)}`);
+  const [, zeros, last] = endOfOutput.exec(output) ?? [];
+  if (end.exitCode !== 0 || Number(zeros) + 1 !== Number(last))
+    throw new ShoalError('invalidArgument', 'the archive is incomplete: its end is missing');
+}
+
+/** Leaves `input` open after a failure, so that tar cannot succeed. */
+async function feed(
+  archive: Unpacking['archive'],
+  input: Socket,
+  check: () => void,
+): Promise<void> {
+  for await (const bytes of archive) {
+    check();
+    if (input.destroyed) return;
+    await writeBatched(input, bytes);
+  }
+  input.end();
+}
+
+function reasonOf({ errors }: ProcessEnd): string {
+  return errors.find((line) => !line.includes('Removing leading')) ?? 'the process was killed';
+}
