@@ -217,9 +217,13 @@ function readManager(value: Json): ManagerView | undefined {
 /** Parses `/info`. A response without swarm information counts as inactive. */
 export function readInfo(value: Json): InfoView {
   const swarm = at(value, 'Swarm');
+  // Without its engine, the daemon answers with its own version.
+  const isEngineDown = listAt(value, 'Warnings').some(
+    (text) => typeof text === 'string' && text.startsWith('WARNING: engine unavailable'),
+  );
   return {
     hostname: textAt(value, 'Name'),
-    engineVersion: textAt(value, 'ServerVersion'),
+    engineVersion: isEngineDown ? '' : textAt(value, 'ServerVersion'),
     nodeId: textAt(swarm, 'NodeID'),
     nodeAddress: textAt(swarm, 'NodeAddr'),
     swarmState: textAt(swarm, 'LocalNodeState') || 'inactive',

@@ -164,6 +164,11 @@ test('status shows the images that run and the problems, and stays one screen', 
   await expectGolden(text, 'cli/status-problems.txt');
 });
 
+test("status does not take the daemon's version for that of an engine that is down", () => {
+  const info = readInfo({ ...infoJson(), Warnings: ['WARNING: engine unavailable: no socket'] });
+  expect(renderStatus({ ...healthy, info })).toContain('Engine    unavailable\n');
+});
+
 test.each(['inactive', 'locked', 'error', 'worker'])(
   'status of a node that is %s',
   async (state) => {
