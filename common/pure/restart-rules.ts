@@ -42,8 +42,17 @@ export function crashDelayMs(policy: Policy | undefined, lastDelayMs: number): n
   return Math.max(policyDelayMs(policy), isWindowed ? 0 : Math.min(2 * lastDelayMs, backoffMsMax));
 }
 
+/** The message of a task whose container waits for no more than its policy's delay. */
+export const restartDelayText = 'waiting to restart';
+const crashLoopPrefix = 'crash loop: ';
+
 export function crashLoopText(delayMs: number): string {
-  return `crash loop: restart delayed by ${Math.ceil(delayMs / 100) / 10}s`;
+  return `${crashLoopPrefix}restart delayed by ${Math.ceil(delayMs / 100) / 10}s`;
+}
+
+/** False when a stopped container's message names an obstacle, which time alone may not remove. */
+export function isDelayText(message: string): boolean {
+  return message.startsWith(restartDelayText) || message.startsWith(crashLoopPrefix);
 }
 
 /** The most exit times that a task's status holds. */

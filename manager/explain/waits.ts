@@ -12,9 +12,10 @@ import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal, isUnplaced, taskState, isRestarting } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
-import { isStoppedForReboot, lastExitOf } from '../specs/exits.ts';
+import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../specs/exits.ts';
 import { isDown } from '../homes/copies.ts';
 import { restartsInPlace } from '../homes/in-place.ts';
+import { isDelayText } from '../../common/pure/restart-rules.ts';
 
 export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
 
@@ -94,6 +95,8 @@ function inPlaceWait(task: TaskRow): Wait | undefined {
   if (!isRestarting(task)) return undefined;
   if (isStoppedForReboot(task))
     return { Cause: 'restart', Blocked: true, Message: `is ${task.error}` };
+  if (awaitsRestart(task) && !isDelayText(task.message))
+    return { Cause: 'restart', Blocked: true, Message: `cannot restart: ${task.message}` };
   const text = `is restarting (${withHealthNote(task.message, '')}): ${task.error}`;
   return { Cause: 'restart', Blocked: false, Message: withHealthNote(text, task.message) };
 }

@@ -11,6 +11,8 @@ import type { StoreView } from '../store/view.ts';
 import { isDown } from './copies.ts';
 import { isRebooting, writesLocally } from './reboot.ts';
 import { tieOf } from './tie.ts';
+import { ComposeLabel } from '../../common/pure/labels.ts';
+import { hasBehaviour } from '../specs/behaviours.ts';
 
 /** True for a task of `shoal deploy` whose node starts the same container again when it ends. */
 export function restartsInPlace(view: StoreView, task: TaskRow): boolean {
@@ -34,6 +36,9 @@ export function hasOtherNode(view: StoreView, task: TaskRow): boolean {
   if (task.slot === 0) return false;
   const { spec } = view.service(task.serviceId)?.current ?? task.revision;
   const matches = nodeMatcher(spec.task?.placement?.constraints ?? []);
+  const own = view.node(task.nodeId);
+  const isSticky = hasBehaviour(spec, ComposeLabel.sticky) && task.runningSinceMs > 0;
+  if (isSticky && own !== undefined && matches(own)) return false;
   return view
     .nodes()
     .some(

@@ -108,6 +108,9 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   if (last !== undefined && hasFailed(last)) {
     const isLoop = hasBackedOff(task);
     const text = `${isLoop ? 'is in a crash loop, and last ' : ''}${endOf(view, last)}`;
+    // A stale PID file or a damaged file system fails every start of the same container.
+    const renew = `"shoal service update --force ${service.current.spec.name}" replaces the container, and keeps only its volumes`;
+    if (isLoop && task.restart !== undefined) return stuck(text, `${seeLogs}; ${renew}`);
     return stuck(text, last.reportedState === TaskState.failed ? seeLogs : undefined);
   }
   if (last !== undefined)

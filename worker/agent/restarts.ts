@@ -1,7 +1,12 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { withHealthNote } from '../../common/pure/health-note.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { crashLoopText, policyDelayMs, suspendedError } from '../../common/pure/restart-rules.ts';
+import {
+  crashLoopText,
+  policyDelayMs,
+  restartDelayText,
+  suspendedError,
+} from '../../common/pure/restart-rules.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import {
   newTaskRestart,
@@ -111,7 +116,7 @@ export class Restarts {
     const isLoop = restart.delayMs > policyDelayMs(assignment.spec?.restart);
     const report = {
       state: status.state < TaskState.starting ? TaskState.starting : status.state,
-      message: isLoop ? crashLoopText(restart.delayMs) : 'waiting to restart',
+      message: isLoop ? crashLoopText(restart.delayMs) : restartDelayText,
       error: end.error || 'the container exited with code 0',
       restart,
     };
@@ -133,7 +138,7 @@ export class Restarts {
       return step.report?.state === TaskState.failed ? this.#stepEnded(task, step.report) : step;
     }
     if (assignment.inPlace?.suspended === true) {
-      const report = { state, message: 'waiting to restart', error: suspendedError };
+      const report = { state, message: restartDelayText, error: suspendedError };
       return { report: error === suspendedError ? undefined : report, action: 'none' };
     }
     const unconfirmedMs = this.#unconfirmedMs(task);

@@ -18,6 +18,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import { MountType, RestartCondition } from '../../proto/gen/specs.ts';
 import { containerPathOf } from '../../common/pure/image-volumes.ts';
+import { holdsNoData } from '../../common/pure/system-paths.ts';
 
 /** One end of a container, or a restart that the engine has refused. */
 export interface Exit {
@@ -42,7 +43,7 @@ export function mayRestart(
   );
 }
 
-/** True when the container can write to a host path, or to a volume that is not disposable. */
+/** True when the container can write to a host path that is not the system's, or to a volume that is not disposable. */
 export function hasData(
   { volumes, spec, identity }: Assignment,
   imageVolumes: readonly string[] = [],
@@ -52,6 +53,7 @@ export function hasData(
   const written = [
     ...mounts
       .filter(({ type, readOnly }) => type !== MountType.tmpfs && !readOnly)
+      .filter(({ type, source }) => type !== MountType.bind || !holdsNoData(source, false))
       .map(({ target }) => containerPathOf(target)),
     ...imageVolumes.map(containerPathOf).filter((path) => !targets.includes(path)),
   ];

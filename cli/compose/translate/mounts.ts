@@ -7,15 +7,7 @@ import type { Place } from './findings.ts';
 import { anonymousVolumeName, literal } from './names.ts';
 import type { ServiceScope } from './scope.ts';
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
-
-/** Paths that every node has, and that hold no data of the service. */
-const systemPath =
-  /^\/(?:$|(?:proc|sys|run|var\/run|(?:usr\/)?lib\/modules|var\/lib\/docker)(?:\/|$)|dev\/(?:null|zero|u?random|shm|log|kmsg|net\/tun|fuse)$|dev$|etc\/(?:localtime|timezone)$)|\.sock$/;
-/** Removable disks and single volumes of the engine, which lie below such paths. */
-const dataPath = /^\/(?:run\/media|var\/lib\/docker\/volumes)\/./;
-/** Paths that are the system's if a service only reads them. */
-const readSystemPath =
-  /^\/(?:(?:usr|bin|sbin|lib|lib64|var\/log|etc\/ssl\/certs)(?:\/|$)|etc(?:\/(?:hosts|hostname|passwd|group|machine-id|os-release|resolv\.conf))?$)/;
+import { holdsNoData } from '../../../common/pure/system-paths.ts';
 
 export interface Mounts {
   readonly mounts: readonly JsonRecord[];
@@ -147,8 +139,7 @@ function pathOf({ source = '' }: ComposeMount): string {
 
 function isSystemMount(mount: ComposeMount): boolean {
   const path = pathOf(mount);
-  if (dataPath.test(path)) return false;
-  return systemPath.test(path) || (mount.read_only === true && readSystemPath.test(path));
+  return holdsNoData(path, mount.read_only === true);
 }
 
 /** A path inside one that any service mounts shares its home, so that both services see the same files. */

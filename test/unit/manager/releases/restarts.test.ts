@@ -121,7 +121,7 @@ async function deploy(web = {}) {
 function problems() {
   const steps = serviceFindings({ view: rig.view, nowMs: rig.fixture.wallMs });
   for (let step = steps.next(); ; step = steps.next())
-    if (step.done) return step.value.map(({ cause }) => cause).join('\n');
+    if (step.done) return step.value.map(({ cause, remedy }) => `${cause}; ${remedy}`).join('\n');
 }
 
 const withData = { volumes: [{ type: 'volume', source: 'data', target: '/data' }] };
@@ -189,8 +189,11 @@ test.each([
   expect(problems()).toContain('the restart policy does not replace it');
 });
 
-test('a task without data leaves a node on which it keeps failing', async () => {
-  await deploy();
+test.each([
+  ['no mount', {}],
+  ['a socket', { volumes: [{ type: 'bind', source: '/run/docker.sock', target: '/sock' }] }],
+])('a task with %s leaves a node on which it keeps failing', async (_, web) => {
+  await deploy(web);
   node().crashes = () => true;
   await pass(40);
   expect(tasks()).toMatchObject([
@@ -212,6 +215,7 @@ test.each([
     expect(problems()).toContain('is in a crash loop');
   }
   expect(tasks()).toMatchObject([{ localRestarts: 6, restart: { delayMs: 60_000 } }]);
+  expect(problems()).toContain('"shoal service update --force shop_web"');
   expect((await deploy(web)).State).not.toBe('succeeded');
 });
 
@@ -244,6 +248,7 @@ test('after a reboot, a task with data waits for a manager and for the start gua
   await pass(3);
   expect(starts()).toBe(1);
   expect(taskView(first(), rig.view).status.error).toContain('in use');
+  expect(problems()).toContain('in use');
   node().obstacle = undefined;
   await pass(2);
   expect(tasks()).toMatchObject(restartedOnce);
@@ -275,6 +280,17 @@ test('a task waits for its lost node only while no other could run it', async ()
   rig.nodeState('n2', NodeState.nodeReady);
   await pass(2);
   expect(tasks()[1]).toMatchObject({ nodeId: 'n2', reportedState: TaskState.running });
+});
+
+test('a service that stays on its node keeps its container through a long reboot', async () => {
+  await deploy({ network_mode: 'host', networks: undefined });
+  await node().reboot();
+  rig.nodeState(node().id, NodeState.nodeDown);
+  await pass(2);
+  rig.nodeState(node().id, NodeState.nodeReady);
+  node().isConnected = true;
+  await pass(3);
+  expect(tasks()).toMatchObject(restartedOnce);
 });
 
 test("a global service's task waits for its lost node, and delays no release", async () => {
