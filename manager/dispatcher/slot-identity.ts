@@ -141,9 +141,10 @@ function nextIdentity(
       continue;
     // A node must not be able to attach another service's data to the slot.
     const isInherited = isAnonymousName(own) && volumeRow(view, own) === undefined;
-    const name = isInherited
-      ? own
-      : (known.get(target)?.name ?? volumeNameAt(`${before.service}.${task.slot}`, target));
+    const name =
+      isInherited && !isInUse(view, task, known.get(target))
+        ? own
+        : (known.get(target)?.name ?? volumeNameAt(`${before.service}.${task.slot}`, target));
     known.set(target, newImageVolume({ target, name, isDeclared: true }));
   }
   const volumes = [...known.values()];
@@ -157,6 +158,13 @@ function nextIdentity(
     sinceMs: mounted.length === 0 && found.volumes.size > 0 ? task.createdAtMs : before.sinceMs,
     isInherited: hostname !== '' || volumes.some(({ name }) => isAnonymousName(name)),
   };
+}
+
+/** True while an older task runs on the slot's volume, as when a release that made the path disposable is rolled back. */
+function isInUse(view: StoreView, task: TaskRow, volume: ImageVolume | undefined): boolean {
+  if (volume === undefined) return false;
+  const tasks = tasksOfSlotRow(view, view.row(Table.slots, slotIdOf(task)));
+  return tasks.some((other) => other.id !== task.id && isLive(other) && other.runningSinceMs > 0);
 }
 
 /** Another node may have the volume already, as in a cluster that was set up again. The task then follows it. */

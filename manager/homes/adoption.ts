@@ -15,7 +15,7 @@ import {
 } from './copies.ts';
 import { needsHome, usesOfTask } from './mounts.ts';
 import { isHostPath } from './policy.ts';
-import { mayMount, servicesWithMounts } from './users.ts';
+import { possibleUsers } from './users.ts';
 
 /** Where a volume without a home gets one. */
 export type Adoption =
@@ -104,8 +104,7 @@ function isLive({ state }: CopyRecord): boolean {
 }
 
 function writersOf(view: StoreView, name: string): readonly Writer[] {
-  return servicesWithMounts(view)
-    .filter((service) => mayMount(service, name))
+  return possibleUsers(view, name)
     .flatMap(({ id }) => view.tasksOfService(id).filter(isPlaced))
     .flatMap((task) => {
       const use = usesOfTask(view, task).find((one) => one.name === name && !one.isReadOnly);

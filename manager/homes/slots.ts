@@ -1,4 +1,5 @@
 // What a slot of a deployed service keeps although its spec does not say so: its host name, and the volumes that its image declares.
+import { asId } from '../../common/pure/ids.ts';
 import { anonymousVolumesIn, containerPathOf } from '../../common/pure/image-volumes.ts';
 import { disposableLabel } from '../../common/pure/labels.ts';
 import { nameChecksum } from '../../common/pure/name-checksum.ts';
@@ -9,7 +10,7 @@ import { mountsKey, nameKey } from '../store/buckets.ts';
 import { isJobSpec } from '../store/job.ts';
 import { nodeHasFeature, hasFeature } from '../store/levels.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import type { SlotRow } from '../store/tables/slots.ts';
+import { mountingKey, volumeKey, type SlotRow } from '../store/tables/slots.ts';
 import { stackKey } from '../store/tables/stacks.ts';
 import { isLive } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -72,7 +73,20 @@ export function imageVolumesOf(view: StoreView, spec: ServiceSpec): readonly Ima
 
 /** True when any slot of the service mounts an image's volume. */
 export function hasImageVolumes(view: StoreView, spec: ServiceSpec): boolean {
-  return rowsOf(view, spec).some((row) => mountedBy(row, spec, spec).length > 0);
+  return mountingRows(view, spec).some(
+    (row) => hasMode(row, spec) && mountedBy(row, spec, spec).length > 0,
+  );
+}
+
+/** The volumes that an earlier image declared at a path for which the spec has no other plan. */
+export function droppedVolumesOf(view: StoreView, spec: ServiceSpec): readonly ImageVolume[] {
+  return mountingRows(view, spec)
+    .filter((row) => hasMode(row, spec))
+    .flatMap((row) => leftToImage(row, spec, spec).filter(({ isDeclared }) => !isDeclared));
+}
+
+function mountingRows(view: StoreView, spec: ServiceSpec): readonly SlotRow[] {
+  return keepsSlots(view, spec) ? view.rowsBy(Table.slots, mountingKey(spec.name)) : none;
 }
 
 /** The slot that scaling creates first and removes last, so that a single replica always has the same data and host name. */
@@ -86,12 +100,14 @@ function firstRowOf(view: StoreView, spec: ServiceSpec): SlotRow | undefined {
   return rowsOf(view, spec).toSorted((left, right) => rankOf(left) - rankOf(right))[0];
 }
 
-/** Leaves out the rows from before a change of the service's mode. */
 function rowsOf(view: StoreView, spec: ServiceSpec): readonly SlotRow[] {
   if (!keepsSlots(view, spec)) return none;
-  const isGlobal = spec.mode?.mode?.kind === 'global';
-  const rows = view.rowsBy(Table.slots, nameKey(spec.name));
-  return rows.filter(({ identity }) => (identity.slot === 0) === isGlobal);
+  return view.rowsBy(Table.slots, nameKey(spec.name)).filter((row) => hasMode(row, spec));
+}
+
+/** False for a row from before a change of the service's mode. */
+function hasMode({ identity }: SlotRow, { mode }: ServiceSpec): boolean {
+  return (identity.slot === 0) === (mode?.mode?.kind === 'global');
 }
 
 function rankOf({ identity: { slot, isInherited } }: SlotRow): number {
@@ -99,17 +115,39 @@ function rankOf({ identity: { slot, isInherited } }: SlotRow): number {
 }
 
 function mountedBy(row: SlotRow, spec: ServiceSpec, current: ServiceSpec): readonly ImageVolume[] {
+  return leftToImage(row, spec, current).filter(({ isDeclared }) => isDeclared);
+}
+
+/** The slot's volumes whose path is neither mounted by the spec nor disposable. */
+function leftToImage(
+  row: SlotRow,
+  spec: ServiceSpec,
+  current: ServiceSpec,
+): readonly ImageVolume[] {
   const { mounts = [], trees = [] } = spec.task?.container ?? {};
   const others = [
     ...[...mounts, ...trees].map(({ target }) => containerPathOf(target)),
     ...disposablePaths(current),
   ];
-  return row.identity.volumes.filter((one) => one.isDeclared && !others.includes(one.target));
+  return row.identity.volumes.filter((one) => !others.includes(one.target));
 }
 
 export function tasksOfSlotRow(view: StoreView, row: SlotRow | undefined): readonly TaskRow[] {
   const service = row && serviceOfSlot(view, row);
-  return row && service ? view.tasksOfSlot(service.id, row.identity.slot) : none;
+  if (row === undefined || service === undefined) return none;
+  if (row.identity.slot > 0) return view.tasksOfSlot(service.id, row.identity.slot);
+  const nodeId = asId<'node'>(row.id.slice(row.identity.service.length + 1));
+  return view.tasksOfNode(nodeId).filter(({ serviceId }) => serviceId === service.id);
+}
+
+/** The slot that has or had this volume for a path of its image. */
+export function slotOfImageVolume(
+  view: StoreView,
+  name: string,
+): { readonly service: ServiceRow; readonly slot: number } | undefined {
+  const [row] = view.rowsBy(Table.slots, volumeKey(name));
+  const service = row && serviceOfSlot(view, row);
+  return row && service && { service, slot: row.identity.slot };
 }
 
 function serviceOfSlot(view: StoreView, { identity }: SlotRow): ServiceRow | undefined {

@@ -1,5 +1,4 @@
 import { asId } from '../../common/pure/ids.ts';
-import { isAnonymousName } from '../../common/pure/image-volumes.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { shownSlot } from '../specs/job.ts';
 import { mountsKey } from '../store/buckets.ts';
@@ -8,7 +7,7 @@ import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { isBound, mainSlotOf, usesOfNextTask, usesOfTask, type VolumeUse } from './mounts.ts';
-import { hasImageVolumes, servicesWithImageVolumes } from './slots.ts';
+import { hasImageVolumes, servicesWithImageVolumes, slotOfImageVolume } from './slots.ts';
 
 /** A slot of a service's current spec, with what it mounts. */
 export interface SlotUses {
@@ -34,9 +33,7 @@ export function servicesWithMounts(view: StoreView): readonly ServiceRow[] {
  */
 export function slotUsesOf(view: StoreView, service: ServiceRow): readonly SlotUses[] {
   const { spec } = service.current;
-  const usesOf = (slot: number): SlotUses => {
-    return { service, slot, uses: usesOfNextTask(view, { serviceId: service.id, spec, slot }) };
-  };
+  const usesOf = (slot: number): SlotUses => usesIn(view, service, slot);
   const first = usesOf(spec.mode?.mode?.kind === 'replicatedJob' ? 0 : mainSlotOf(view, spec));
   if (!first.uses.some(({ isOfSlot }) => isOfSlot) && !hasImageVolumes(view, spec)) return [first];
   const slots = new Set(view.tasksOfService(service.id).filter(isLive).map(shownSlot));
@@ -44,11 +41,26 @@ export function slotUsesOf(view: StoreView, service: ServiceRow): readonly SlotU
   return [...slots].toSorted((left, right) => left - right).map(usesOf);
 }
 
+function usesIn(view: StoreView, service: ServiceRow, slot: number): SlotUses {
+  const scope = { serviceId: service.id, spec: service.current.spec, slot };
+  return { service, slot, uses: usesOfNextTask(view, scope) };
+}
+
+/** The services that may mount the volume, by their spec or for their image. */
+export function possibleUsers(view: StoreView, name: string): readonly ServiceRow[] {
+  const bySpec = view.rowsBy(Table.services, mountsKey).filter((one) => mayMount(one, name));
+  const owner = slotOfImageVolume(view, name)?.service;
+  return owner === undefined || mayMount(owner, name) ? bySpec : [...bySpec, owner];
+}
+
 /** The slots of all services that mount the volume, with any policy. */
 export function slotsUsing(view: StoreView, name: string): readonly SlotUses[] {
-  return servicesWithMounts(view)
-    .filter((service) => mayMount(service, name))
-    .flatMap((service) => slotUsesOf(view, service))
+  const { slot = 0 } = slotOfImageVolume(view, name) ?? {};
+  // Each replica has its own image volume, so listing all slots for each would take quadratic time.
+  const isOwnSlot = (service: ServiceRow): boolean =>
+    !mayMount(service, name) && view.tasksOfSlot(service.id, slot).some(isLive);
+  return possibleUsers(view, name)
+    .flatMap((one) => (isOwnSlot(one) ? [usesIn(view, one, slot)] : slotUsesOf(view, one)))
     .filter(({ uses }) => uses.some((use) => use.name === name));
 }
 
@@ -79,9 +91,8 @@ export function volumeGroup(view: StoreView, volume: VolumeRow): readonly Volume
   return [...group.values()].toSorted((left, right) => (left.id < right.id ? -1 : 1));
 }
 
-/** A quick test that spares most services the expansion of their mounts. */
+/** A quick test that spares most services the expansion of their spec's mounts. */
 export function mayMount({ current }: ServiceRow, name: string): boolean {
-  if (isAnonymousName(name) || name.startsWith(`${current.spec.name}.`)) return true;
   const mounts = current.spec.task?.container?.mounts ?? [];
   return mounts.some(
     ({ source }) => source === name || source.includes('{{') || name.startsWith('/'),

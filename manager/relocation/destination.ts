@@ -11,6 +11,8 @@ import { isLive } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { problemsOf } from '../explain/problems.ts';
 import { occupancyOf } from '../explain/trial.ts';
+import { isAnonymousName } from '../../common/pure/image-volumes.ts';
+import { nodeHasFeature } from '../store/levels.ts';
 
 /** How many nodes a refusal names. */
 const nodesShownMax = 3;
@@ -21,7 +23,11 @@ export function whyNotDestination(
   volumes: readonly VolumeRow[],
   node: NodeRow,
 ): string | undefined {
-  if (!canMoveVolumes(node)) return 'it runs an older release of Shoal';
+  // A node of 0.3.0 does not report an anonymous volume, which would then count as gone.
+  const missesOne =
+    volumes.some(({ id }) => isAnonymousName(id)) &&
+    !nodeHasFeature(node.status.description?.levelMax ?? 0, 'slotIdentities');
+  if (!canMoveVolumes(node) || missesOne) return 'it runs an older release of Shoal';
   const slots = volumes.flatMap(({ id }) => slotsBoundTo(view, id));
   return firstRefusal(view, slots, node);
 }

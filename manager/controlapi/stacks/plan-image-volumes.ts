@@ -4,6 +4,7 @@ import { imageVolumesOf, unkeptPathsOf } from '../../homes/slots.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
+import type { ImageVolume } from '../../../proto/gen/objects.ts';
 
 /** Names the data that new tasks keep, and asks before they start without it. */
 export function checkImageVolumes(
@@ -24,9 +25,18 @@ export function checkImageVolumes(
       const Text = `${name} gets ${next.source} at ${target}, in place of ${volume}, whose data is kept but not copied. To copy it, first scale the service to 0 and use "shoal volume export" and "import".`;
       draft.questions.push({ ID: `mount/${name}/${target}`, Text });
     }
+    if (before !== undefined && before.current.spec.mode?.mode?.kind !== spec.mode?.mode?.kind)
+      askAboutMode(draft, name, had);
     const unkept = before && unkeptPathsOf(stored, before);
     if (unkept === undefined) continue;
     const Text = `${name} loses its data in ${unkept.paths}, a VOLUME of its image. To keep it, first upgrade all managers and the service's nodes.`;
     draft.questions.push({ ID: `image-volume/${name}`, Text });
+  }
+}
+
+function askAboutMode(draft: PlanDraft, service: string, had: readonly ImageVolume[]): void {
+  for (const { target, name } of had) {
+    const Text = `In its new mode, ${service} starts without its data in ${target}, a VOLUME of its image. That data stays in ${name}.`;
+    draft.questions.push({ ID: `mode-volume/${service}/${target}`, Text });
   }
 }

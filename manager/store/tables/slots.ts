@@ -17,6 +17,16 @@ export interface SlotRow extends BaseRow {
   readonly unknown: Uint8Array | undefined;
 }
 
+/** The index key of a service's slots that have or had an image's volume. */
+export function mountingKey(service: string): string {
+  return `${mountsKey}/${service}`;
+}
+
+/** The index key of the slots that have or had this volume. */
+export function volumeKey(name: string): string {
+  return `volume/${name}`;
+}
+
 export const slots: TableDescription<SlotRow, StoredSlot> = plainTable({
   kind: 'slot',
   level: featureLevel.slotIdentities,
@@ -33,6 +43,7 @@ export const slots: TableDescription<SlotRow, StoredSlot> = plainTable({
   keys: ({ identity: { stack, service, volumes } }) => [
     stackKey(stack),
     nameKey(service),
-    ...(volumes.length > 0 ? [mountsKey] : []),
+    ...(volumes.length > 0 ? [mountsKey, mountingKey(service)] : []),
+    ...volumes.map(({ name }) => volumeKey(name)),
   ],
 });

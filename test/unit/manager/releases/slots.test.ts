@@ -1,6 +1,11 @@
 // The host names of a stack's slots, and the volumes that only an image declares.
-import { describe, expect, it } from 'vitest';
+import { describe, expect, it, vi } from 'vitest';
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { anonymousVolumeFindings } from '../../../../manager/problems/anonymous-volumes.ts';
+import { tasksOfSlotRow } from '../../../../manager/homes/slots.ts';
+import { slotsUsing } from '../../../../manager/homes/users.ts';
+import { whyNotDestination } from '../../../../manager/relocation/destination.ts';
+import { identityChange } from '../../../../manager/dispatcher/slot-identity.ts';
 import { activeOperation } from '../../../../manager/homes/changes.ts';
 import { volumeHoldOf } from '../../../../manager/homes/gate.ts';
 import { volumeProblems } from '../../../../manager/problems/volume-problems.ts';
@@ -151,6 +156,52 @@ describe("an image's volume", () => {
     expect(Questions[0].Text).toContain(`gets shop_data at /files, in place of ${volume}`);
   });
 
+  it('is not left behind by a change of mode without a question', async () => {
+    const rig = rigWith('app:1');
+    await rig.deploy({ app: {} });
+    const { Questions } = await rig.plan({ app: { deploy: { mode: 'global' } } });
+    expect(Questions.map(({ Text }) => Text).join()).toContain('starts without its data in /files');
+  });
+
+  it('is a problem while it has data that a new image no longer mounts', async () => {
+    const rig = rigWith('app:1');
+    const problems = () => {
+      const steps = anonymousVolumeFindings({ view: rig.view });
+      for (let step = steps.next(); ; step = steps.next())
+        if (step.done) return step.value.map(({ cause }) => cause);
+    };
+    await rig.deploy({ app: {} });
+    const copies = [newVolumeCopy({ name: volume })];
+    rig.nodeDescription('n1', { volumes: newVolumeInventory({ copies }) });
+    expect(problems()).toEqual([]);
+    await rig.deploy({ app: { image: 'app:2' } });
+    expect(problems()).toEqual([expect.stringContaining(`without the data of volume ${volume}`)]);
+    await rig.deploy({ app: { image: 'app:2', ...disposable } });
+    expect(problems()).toEqual([]);
+  });
+
+  it('is not replaced by the disposable volume of a release that is given up', async () => {
+    const rig = rigWith('app:1', 'app:hang');
+    await rig.deploy({ app: {} });
+    rig.run(1000);
+    await rig.start({ app: { image: 'app:hang', ...disposable } });
+    rig.run(1000);
+    const [, next] = tasksOf(rig).toSorted((a, b) => a.createdAtMs - b.createdAtMs);
+    const found = { hostname: 'shop-app-1', volumes: new Map([['/files', anonymous]]) };
+    const change = identityChange(rig.view, next, found);
+    if (change !== undefined) rig.fixture.change(change);
+    expect(rig.view.row(Table.slots, 'shop_app.1').identity.volumes[0].name).toBe(volume);
+  });
+
+  it('finds its slot without reading the others', async () => {
+    const rig = rigWith('app:1');
+    await rig.deploy({ app: { scale: 20 } });
+    const { view } = rig;
+    const reads = vi.spyOn(view, 'row');
+    expect(slotsUsing(view, volume)).toMatchObject([{ slot: 1 }]);
+    expect(reads.mock.calls.length).toBeLessThan(20);
+  });
+
   it('of a global service stays on each node', async () => {
     const rig = rigWith('app:1', 'app:2');
     for (const image of ['app:1', 'app:2'])
@@ -161,6 +212,8 @@ describe("an image's volume", () => {
       `n2 shop-app-n2 ${name}`,
     ]);
     expect(rig.running()).toEqual(['app app:2', 'app app:2']);
+    const ofSlot = tasksOfSlotRow(rig.view, rig.view.row(Table.slots, 'shop_app.n1'));
+    expect(ofSlot.map(({ nodeId }) => nodeId)).toEqual(['n1', 'n1']);
   });
 });
 
@@ -179,6 +232,18 @@ describe('a container from before level 4', () => {
     rig.run(1000);
     await rig.deploy({ app: { image: 'app:2' } });
     expect(containers(rig)).toEqual([`n2 0123456789ab ${anonymous}`]);
+  });
+
+  it('moves its anonymous volume to no node of 0.3.0, which would not list it', async () => {
+    const rig = rigWith();
+    await rig.deploy({ app: {} });
+    rig.identify(tasksOf(rig)[0], inherited);
+    const why = (levelMax) => {
+      rig.nodeDescription('n2', { levelMax });
+      const { view } = rig;
+      return whyNotDestination(view, [view.row(Table.volumes, anonymous)], view.node('n2'));
+    };
+    expect([why(3), why(4)]).toEqual(['it runs an older release of Shoal', undefined]);
   });
 
   it("cannot claim another service's name or volume", async () => {
