@@ -50,6 +50,7 @@ import { ClusterVolumes } from './volumes/cluster-volumes.ts';
 import { TreeKeeper } from './controlapi/trees/tree-keeper.ts';
 import { treeStream } from '../common/pure/tree-mounts.ts';
 import { seedsHandlers } from '../proto/rpc/trees.ts';
+import { volumeHandlers } from './rpc/volume-handlers.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -120,6 +121,7 @@ export class Components {
       ...trafficHandlers(this.#traffic),
       ...logBrokerHandlers(this.logs),
       ...this.#attachmentHandlers(),
+      ...volumeHandlers(this),
       ...this.#clusterHandlers(),
     ];
     this.unlockKey = this.#newUnlockKeySync();

@@ -48,7 +48,10 @@ export interface TreeUsage {
   readonly fingerprint: string;
 }
 
-export type VolumeContents = Pick<VolumeCopy, 'database' | 'databaseFile' | 'hasOwnFiles'>;
+export type VolumeContents = Pick<
+  VolumeCopy,
+  'database' | 'databaseFile' | 'hasOwnFiles' | 'isOnlyShipped'
+>;
 
 export interface DeviceVolume {
   readonly name: string;
@@ -91,4 +94,9 @@ export interface VolumeHost {
   storage(signal: AbortSignal): Promise<{ readonly freeBytes: number; readonly idMapping: string }>;
   /** Calls `changed` whenever the engine creates, mounts, unmounts or removes a volume, or events may have been lost, until `signal` aborts. */
   watch(changed: () => void, signal: AbortSignal): Promise<void>;
+}
+
+export interface VolumeRemovals {
+  /** Tells the managers that a user has removed this node's copy by name. */
+  reportRemoval(name: string, signal: AbortSignal): Promise<void>;
 }

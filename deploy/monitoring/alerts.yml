@@ -231,7 +231,7 @@ groups:
           summary: A run of job {{ $labels.service }} does not finish. Run shoal status.
 
       - alert: ShoalVolumeUnavailable
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-home-unavailable|volume-needs-adoption|volume-waiting"}[45s]))
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-home-unavailable|volume-needs-adoption|volume-vanished|volume-waiting"}[45s]))
         for: 2m
         labels: { severity: critical }
         annotations:

@@ -95,6 +95,7 @@ import { ImageControl } from './images/image-control.ts';
 import { LoginControl } from './images/login-control.ts';
 import { TreeControl } from './trees/tree-control.ts';
 import type { TreeKeeper } from './trees/tree-keeper.ts';
+import { withEmptyStarts } from './volumes/empty-start.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
@@ -270,7 +271,9 @@ export class ControlApi implements ClusterApi {
   #admit(context: RequestContext, request: ServiceRequest): Promise<readonly string[]> {
     const { calendar, certificates } = this.#parts;
     const parts = { calendar, role: context.role, secrets: certificates?.secrets };
-    return submitChange(this.#parts, context, (view) => admitService(view, request, parts));
+    return submitChange(this.#parts, context, (view) =>
+      withEmptyStarts(view, admitService(view, request, parts)),
+    );
   }
 
   listServices(

@@ -62,8 +62,10 @@ function volumesOf(view: StoreView, task: TaskRow): AssignedVolume[] {
   return boundUses(view, task).flatMap(({ name, bond }) => {
     const home = volumeRow(view, name)?.home;
     if (home?.nodeId !== task.nodeId) return [];
-    const { lineage, generation } = home;
-    return [newAssignedVolume({ name, lineage, generation, exclusive: bond === 'exclusive' })];
+    const { lineage, generation, hadData } = home;
+    return [
+      newAssignedVolume({ name, lineage, generation, hadData, exclusive: bond === 'exclusive' }),
+    ];
   });
 }
 

@@ -68,7 +68,9 @@ export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
         if (registryNeededBy(task) === registry) feed.add(task.id);
     }
     if (event.table === Table.volumes && event.after?.home.nodeId === nodeId) {
-      const isNew = event.before?.home.generation !== event.after.home.generation;
+      const isNew =
+        event.before?.home.generation !== event.after.home.generation ||
+        event.before.home.hadData !== event.after.home.hadData;
       if (isNew) for (const task of tasksMounting(view(), event.key, nodeId)) feed.add(task.id);
     }
     for (const task of tasksWithNewIdentity(view(), event))

@@ -34,7 +34,8 @@ export function putOperation(name: string, value: VolumeOperation): Op {
 
 /**
  * Makes `node` the volume's home, with a generation above that of every known copy. A volume
- * without a home continues the lineage of the node's copy, if that has one.
+ * without a home continues the lineage of the node's copy, if that has one. The copy counts as it
+ * is, which ends the wait for vanished data.
  */
 export function setHome(view: StoreView, name: string, node: NodeRow, clusterMs: number): Op {
   const before = volumeRow(view, name)?.home;

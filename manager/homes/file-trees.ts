@@ -10,6 +10,7 @@ import { adoptionOf } from './adoption.ts';
 import { copiesOf, homeName, homeNode, isReporting, nodeName } from './copies.ts';
 import { usesOfTask } from './mounts.ts';
 import { tasksMounting, volumeRow } from './users.ts';
+import { hasVanished, vanishedText } from './vanished.ts';
 
 export function hashesOf(spec: ServiceSpec | undefined): readonly string[] {
   return spec?.task?.container?.trees.map(({ hash }) => hash) ?? [];
@@ -72,6 +73,9 @@ export function seedRefusal(view: StoreView, name: string): string {
   const row = volumeRow(view, name);
   if (row !== undefined && !isReporting(homeNode(view, row)))
     return `volume ${name} may have data on ${homeName(view, row)}, which cannot be reached`;
+  // A project's old files must not take the place of data that a service waits for.
+  if (row !== undefined && hasVanished(view, row) && !row.home.vanishedUnused)
+    return vanishedText(view, row);
   const adoption = adoptionOf(view, name);
   if (adoption.kind === 'new') return '';
   if (adoption.kind === 'choose') return `volume ${name} ${adoption.why}`;

@@ -16,6 +16,7 @@ import {
   operationHold,
   transientHold,
   type VolumeHold,
+  vanishedHold,
 } from './holds.ts';
 import {
   boundUses,
@@ -55,7 +56,7 @@ export function gateOf(view: StoreView, task: TaskRow): Gate {
   const hold =
     firstOf(homeless, ({ name, adoption }) => adoptionHold(name, adoption)) ??
     firstOf(homedRows(view, uses), (row) => stoppedHold(view, row, task)) ??
-    firstOf(rows, (row) => lostHomeHold(view, row)) ??
+    firstOf(rows, (row) => lostHomeHold(view, row) ?? vanishedHold(view, row)) ??
     splitHold(view, rows) ??
     firstOf(rows, (row) => closedHomeHold(view, row)) ??
     replicaHold(view, task) ??
@@ -71,8 +72,8 @@ export function gateOf(view: StoreView, task: TaskRow): Gate {
 export function volumeHoldOf(view: StoreView, task: TaskRow): VolumeHold | undefined {
   if (!isLive(task) || usesOfTask(view, task).length === 0) return undefined;
   if (isPlaced(task)) {
-    if (!isDown(view.node(task.nodeId))) return undefined;
-    return firstOf(homedRows(view, boundUses(view, task)), (row) => lostHomeHold(view, row));
+    const holdOf = isDown(view.node(task.nodeId)) ? lostHomeHold : vanishedHold;
+    return firstOf(homedRows(view, boundUses(view, task)), (row) => holdOf(view, row));
   }
   const { hold, anchor } = gateOf(view, task);
   return (

@@ -14,15 +14,26 @@ import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { newerCopy, twinsOfLostHome, type Adoption } from './adoption.ts';
 import { activeOperation } from './changes.ts';
-import { copiesOf, copyOn, homeName, homeNode, isDown, isReporting, nodeName } from './copies.ts';
+import {
+  copiesOf,
+  copyOn,
+  homeName,
+  homeNode,
+  isDown,
+  isReporting,
+  nodeName,
+  standingOf,
+} from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
 import { asksForReboot } from './reboot.ts';
+import { hasVanished, vanishedText } from './vanished.ts';
+import { backupRepository } from './backups.ts';
 
 /** Why a volume keeps a task from running. */
 export interface VolumeHold {
   readonly volume: string;
   /** `transient` ends by itself. The other kinds need a person or a node's return. */
-  readonly kind: 'transient' | 'home-unavailable' | 'needs-adoption' | 'waiting';
+  readonly kind: 'transient' | 'home-unavailable' | 'needs-adoption' | 'vanished' | 'waiting';
   /** Names the volume and the node. */
   readonly reason: string;
   /** The ways out; empty for a transient hold. */
@@ -81,6 +92,29 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   return isMovedAway(row, copyOn(node, volume))
     ? hold('but was moved away from there', 'bring back the node that it was moved to')
     : undefined;
+}
+
+/** Returns the hold of a home that has lost its data, with the ways out that exist. */
+export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  if (!hasVanished(view, row)) return undefined;
+  const [{ id: volume }, home] = [row, homeName(view, row)];
+  const recover = (node: string, from: string): string =>
+    `"shoal volume recover ${volume} --to ${node} --from ${from}"`;
+  const ofCopies = copiesOf(view, volume)
+    .filter(({ copy }) => !copy.empty && standingOf(row, copy) !== 'partial')
+    .map(({ node, copy }) =>
+      standingOf(row, copy) === 'stale'
+        ? `use an older copy with ${recover(nodeName(node), 'stale')}`
+        : `use the files that ${nodeName(node)} has now with "shoal volume adopt ${volume} ${nodeName(node)}"`,
+    );
+  const hasBackup = !isHostPath(volume) && backupRepository(view) !== undefined;
+  const remedy = [
+    ...(isHostPath(volume) ? ['mount its disk or put the files back'] : []),
+    ...(hasBackup ? [`restore a backup with ${recover(home, 'backup')}`] : []),
+    ...ofCopies,
+    `start without the data with ${recover(home, 'empty')}`,
+  ].join(', or ');
+  return { volume, kind: 'vanished', reason: vanishedText(view, row), remedy };
 }
 
 function orAdoptTwin(view: StoreView, row: VolumeRow): string {

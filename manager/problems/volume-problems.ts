@@ -12,6 +12,7 @@ import {
   lostHomeHold,
   orMove,
   type VolumeHold,
+  vanishedHold,
 } from '../homes/holds.ts';
 import { mayHaveHomes, isBound, needsHome } from '../homes/mounts.ts';
 import { describeVolume, labelledPolicy, policyLabel, policyOf } from '../homes/policy.ts';
@@ -21,6 +22,7 @@ import {
   slotUsesOf,
   tasksMounting,
   volumeRow,
+  slotsBoundTo,
 } from '../homes/users.ts';
 import { isAsleep, replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
@@ -52,8 +54,10 @@ export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeP
 }
 
 function findingsOfVolume(view: StoreView, row: VolumeRow, nowMs: number): readonly Finding[] {
+  const vanished = vanishedHold(view, row);
   return [
     ...ofHold(lostHomeHold(view, row) ?? blockedMoveHold(view, row)),
+    ...(vanished && slotsBoundTo(view, row.id).length > 0 ? ofHold(vanished) : []),
     ...(isStranded(row) ? ofHold(evictionHold(view, row)) : failedOperation(row, nowMs)),
     ...diverged(view, row),
   ];

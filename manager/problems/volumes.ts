@@ -32,6 +32,7 @@ function startOf(view: StoreView, { Kind, Volume }: VolumeProblem): number | und
   if (row === undefined) return undefined;
   const starts: Partial<Record<VolumeProblem['Kind'], number | undefined>> = {
     'home-unavailable': homeNode(view, row)?.updatedAtMs,
+    vanished: row.home.vanishedAtMs || undefined,
     'operation-failed': row.operation?.endedAtMs,
     'backup-failed': row.backups?.failedAtMs,
     'backup-overdue': row.backups?.dueAtMs,

@@ -205,11 +205,13 @@ function endingOf(tasks: readonly TaskRow[]): string {
 function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): string {
   if (task === undefined) return '';
   if (isPlaced(task) && isDown(view.node(task.nodeId))) return 'its node is down';
+  const hold = volumeHoldOf(view, task);
+  if (hold?.kind === 'vanished') return hold.reason;
   if (isRestarting(task)) return `it is restarting (${withoutEnvDetails(task.error)})`;
   if (task.reportedState === TaskState.starting && hasHealthCheck(task.revision.spec))
     return ['its health check has not passed', task.error].filter(Boolean).join(': ');
   if (task.reportedState === TaskState.preparing) return 'preparing its image';
-  return taskError(task, view) || (volumeHoldOf(view, task) ? 'waiting for its volume' : '');
+  return taskError(task, view) || (hold ? 'waiting for its volume' : '');
 }
 
 function newestFirst(tasks: readonly TaskRow[]): readonly TaskRow[] {

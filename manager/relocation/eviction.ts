@@ -19,6 +19,7 @@ import { canMoveVolumes, pickDestination } from './destination.ts';
 import { hasBehaviour } from '../specs/behaviours.ts';
 import { nodeMatcher } from '../specs/constraint.ts';
 import { ComposeLabel } from '../../common/pure/labels.ts';
+import { whichVanished } from '../homes/vanished.ts';
 
 /** The pause after an automatic move has failed. It grows with each further failure. */
 const retryMs = 30_000;
@@ -99,6 +100,8 @@ function mustLeave({ view, volumes, node }: Group): boolean {
 export function whyImmovable({ view, volumes, node }: Group): string | undefined {
   const path = volumes.find(({ id }) => isHostPath(id));
   if (path !== undefined) return `Shoal never moves the host path ${path.id}`;
+  const vanished = whichVanished(view, volumes);
+  if (vanished !== undefined) return vanished;
   const sticky = volumes
     .flatMap(({ id }) => slotsBoundTo(view, id))
     .map(({ service }) => service.current)

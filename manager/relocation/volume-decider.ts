@@ -28,6 +28,7 @@ import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { reasonWith } from '../timeline/reasons.ts';
 import { planEviction } from './eviction.ts';
+import { dataChange, hasVanished } from '../homes/vanished.ts';
 
 const volumePrefix = 'volume/';
 const servicePrefix = serviceKey('');
@@ -43,7 +44,10 @@ export class VolumeDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.volumes && event.kind === 'update') return [volumePrefix + event.key];
-    if (event.table === Table.nodes || event.table === Table.volumes)
+    const isNewLevel =
+      event.table === Table.clusters &&
+      event.before?.lifecycle.level !== event.after?.lifecycle.level;
+    if (event.table === Table.nodes || event.table === Table.volumes || isNewLevel)
       return [...this.allKeys(view)].flat();
     if (event.table === Table.services) {
       const hasSettings = [event.before, event.after].some((row) =>
@@ -80,7 +84,8 @@ export class VolumeDecider implements Decider {
     }
     const volume = volumeRow(view, key.slice(volumePrefix.length));
     if (!key.startsWith(volumePrefix) || volume === undefined) return noDecision;
-    const draft = followNewest(view, volume, now) ?? notePresence(view, volume);
+    const draft =
+      followNewest(view, volume, now) ?? notePresence(view, volume) ?? noteData(view, volume, now);
     if (draft !== undefined) return { sets: [draft], wakeAtMs: undefined, more: true };
     return planEviction(view, volume, now);
   }
@@ -150,7 +155,7 @@ function followNewest(view: StoreView, volume: VolumeRow, now: DecideTime): Draf
   return draftOf(view, { action: 'volume found', name, node }, ops);
 }
 
-/** Records that the home has created its copy, or that a person has removed it there. */
+/** Records that the home has created its copy, or that a copy is gone for which no task has to wait. */
 function notePresence(view: StoreView, volume: VolumeRow): Draft | undefined {
   const { id: name, home } = volume;
   const node = homeNode(view, volume);
@@ -158,12 +163,19 @@ function notePresence(view: StoreView, volume: VolumeRow): Draft | undefined {
     return undefined;
   const established = copyOn(node, name) !== undefined;
   const isKnown = established || lacksCopy(node, name);
-  if (!isKnown || established === home.established) return undefined;
+  if (!isKnown || established === home.established || hasVanished(view, volume)) return undefined;
   const action = established ? 'volume created' : 'volume is gone, so the next task starts empty';
   const draft = draftOf(view, { action, name, node }, [putHome(name, { ...home, established })]);
   if (established) return draft;
   const series = beginSeries(view, name, view.clusterMs);
   return { ...draft, reads: [...draft.reads, ...series.reads], ops: [...draft.ops, ...series.ops] };
+}
+
+function noteData(view: StoreView, volume: VolumeRow, now: DecideTime): Draft | undefined {
+  const [{ id: name }, node] = [volume, homeNode(view, volume)];
+  const change = dataChange(view, volume, now.clusterMs);
+  if (change === undefined || node === undefined) return undefined;
+  return draftOf(view, { action: change.action, name, node }, [putHome(name, change.home)]);
 }
 
 function draftOf(

@@ -58,6 +58,10 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'certificate removed': 'the unused certificate for {detail} was removed',
 
     'volume created': '{volume} was created {where}',
+    'volume has data': '{volume} has data {where}',
+    'volume has no data': '{volume} was emptied {where}',
+    'volume data vanished': 'the data of {volume} vanished {where}',
+    'volume data is back': 'the data of {volume} is back {where}',
     'volume adopt': '{volume} was adopted {where}',
     'volume adopted': '{volume} was adopted {where}',
     'volume recover': '{volume} was recovered {where}',

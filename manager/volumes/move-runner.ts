@@ -119,7 +119,8 @@ class MoveAttempt {
     const source = await this.#open(name, 'source');
     const { home } = this.#volume(name);
     const missing = `volume ${name} is missing on its home, node ${this.#nodeName(home.nodeId)}`;
-    if (!source.ready.exists && home.established) throw new ShoalError('notFound', missing);
+    if (!source.ready.exists && (home.established || home.hadData))
+      throw new ShoalError('notFound', missing);
     const destination = await this.#open(name, 'destination');
     if (!source.ready.exists && !destination.ready.empty)
       throw new ShoalError('notFound', `${missing}; shoal volume adopt picks another node's copy`);
@@ -137,6 +138,7 @@ class MoveAttempt {
       name,
       overwrite,
       urgent: stopsTasks(volume),
+      hadData: end === 'source' && volume.home.hadData,
     });
     const target = { nodeId, nodeName: this.#nodeName(nodeId), handler: MoveHandler[end], request };
     return await openMoveStream(this.#parts.streams, target, this.#group.signal);

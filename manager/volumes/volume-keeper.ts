@@ -35,6 +35,7 @@ import type { StoreEvent } from '../store/events.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { LeaderWriter } from './leader-writer.ts';
 import type { OperationRunners } from './operation.ts';
+import { hasVanished } from '../homes/vanished.ts';
 
 /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
 const maxVolumeOperations = 4;
@@ -218,6 +219,8 @@ export class VolumeKeeper {
     const { id, home } = volume;
     const node = homeNode(this.#parts.proposer.view, volume);
     if (!isReporting(node) || node.status.description?.volumes === undefined) return false;
+    // A host path that has lost only its record is not in the inventory, so its node decides.
+    if (!isHostPath(id) && hasVanished(this.#parts.proposer.view, volume)) return false;
     const copy = copyOn(node, id);
     if (copy === undefined && isAnonymousName(id))
       return home.generation === 1 && !home.established;
@@ -226,10 +229,10 @@ export class VolumeKeeper {
   }
 
   async #mark({ id: name, home }: VolumeRow, signal: AbortSignal): Promise<void> {
-    const { lineage, generation } = home;
+    const { lineage, generation, hadData } = home;
     try {
       await nodeVolumesClient(this.#parts.channelTo(asId(home.nodeId))).markVolume(
-        newMarkVolumeRequest({ name, lineage, generation }),
+        newMarkVolumeRequest({ name, lineage, generation, hadData }),
         { signal, deadlineMs: markRetryMs },
       );
     } catch (error) {

@@ -154,9 +154,8 @@ async function serve(
   const random = seededRandom(Buffer.from(entropy.bytes(6)).readUIntBE(0, 6));
   const [net, disk] = [new NodeNet(), new NodeDisk()];
   await using root = await DataRoot.open(config.dataRoot);
-  const counted = new PrometheusMetrics();
+  const [counted, guard] = [new PrometheusMetrics(), new ActivationGuard(config.engineSocket)];
   const proxy = newProxyClient(root.paths.proxy, { net, clock, random, log }, counted);
-  const guard = new ActivationGuard(config.engineSocket);
   await using engine = new EngineClient(config.engineSocket, guard);
   const room = new DiskWatch({ disk, clock, log, path: root.path });
   const commands = new ProcessCommands(process.env['PATH']);
@@ -185,6 +184,7 @@ async function serve(
       resumed: resumed.promise,
       doctor: doctor.doctor,
       engine: engineSocket,
+      volumes: () => node.volumes(),
       attachments: () => node.attachments(),
       clock,
       log,

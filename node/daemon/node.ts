@@ -35,6 +35,7 @@ import { loadManagerCode } from './load-manager-code.ts';
 import { requireManagerPorts } from './ports-check.ts';
 import { roleHost, startHostWorker, type RoleHostParts } from './role-host.ts';
 import { sweepNode } from './sweep.ts';
+import type { VolumeRemovals } from '../../common/ports/volume-host.ts';
 
 /** How long `swarm join` waits for the node's roles to start. They keep starting afterwards. */
 const joinWaitMs = 20_000;
@@ -180,6 +181,10 @@ export class Node implements NodeControl, AsyncDisposable {
     const api = this.#roles?.api;
     if (api !== undefined) return api;
     throw new ShoalError('notSwarmManager', 'this node is not a swarm manager');
+  }
+
+  volumes(): VolumeRemovals | undefined {
+    return this.#roles?.agent?.volumes;
   }
 
   /** Returns the agent's container attachments; undefined while the node is in no swarm. */

@@ -7,6 +7,7 @@ import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { DoctorReport } from '../../proto/http/doctor-report.ts';
 import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import type { EngineHttp } from './engine-port.ts';
+import type { VolumeRemovals } from '../../common/ports/volume-host.ts';
 
 /** Shoal's version and the host's details, for `/version` and `/info`. */
 export interface ProductInfo {
@@ -36,6 +37,8 @@ export interface ApiParts {
   readonly engine: EngineHttp;
   /** Attaches containers to the cluster's networks. Returns undefined while the node is in no swarm. */
   readonly attachments?: () => ContainerAttachments | undefined;
+  /** Returns undefined while the node is in no swarm. */
+  readonly volumes?: () => VolumeRemovals | undefined;
   readonly clock: Clock;
   readonly log: Log;
   /** Generates names for services that are created without one. */

@@ -38,6 +38,7 @@ import { volumeArchiveRoutes } from './routes/volume-archives.ts';
 import { volumeBackupRoutes } from './routes/volume-backups.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 import { treeRoutes } from './routes/trees.ts';
+import { volumeRemovalRoute } from './routes/volume-removal.ts';
 
 /** Every route that Shoal serves itself, each with the role that it needs. */
 export function allRoutes(
@@ -81,6 +82,7 @@ export function allRoutes(
     ...imageRoutes(parts),
     ...volumeRoutes(parts),
     ...volumeArchiveRoutes(parts),
+    volumeRemovalRoute(parts, engine),
     ...volumeBackupRoutes(parts),
   ];
 }

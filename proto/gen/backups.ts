@@ -398,6 +398,8 @@ export interface BackUpVolumeJob {
   readonly command: string;
   /** Becomes a tag of the snapshot, by which `ForgetSnapshotsJob` selects. */
   readonly series: string;
+  /** See `VolumeHome.had_data`. */
+  readonly hadData: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -413,6 +415,7 @@ export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackU
     taskId: fields.taskId ?? '',
     command: fields.command ?? '',
     series: fields.series ?? '',
+    hadData: fields.hadData ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -438,10 +441,11 @@ export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): vo
   if (value.taskId !== '') writer.string(50, value.taskId);
   if (value.command !== '') writer.string(58, value.command);
   if (value.series !== '') writer.string(66, value.series);
+  if (value.hadData) writer.bool(1120, value.hadData);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140];
 
 export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
   const value: Draft<BackUpVolumeJob> = {
@@ -453,6 +457,7 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
     taskId: '',
     command: '',
     series: '',
+    hadData: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -481,6 +486,9 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
         break;
       case 66:
         value.series = reader.string('series');
+        break;
+      case 1120:
+        value.hadData = reader.bool('hadData');
         break;
       default:
         unknown = reader.skip(tag, backUpVolumeJobFields, unknown);

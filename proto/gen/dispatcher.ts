@@ -1315,6 +1315,8 @@ export interface AssignedVolume {
   readonly generation: number;
   /** No other container of the task's slot may run at the same time. */
   readonly exclusive: boolean;
+  /** See `VolumeHome.had_data`. */
+  readonly hadData: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1326,6 +1328,7 @@ export function newAssignedVolume(fields: Partial<AssignedVolume> = {}): Assigne
     lineage: fields.lineage ?? '',
     generation: fields.generation ?? 0,
     exclusive: fields.exclusive ?? false,
+    hadData: fields.hadData ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1347,10 +1350,11 @@ export function writeAssignedVolume(writer: Writer, value: AssignedVolume): void
   if (value.lineage !== '') writer.string(18, value.lineage);
   if (value.generation !== 0) writer.uint64(24, value.generation, 'AssignedVolume.generation');
   if (value.exclusive) writer.bool(32, value.exclusive);
+  if (value.hadData) writer.bool(1120, value.hadData);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignedVolumeFields: readonly number[] = [1, 2, 3, 4];
+const assignedVolumeFields: readonly number[] = [1, 2, 3, 4, 140];
 
 export function readAssignedVolume(reader: Reader): AssignedVolume {
   const value: Draft<AssignedVolume> = {
@@ -1358,6 +1362,7 @@ export function readAssignedVolume(reader: Reader): AssignedVolume {
     lineage: '',
     generation: 0,
     exclusive: false,
+    hadData: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1374,6 +1379,9 @@ export function readAssignedVolume(reader: Reader): AssignedVolume {
         break;
       case 32:
         value.exclusive = reader.bool('exclusive');
+        break;
+      case 1120:
+        value.hadData = reader.bool('hadData');
         break;
       default:
         unknown = reader.skip(tag, assignedVolumeFields, unknown);

@@ -11,6 +11,8 @@ export interface MoveEndRequest {
   readonly overwrite: boolean;
   /** The tasks are stopped already, so the move ends another job on the copy and does not wait for it. */
   readonly urgent: boolean;
+  /** See `VolumeHome.had_data`. */
+  readonly hadData: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -23,6 +25,7 @@ export function newMoveEndRequest(fields: Partial<MoveEndRequest> = {}): MoveEnd
     generation: fields.generation ?? 0,
     overwrite: fields.overwrite ?? false,
     urgent: fields.urgent ?? false,
+    hadData: fields.hadData ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -45,10 +48,11 @@ export function writeMoveEndRequest(writer: Writer, value: MoveEndRequest): void
   if (value.generation !== 0) writer.uint64(24, value.generation, 'MoveEndRequest.generation');
   if (value.overwrite) writer.bool(32, value.overwrite);
   if (value.urgent) writer.bool(40, value.urgent);
+  if (value.hadData) writer.bool(1120, value.hadData);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const moveEndRequestFields: readonly number[] = [1, 2, 3, 4, 5];
+const moveEndRequestFields: readonly number[] = [1, 2, 3, 4, 5, 140];
 
 export function readMoveEndRequest(reader: Reader): MoveEndRequest {
   const value: Draft<MoveEndRequest> = {
@@ -57,6 +61,7 @@ export function readMoveEndRequest(reader: Reader): MoveEndRequest {
     generation: 0,
     overwrite: false,
     urgent: false,
+    hadData: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -76,6 +81,9 @@ export function readMoveEndRequest(reader: Reader): MoveEndRequest {
         break;
       case 40:
         value.urgent = reader.bool('urgent');
+        break;
+      case 1120:
+        value.hadData = reader.bool('hadData');
         break;
       default:
         unknown = reader.skip(tag, moveEndRequestFields, unknown);

@@ -1647,6 +1647,8 @@ export interface VolumeCopy {
   readonly databaseFile: string;
   /** The copy was filled from a file tree, and a container has added or changed a file. */
   readonly hasOwnFiles: boolean;
+  /** The copy holds only the files of a file tree, which the next task would get again. */
+  readonly isOnlyShipped: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1662,6 +1664,7 @@ export function newVolumeCopy(fields: Partial<VolumeCopy> = {}): VolumeCopy {
     database: fields.database ?? '',
     databaseFile: fields.databaseFile ?? '',
     hasOwnFiles: fields.hasOwnFiles ?? false,
+    isOnlyShipped: fields.isOnlyShipped ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1691,10 +1694,11 @@ export function writeVolumeCopy(writer: Writer, value: VolumeCopy): void {
   if (value.database !== '') writer.string(1050, value.database);
   if (value.databaseFile !== '') writer.string(1058, value.databaseFile);
   if (value.hasOwnFiles) writer.bool(1064, value.hasOwnFiles);
+  if (value.isOnlyShipped) writer.bool(1120, value.isOnlyShipped);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeCopyFields: readonly number[] = [1, 2, 3, 4, 130, 131, 132, 133];
+const volumeCopyFields: readonly number[] = [1, 2, 3, 4, 130, 131, 132, 133, 140];
 
 export function readVolumeCopy(reader: Reader): VolumeCopy {
   const value: Draft<VolumeCopy> = {
@@ -1706,6 +1710,7 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
     database: '',
     databaseFile: '',
     hasOwnFiles: false,
+    isOnlyShipped: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1737,6 +1742,9 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
         break;
       case 1064:
         value.hasOwnFiles = reader.bool('hasOwnFiles');
+        break;
+      case 1120:
+        value.isOnlyShipped = reader.bool('isOnlyShipped');
         break;
       default:
         unknown = reader.skip(tag, volumeCopyFields, unknown);
@@ -3781,6 +3789,12 @@ export interface VolumeHome {
   readonly sinceMs: number;
   /** The node has reported its copy. */
   readonly established: boolean;
+  /** The node has reported data in its copy, so no task starts without that copy. A new home begins without the flag. */
+  readonly hadData: boolean;
+  /** Cluster time at which that copy was found to be gone, or 0. */
+  readonly vanishedAtMs: number;
+  /** No service used the volume at that time. */
+  readonly vanishedUnused: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3794,6 +3808,9 @@ export function newVolumeHome(fields: Partial<VolumeHome> = {}): VolumeHome {
     lineage: fields.lineage ?? '',
     sinceMs: fields.sinceMs ?? 0,
     established: fields.established ?? false,
+    hadData: fields.hadData ?? false,
+    vanishedAtMs: fields.vanishedAtMs ?? 0,
+    vanishedUnused: fields.vanishedUnused ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3817,10 +3834,13 @@ export function writeVolumeHome(writer: Writer, value: VolumeHome): void {
   if (value.lineage !== '') writer.string(34, value.lineage);
   if (value.sinceMs !== 0) writer.uint64(40, value.sinceMs, 'VolumeHome.sinceMs');
   if (value.established) writer.bool(48, value.established);
+  if (value.hadData) writer.bool(1120, value.hadData);
+  if (value.vanishedAtMs !== 0) writer.uint64(1128, value.vanishedAtMs, 'VolumeHome.vanishedAtMs');
+  if (value.vanishedUnused) writer.bool(1136, value.vanishedUnused);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142];
 
 export function readVolumeHome(reader: Reader): VolumeHome {
   const value: Draft<VolumeHome> = {
@@ -3830,6 +3850,9 @@ export function readVolumeHome(reader: Reader): VolumeHome {
     lineage: '',
     sinceMs: 0,
     established: false,
+    hadData: false,
+    vanishedAtMs: 0,
+    vanishedUnused: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3852,6 +3875,15 @@ export function readVolumeHome(reader: Reader): VolumeHome {
         break;
       case 48:
         value.established = reader.bool('established');
+        break;
+      case 1120:
+        value.hadData = reader.bool('hadData');
+        break;
+      case 1128:
+        value.vanishedAtMs = reader.uint64('vanishedAtMs');
+        break;
+      case 1136:
+        value.vanishedUnused = reader.bool('vanishedUnused');
         break;
       default:
         unknown = reader.skip(tag, volumeHomeFields, unknown);

@@ -14,6 +14,98 @@ import {
 } from './objects.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
+export interface ReportRemovalRequest {
+  readonly name: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReportRemovalRequest of `fields`, with defaults for the rest. */
+export function newReportRemovalRequest(fields: Partial<ReportRemovalRequest> = {}): ReportRemovalRequest {
+  const value: ReportRemovalRequest = {
+    name: fields.name ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReportRemovalRequest(value: ReportRemovalRequest): Uint8Array {
+  const writer = new Writer();
+  writeReportRemovalRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReportRemovalRequest(bytes: Uint8Array): ReportRemovalRequest {
+  return readReportRemovalRequest(new Reader(bytes, 'ReportRemovalRequest'));
+}
+
+export function writeReportRemovalRequest(writer: Writer, value: ReportRemovalRequest): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const reportRemovalRequestFields: readonly number[] = [1];
+
+export function readReportRemovalRequest(reader: Reader): ReportRemovalRequest {
+  const value: Draft<ReportRemovalRequest> = {
+    name: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      default:
+        unknown = reader.skip(tag, reportRemovalRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReportRemovalResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReportRemovalResponse of `fields`, with defaults for the rest. */
+export function newReportRemovalResponse(fields: Partial<ReportRemovalResponse> = {}): ReportRemovalResponse {
+  const value: ReportRemovalResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReportRemovalResponse(value: ReportRemovalResponse): Uint8Array {
+  const writer = new Writer();
+  writeReportRemovalResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReportRemovalResponse(bytes: Uint8Array): ReportRemovalResponse {
+  return readReportRemovalResponse(new Reader(bytes, 'ReportRemovalResponse'));
+}
+
+export function writeReportRemovalResponse(writer: Writer, value: ReportRemovalResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const reportRemovalResponseFields: readonly number[] = [];
+
+export function readReportRemovalResponse(reader: Reader): ReportRemovalResponse {
+  const value: Draft<ReportRemovalResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, reportRemovalResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 export interface PullImageRequest {
   readonly assignment: Assignment | undefined;
   /** Unknown fields, preserved as encoded bytes. */
@@ -571,6 +663,8 @@ export interface MarkVolumeRequest {
   readonly name: string;
   readonly lineage: string;
   readonly generation: number;
+  /** See `VolumeHome.had_data`. */
+  readonly hadData: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -581,6 +675,7 @@ export function newMarkVolumeRequest(fields: Partial<MarkVolumeRequest> = {}): M
     name: fields.name ?? '',
     lineage: fields.lineage ?? '',
     generation: fields.generation ?? 0,
+    hadData: fields.hadData ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -601,16 +696,18 @@ export function writeMarkVolumeRequest(writer: Writer, value: MarkVolumeRequest)
   if (value.name !== '') writer.string(10, value.name);
   if (value.lineage !== '') writer.string(18, value.lineage);
   if (value.generation !== 0) writer.uint64(24, value.generation, 'MarkVolumeRequest.generation');
+  if (value.hadData) writer.bool(1120, value.hadData);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const markVolumeRequestFields: readonly number[] = [1, 2, 3];
+const markVolumeRequestFields: readonly number[] = [1, 2, 3, 140];
 
 export function readMarkVolumeRequest(reader: Reader): MarkVolumeRequest {
   const value: Draft<MarkVolumeRequest> = {
     name: '',
     lineage: '',
     generation: 0,
+    hadData: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -624,6 +721,9 @@ export function readMarkVolumeRequest(reader: Reader): MarkVolumeRequest {
         break;
       case 24:
         value.generation = reader.uint64('generation');
+        break;
+      case 1120:
+        value.hadData = reader.bool('hadData');
         break;
       default:
         unknown = reader.skip(tag, markVolumeRequestFields, unknown);

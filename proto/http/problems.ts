@@ -6,6 +6,7 @@ export const problemKinds = {
   'no-leader': 'critical',
   'node-error': 'critical',
   'volume-home-unavailable': 'critical',
+  'volume-vanished': 'critical',
   'volume-needs-adoption': 'critical',
   'volume-waiting': 'critical',
   'service-down': 'critical',

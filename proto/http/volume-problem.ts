@@ -4,6 +4,7 @@ export interface VolumeProblem {
   readonly Kind:
     | 'home-unavailable'
     | 'needs-adoption'
+    | 'vanished'
     | 'waiting'
     | 'unprotected'
     | 'diverged'

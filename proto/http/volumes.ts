@@ -21,7 +21,7 @@ export interface ClusterVolume {
 export interface VolumeHomeInfo {
   readonly NodeID: string;
   readonly Node: string;
-  /** `missing`: the node is up and has no copy. `outdated`: its copy records a move that the restored cluster state does not know. */
+  /** `missing`: the node is up and has no copy, or not the one that had the data. `outdated`: its copy records a move that the restored cluster state does not know. */
   readonly State: 'ready' | 'down' | 'removed' | 'missing' | 'outdated';
   readonly Generation: number;
   readonly Since: string;

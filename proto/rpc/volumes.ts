@@ -15,6 +15,8 @@ import {
   decodePullImageResponse,
   decodeRemoveVolumeRequest,
   decodeRemoveVolumeResponse,
+  decodeReportRemovalRequest,
+  decodeReportRemovalResponse,
   encodeInspectVolumesRequest,
   encodeInspectVolumesResponse,
   encodeMarkVolumeRequest,
@@ -23,6 +25,8 @@ import {
   encodePullImageResponse,
   encodeRemoveVolumeRequest,
   encodeRemoveVolumeResponse,
+  encodeReportRemovalRequest,
+  encodeReportRemovalResponse,
   type InspectVolumesRequest,
   type InspectVolumesResponse,
   type MarkVolumeRequest,
@@ -31,6 +35,8 @@ import {
   type PullImageResponse,
   type RemoveVolumeRequest,
   type RemoveVolumeResponse,
+  type ReportRemovalRequest,
+  type ReportRemovalResponse,
 } from '../gen/volumes.ts';
 
 /** The methods of NodeVolumes: names, roles and codecs. */
@@ -154,6 +160,58 @@ export function nodeVolumesHandlers(
       method: nodeVolumesMethods.pullImage,
       handle: (request, call) =>
         server.pullImage(request as PullImageRequest, call),
+    },
+  ];
+}
+
+/** The methods of VolumeHomes: names, roles and codecs. */
+export const volumeHomesMethods: {
+  readonly reportRemoval: RpcMethod<ReportRemovalRequest, ReportRemovalResponse>;
+} = {
+  reportRemoval: {
+    name: 'VolumeHomes/reportRemoval',
+    kind: 'unary',
+    roles: ['worker', 'manager'],
+    encodeRequest: encodeReportRemovalRequest,
+    decodeRequest: decodeReportRemovalRequest,
+    encodeResponse: encodeReportRemovalResponse,
+    decodeResponse: decodeReportRemovalResponse,
+  },
+};
+
+/** Served by every manager. */
+export interface VolumeHomesServer {
+  /** A user has removed the calling node's copy by name. If that was the home, the next task may start empty. */
+  reportRemoval(request: ReportRemovalRequest, call: ServerCall): Promise<ReportRemovalResponse>;
+}
+
+/** Served by every manager. */
+export interface VolumeHomesClient {
+  /** A user has removed the calling node's copy by name. If that was the home, the next task may start empty. */
+  reportRemoval(
+    request: ReportRemovalRequest,
+    options: CallOptions,
+  ): Promise<ReportRemovalResponse>;
+}
+
+/** Calls VolumeHomes over `channel`. */
+export function volumeHomesClient(channel: RpcChannel): VolumeHomesClient {
+  return {
+    reportRemoval: (request, options) =>
+      channel.unary(volumeHomesMethods.reportRemoval, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve VolumeHomes with `server`. */
+export function volumeHomesHandlers(
+  server: VolumeHomesServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: volumeHomesMethods.reportRemoval,
+      handle: (request, call) =>
+        server.reportRemoval(request as ReportRemovalRequest, call),
     },
   ];
 }

@@ -38,6 +38,7 @@ import { Session } from './session.ts';
 import type { Intent, SessionServer, SessionSink } from './session.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
+import type { VolumeRemovals } from '../../common/ports/volume-host.ts';
 
 /** Backoff before the agent retries a session with a manager. */
 const sessionBackoff = { firstMs: 100, maxMs: 6_000 };
@@ -200,6 +201,10 @@ export class Agent implements AsyncDisposable {
     if (deadBackends) this.#group.spawn('dead backends', (signal) => deadBackends.run(signal));
     if (attachments) this.#group.spawn('attachments', (signal) => attachments.run(signal));
     for (const job of this.#parts.volumes?.jobs ?? []) this.#group.spawn('volumes', job);
+  }
+
+  get volumes(): VolumeRemovals | undefined {
+    return this.#parts.volumes;
   }
 
   get attachments(): NodeAttachments | undefined {

@@ -5,6 +5,7 @@ import { Wakeup } from '../../common/run/wakeup.ts';
 import { CopyState, type CopyRecord } from '../../proto/gen/objects.ts';
 import { newCopyActivity, type CopyActivity } from '../../proto/gen/volumes.ts';
 import { foreignUsers, isTaskOf, mounts } from './users.ts';
+import { lacksData } from '../../common/pure/vanished-data.ts';
 
 export interface LocalCopiesParts {
   readonly nodeId: string;
@@ -41,8 +42,10 @@ export interface CopyRepair {
   run(volume: HostVolume, signal: AbortSignal): Promise<void>;
 }
 
-/** A home's lineage and generation. */
-export type Generation = Pick<CopyRecord, 'lineage' | 'generation'>;
+/** A home's lineage and generation, and whether its copy had data. */
+export type Generation = Pick<CopyRecord, 'lineage' | 'generation'> & {
+  readonly hadData?: boolean;
+};
 
 interface Holder {
   readonly group: TaskGroup;
@@ -96,6 +99,11 @@ export class LocalCopies {
       this.#released.notify();
       this.#parts.changed();
     }
+  }
+
+  /** Has the inventory look again. No event of the engine tells that a host path has gone or is back. */
+  refresh(): void {
+    this.#parts.changed();
   }
 
   /** What the job that holds the copy is doing; undefined if no job holds it. */
@@ -157,11 +165,27 @@ export function usedBy(name: string, containerName: string): ShoalError {
   return new ShoalError('failedPrecondition', `container ${containerName} uses volume ${name}`);
 }
 
+/** True when the home had data, and this is not the copy that held it. */
+export function isVanished(volume: HostVolume | undefined, home: Generation): boolean {
+  return lacksData(home, volume && { ...volume, empty: volume.isEmpty });
+}
+
+/** @throws ShoalError `failedPrecondition` if `isVanished` */
+export function requireData(volume: HostVolume, home: Generation): void {
+  if (isVanished(volume, home))
+    throw new ShoalError(
+      'failedPrecondition',
+      `the data of ${volume.name} has vanished from the node`,
+    );
+}
+
 /**
  * Tells whether the copy's record already says that it is the home of this generation.
- * @throws ShoalError `failedPrecondition` if the record shows that the generation is outdated
+ * @throws ShoalError `failedPrecondition` if the record shows that the generation is outdated, or the data has vanished
  */
-export function isLiveAt({ name, record }: HostVolume, home: Generation): boolean {
+export function isLiveAt(volume: HostVolume, home: Generation): boolean {
+  requireData(volume, home);
+  const { name, record } = volume;
   if (record?.lineage !== home.lineage || record.generation < home.generation) return false;
   if (record.generation === home.generation && record.state === CopyState.copyLive) return true;
   const reason = {

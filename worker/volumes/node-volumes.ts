@@ -4,9 +4,9 @@ import type { Log } from '../../common/ports/log.ts';
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import type { StreamHandler } from '../../common/ports/streams.ts';
 import type { VolumeCopier } from '../../common/ports/volume-copier.ts';
-import type { VolumeHost } from '../../common/ports/volume-host.ts';
+import type { VolumeHost, VolumeRemovals } from '../../common/ports/volume-host.ts';
 import type { TemplateNode } from '../../common/pure/template/task-context.ts';
-import { nodeVolumesHandlers } from '../../proto/rpc/volumes.ts';
+import { nodeVolumesHandlers, volumeHomesClient } from '../../proto/rpc/volumes.ts';
 import { BackupServer, type BackupServerParts } from './backup/backup-server.ts';
 import type { BackupPorts } from './backup/port.ts';
 import { swapRepair } from './backup/volume-restore.ts';
@@ -19,6 +19,9 @@ import { NodeTrees, type NodeTreesParts } from './trees/node-trees.ts';
 import type { TreeHost } from './trees/port.ts';
 import type { TreeManager } from './trees/tree-client.ts';
 import { VolumeServer, type VolumeServerParts } from './volume-server.ts';
+
+/** How long `docker volume rm` waits for the managers. */
+const reportMs = 5_000;
 
 /** The ports through which a worker reaches its volumes. They are part of `WorkerParts`. */
 export interface VolumePorts {
@@ -49,7 +52,7 @@ export interface NodeVolumesParts extends VolumePorts {
 }
 
 /** Everything that a worker does with volumes. */
-export interface NodeVolumes {
+export interface NodeVolumes extends VolumeRemovals {
   readonly inventory: Inventory;
   readonly guard: StartGuard;
   readonly trees: NodeTrees | undefined;
@@ -83,5 +86,9 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   }
   const trees = parts.treeHost && new NodeTrees({ ...parts, host: parts.treeHost, volumes: host });
   if (trees !== undefined) jobs.push((signal) => trees.run(signal));
-  return { inventory, guard, trees, calls, streams, jobs };
+  const reportRemoval = async (name: string, signal: AbortSignal): Promise<void> => {
+    const client = volumeHomesClient(parts.cluster.manager());
+    await client.reportRemoval({ name }, { signal, deadlineMs: reportMs });
+  };
+  return { reportRemoval, inventory, guard, trees, calls, streams, jobs };
 }

@@ -7,7 +7,13 @@ import type { TemplateNode } from '../../common/pure/template/task-context.ts';
 import type { AssignedVolume, Assignment } from '../../proto/gen/dispatcher.ts';
 import { CopyState } from '../../proto/gen/objects.ts';
 import { MountType } from '../../proto/gen/specs.ts';
-import { isLiveAt, liveRecord, type CopyRepair, type LocalCopies } from './local-copies.ts';
+import {
+  isLiveAt,
+  liveRecord,
+  type CopyRepair,
+  type LocalCopies,
+  isVanished,
+} from './local-copies.ts';
 import { isHostPath, mounts } from './users.ts';
 
 export interface StartGuardParts {
@@ -127,6 +133,11 @@ export class StartGuard {
     // The launch is already noted, so no job can exclude containers after this line.
     const isExcluded = copies.excludesContainers(name);
     const found = await this.#find(name, signal);
+    if (isVanished(found === 'unrecorded' ? undefined : found, home)) {
+      copies.refresh();
+      const message = `waiting, because the data of ${name} has vanished from this node: see "shoal status"`;
+      return { kind: 'wait', message };
+    }
     if (found === 'unrecorded') return undefined;
     // An outdated task is refused here, before it can preempt anything.
     const isLive = found !== undefined && isLiveAt(found, home);

@@ -13,7 +13,7 @@ export class PlanDraft {
   readonly warnings: PlanNote[] = [];
   readonly questions: StackPlan['Questions'][number][] = [];
   readonly creates: StackPlan['Creates'][number][] = [];
-  /** Computes the change of each of `creates`. */
+  /** Computes the change of each of `creates`, followed by the other changes that the staging makes. */
   readonly creations: ((view: StoreView) => Change<unknown>)[] = [];
   readonly #scratch: PendingView;
 

@@ -37,6 +37,7 @@ import {
   type WantedService,
 } from './plan-service.ts';
 import { checkPlannedWriters } from './plan-writers.ts';
+import { askEmptyStarts } from '../volumes/empty-start.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -133,6 +134,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;
     draft.errors.push({ Message });
   }
+  askEmptyStarts(draft, stored, members);
   checkImageVolumes(draft, stored, members);
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const outcomes = trySchedule(

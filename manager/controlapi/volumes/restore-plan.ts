@@ -26,6 +26,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
+import { hasVanished } from '../../homes/vanished.ts';
 
 export interface RestoreTarget {
   readonly name: string;
@@ -105,7 +106,8 @@ function recoveryConsequences(
     );
   }
   const from = homeName(view, row);
-  if (isReporting(homeNode(view, row))) {
+  const isGone = hasVanished(view, row);
+  if (isReporting(homeNode(view, row)) && !isGone) {
     refuse(
       `the home of volume ${name}, ${from}, is available: use "shoal volume restore ${name}" or "shoal volume move ${name} ${to}"`,
     );
@@ -116,7 +118,8 @@ function recoveryConsequences(
     );
   }
   if (copy?.empty === false) lines.push(`The stale copy on ${to} is replaced.`);
-  if (row.home.nodeId !== '') {
+  if (isGone) lines.push('Everything written since the snapshot is lost.');
+  else if (row.home.nodeId !== '') {
     lines.push(
       `Everything written since the snapshot is lost, unless ${from} returns. Its copy is then kept as diverged.`,
     );

@@ -15,6 +15,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
+import { whichVanished } from '../../homes/vanished.ts';
 
 /** The use cases of `shoal volume move`. */
 export class VolumeMoveControl implements VolumeMoveApi {
@@ -103,6 +104,8 @@ function whyNotMovable(
     return `a move, restore or backup of volume ${busy.id} is under way; wait for it, or end a move with --cancel`;
   if (!isReporting(homeNode(view, volume)))
     return `its home, node ${homeName(view, volume)}, is unavailable; wait for it, or see shoal volume recover`;
+  const vanished = whichVanished(view, group);
+  if (vanished !== undefined) return `${vanished}; see shoal volume recover`;
   return whyNotDestination(view, group, node);
 }
 

@@ -28,6 +28,7 @@ import type { StoreView } from '../../store/view.ts';
 /** The copies that a node has now, or the reason why it could not be asked. */
 export type NodeAnswer = readonly CopyDetails[] | string;
 import { backupStatus } from './backup-views.ts';
+import { lacksData } from '../../../common/pure/vanished-data.ts';
 
 const kindNames: Readonly<Record<VolumeOperationKind, VolumeOperationInfo['Kind']>> = {
   [VolumeOperationKind.operationMove]: 'move',
@@ -195,7 +196,8 @@ function homeState(
 ): VolumeHomeInfo['State'] {
   if (node === undefined) return 'removed';
   if (node.status.state === NodeState.nodeDown) return 'down';
-  if (copy === undefined) return 'missing';
+  const isStillGone = row.home.vanishedAtMs > 0 && copy?.empty === true;
+  if (copy === undefined || isStillGone || lacksData(row.home, copy)) return 'missing';
   return isMovedAway(row, copy) ? 'outdated' : 'ready';
 }
 

@@ -6,7 +6,7 @@ import {
   type VolumeHome,
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -45,6 +45,7 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'home',
       versionProperty: 'placementVersion',
       empty: newVolumeHome,
+      levelOf: (value: VolumeHome) => levelNeeded({ vanishedData: value.hadData }),
     },
     {
       facet: Facet.status,

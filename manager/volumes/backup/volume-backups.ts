@@ -23,6 +23,7 @@ import type { OperationRun } from '../operation.ts';
 import type { LeaderWriter, Write } from '../leader-writer.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 import { isUp } from '../../store/task-state.ts';
+import { whichVanished } from '../../homes/vanished.ts';
 
 /** How long the tasks may be stopped for a backup. */
 const backupStoppedMs = 3_600_000;
@@ -87,6 +88,8 @@ export class VolumeBackups {
   async #backUp(volume: VolumeRow, signal: AbortSignal): Promise<BackupResult> {
     const begun = activeOperation(volume);
     if (begun !== undefined) return await this.#awaitOperation(volume.id, begun.id, signal);
+    const vanished = whichVanished(this.#view, [volume]);
+    if (vanished !== undefined) throw new ShoalError('failedPrecondition', vanished);
     const [source] = backupSources(this.#view).get(volume.id) ?? [];
     if (source?.mode === 'stop')
       return await this.#awaitOperation(volume.id, await this.#begin(volume.id, signal), signal);
@@ -103,8 +106,8 @@ export class VolumeBackups {
     signal: AbortSignal,
   ): Promise<BackupResult> {
     const { id: name, home } = volume;
-    const { lineage, generation } = home;
-    const job = { name, lineage, generation, series: seriesOf(volume), ...fields };
+    const { lineage, generation, hadData } = home;
+    const job = { name, lineage, generation, hadData, series: seriesOf(volume), ...fields };
     const jobs = NodeJobs.ofVolume(this.#parts, home, name);
     return jobs.run((client) => client.backUp(job, signal), signal, retryForMs);
   }

@@ -88,8 +88,8 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
   }
 
   /** Makes `a` the home of a volume, at generation 1. */
-  addHome(id: string, established = true): void {
-    const home = newVolumeHome({ nodeId: 'a', generation: 1, lineage, established });
+  addHome(id: string, established = true, hadData = false): void {
+    const home = newVolumeHome({ nodeId: 'a', generation: 1, lineage, established, hadData });
     const value = newVolume({ id, home });
     this.proposer.fixture.change({ ops: [createOp({ kind: 'volume', value })] });
   }

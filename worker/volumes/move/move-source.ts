@@ -4,7 +4,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { MoveHandler } from '../../../common/run/streams/move-channel.ts';
 import { decodeMoveEndRequest } from '../../../proto/gen/moves.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
-import { isLiveAt } from '../local-copies.ts';
+import { isLiveAt, requireData } from '../local-copies.ts';
 import { MoveEnd, type MoveParts } from './move-end.ts';
 
 /** Serves the home's end of a move. */
@@ -59,6 +59,7 @@ async function homeCopy(end: MoveEnd): Promise<HostVolume> {
   const { name, lineage, generation } = end.request;
   const volume = await end.find();
   if (volume === undefined) throw new ShoalError('notFound', `volume ${name} was removed`);
+  requireData(volume, end.request);
   const { record } = volume;
   const isCurrent = record?.lineage === lineage && record.generation === generation;
   if (isCurrent && record.state === CopyState.copyIncoming)

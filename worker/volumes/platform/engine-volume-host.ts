@@ -36,6 +36,7 @@ import {
   writeRecordFile,
 } from './record-file.ts';
 import { readContents } from './volume-contents.ts';
+import { forgetDirectory, isNotedDirectory, noteDirectory } from './path-identity.ts';
 
 const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 /** The errors of a daemon that is not root, or whose engine runs on another host. */
@@ -127,7 +128,10 @@ export class EngineVolumeHost implements VolumeHost {
   async remove(name: string, signal: AbortSignal): Promise<void> {
     if (isHostPath(name)) {
       const path = await this.#pathRecord(name, signal);
-      await explained(`remove the record of ${name}`, removeRecordFile(path));
+      await explained(
+        `remove the record of ${name}`,
+        removeRecordFile(path).then(() => forgetDirectory(path)),
+      );
     } else if ((await this.find(name, signal)) !== undefined)
       await this.#parts.volumes.remove(name, signal);
   }
@@ -138,6 +142,7 @@ export class EngineVolumeHost implements VolumeHost {
     const action = `write the record of volume ${name} to ${path}`;
     signal.throwIfAborted();
     if (isHostPath(name)) await explained(action, makeRecordDirectory(path));
+    if (isHostPath(name)) await explained(action, noteDirectory(name, path));
     await explained(action, writeRecordFile(path, { name, record }));
   }
 
@@ -222,7 +227,11 @@ export class EngineVolumeHost implements VolumeHost {
     const read = async (): Promise<HostVolume | undefined> => {
       if ((await unless(outOfReach, stat(name))) === undefined) return undefined;
       const isHidden = !(await isWritable(dirname(dirname(recordPath))));
-      return { labels: {}, isHidden, ...(await readCopy(name, name, recordPath)) };
+      const copy = { labels: {}, isHidden, ...(await readCopy(name, name, recordPath)) };
+      if (copy.record === undefined || (await isNotedDirectory(name, recordPath))) return copy;
+      if (copy.isEmpty) return { ...copy, record: undefined };
+      await noteDirectory(name, recordPath);
+      return copy;
     };
     return await explained(`read ${name}`, read());
   }

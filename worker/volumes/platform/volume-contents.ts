@@ -26,19 +26,22 @@ interface Entry {
 }
 
 export async function readContents(root: string, signal: AbortSignal): Promise<VolumeContents> {
-  const hasOwnFiles = await differsFromShipped(root, signal);
+  const differs = await differsFromShipped(root, signal);
+  const hasOwnFiles = differs === true;
   for await (const { path, place } of walk(root, databaseSearch, signal)) {
     const database =
       databaseOfFiles([path]) ??
       (mayBeSqlite(path) && (await isSqlite(place)) ? 'SQLite' : undefined);
-    if (database !== undefined) return { database, databaseFile: path, hasOwnFiles };
+    if (database !== undefined)
+      return { database, databaseFile: path, hasOwnFiles, isOnlyShipped: false };
   }
-  return { database: '', databaseFile: '', hasOwnFiles };
+  return { database: '', databaseFile: '', hasOwnFiles, isOnlyShipped: differs === false };
 }
 
-async function differsFromShipped(root: string, signal: AbortSignal): Promise<boolean> {
+/** Undefined if nothing was shipped into the volume. */
+async function differsFromShipped(root: string, signal: AbortSignal): Promise<boolean | undefined> {
   const record = await unless(['ENOENT', 'ENOTDIR'], lstat(`${root}/${recordName}`));
-  if (record === undefined) return false;
+  if (record === undefined) return undefined;
   const { shipped } = await readShipped(root);
   let timed = 0;
   for await (const { path, place, dirent } of walk(root, wholeTree, signal)) {

@@ -177,3 +177,16 @@ test('measures allocated bytes once, follows no link, and notices a write that k
   await fs.utimes(at('deep/rows'), 1000, 1000);
   expect((await host.measure(volume, signal)).fingerprint).not.toBe(usage.fingerprint);
 });
+
+test('a host path keeps its record when it is emptied, but not when an empty one replaces it', async () => {
+  const path = join(scratch, 'disk');
+  await fs.mkdir(join(path, 'rows'), { recursive: true });
+  await host.writeRecord(await host.create(path, {}, signal), record, signal);
+  await fs.rmdir(join(path, 'rows'));
+  expect((await host.find(path, signal))?.record).toEqual(record);
+  await fs.rename(path, `${path}.away`);
+  await fs.mkdir(path);
+  expect((await host.find(path, signal))?.record).toBeUndefined();
+  await fs.mkdir(join(path, 'rows'));
+  expect((await host.find(path, signal))?.record).toEqual(record);
+});

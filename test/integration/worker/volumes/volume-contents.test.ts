@@ -38,8 +38,8 @@ test.each(['logo', '2026/12/27/upload'])('sees that a container has written %s',
     { ...entry, path: 'logo', kind: 'file' },
   ];
   await updateCopy(root, { version: '1', load }, signal);
-  expect((await read()).hasOwnFiles).toBe(false);
+  expect(await read()).toMatchObject({ hasOwnFiles: false, isOnlyShipped: true });
   write(path, 'new');
   fs.utimesSync(join(root, path), new Date(), new Date(Date.now() + 1000));
-  expect((await read()).hasOwnFiles).toBe(true);
+  expect(await read()).toMatchObject({ hasOwnFiles: true, isOnlyShipped: false });
 });

@@ -181,7 +181,7 @@ describe('a new single replica', () => {
     expect(rig.running('db')).toEqual(['1@n2']);
   });
 
-  test('gets a line in the timeline when a person removes its volume', () => {
+  test('gets a line in the timeline when a volume without known data is removed', () => {
     const rig = withDatabase();
     rig.change('db', { replicas: 0 });
     rig.copy('n1', 'data', undefined);

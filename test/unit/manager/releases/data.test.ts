@@ -1,7 +1,13 @@
 // Releases that change who uses a volume or a host path.
 import { describe, expect, it } from 'vitest';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { Table, TaskState } from '../../../../proto/gen/objects.ts';
+import {
+  Table,
+  TaskState,
+  newCopyRecord,
+  newVolumeCopy,
+  newVolumeInventory,
+} from '../../../../proto/gen/objects.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
@@ -55,7 +61,38 @@ describe.each([false, true])('a renamed service (a new leader at every step: %s)
   });
 });
 
+function loseData(rig) {
+  const { nodeId, lineage, generation } = rig.view.row(Table.volumes, 'shop_data').home;
+  const record = newCopyRecord({ lineage, generation });
+  for (const copies of [[newVolumeCopy({ name: 'shop_data', record })], []]) {
+    rig.nodeDescription(nodeId, { volumes: newVolumeInventory({ copies }) });
+    rig.run();
+  }
+}
+
 describe('a plan', () => {
+  it('refuses a service whose data has vanished', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ db: mounting('data') }, pruning);
+    loseData(rig);
+    const { Errors, Questions } = await rig.plan({ db: mounting('data') }, pruning);
+    expect([texts(Errors), Questions]).toEqual([[expect.stringContaining('has vanished')], []]);
+  });
+
+  it('asks before a service starts on a volume that vanished while it was unused', async () => {
+    const rig = new ReleasesRig();
+    const services = { db: mounting('data') };
+    await rig.deploy(services, pruning);
+    await rig.deploy({ web: {} }, pruning);
+    loseData(rig);
+    await expect(rig.start(services, pruning)).rejects.toThrow('db will start EMPTY');
+    await rig.deploy(services, {
+      volumes,
+      options: { Prune: true, Answers: ['vanished/shop_data'] },
+    });
+    expect(rig.running()).toEqual(['db db:1']);
+  });
+
   it('lets only a caller who may run a service replace it, because a failure restores it', async () => {
     const rig = new ReleasesRig();
     const ports = [{ target: 80, published: '8080' }];

@@ -39,10 +39,10 @@ class World {
   passMs: number[] = [];
   readonly #hooks = new Map<Step, () => void>();
 
-  constructor({ isCreated = true, established = true } = {}) {
+  constructor({ isCreated = true, established = true, hadData = false } = {}) {
     if (isCreated) this.a.write('data', 'file', 'first');
     if (isCreated) this.a.setRecord('data', record(CopyState.copyLive, 1));
-    this.rig.addHome('data', established);
+    this.rig.addHome('data', established, hadData);
     onTestFinished(() => drive(this.clock, this.rig[Symbol.asyncDispose]()));
   }
 
@@ -193,6 +193,14 @@ describe('a home without the volume', () => {
     world.at('stop', () => world.a.write('data', 'file', 'late'));
     expect(await world.move()).toEqual(moved);
     expect(world.b.files('data')?.get('file')).toBe('late');
+  });
+
+  test('does not overwrite a stale copy with a volume that was created again', async () => {
+    const world = new World({ isCreated: false, hadData: true });
+    world.a.replace('data', new Map());
+    world.b.write('data', 'file', 'old');
+    expect((await world.move('b', true)).error).toContain('has vanished');
+    expect(world.b.files('data')?.get('file')).toBe('old');
   });
 
   test('fails if it had one', async () => {

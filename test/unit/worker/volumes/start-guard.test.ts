@@ -258,3 +258,20 @@ test('rejects a task whose volume maps a host path only if an operator has chose
   await rig.assign({ ...dbTask('b'), operatorVolumes: ['db'] });
   expect(rig.state('b')).toBe(TaskState.running);
 });
+
+test.for([
+  ['a missing volume', 'db', undefined],
+  ['a volume that was created again', 'db', new Map([['fresh', '']])],
+  ['a missing host path', '/srv/db', undefined],
+  ['an empty mount point', '/srv/db', new Map()],
+] as const)('waits at %s that had data, until the user gives that up', async ([, name, files]) => {
+  await using rig = new Rig();
+  if (files !== undefined) rig.host.replace(name, files);
+  const home = newAssignedVolume({ name, lineage: 'l', generation: 2, hadData: true });
+  await rig.assign(dbTask('a', { volumes: [home] }));
+  expect(rig.statuses.get('a')?.message).toContain(`the data of ${name} has vanished`);
+  expect([rig.engine.containers(), rig.host.record(name)]).toEqual([[], undefined]);
+  await rig.assign(dbTask('a', { volumes: [{ ...home, generation: 3, hadData: false }] }));
+  await rig.clock.advance(5000);
+  expect(rig.state('a')).toBe(TaskState.running);
+});

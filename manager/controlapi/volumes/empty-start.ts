@@ -1,0 +1,100 @@
+// What a new spec means for volumes whose data has vanished. Only one that no service used then may start empty.
+import { Table } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { activeOperation } from '../../homes/changes.ts';
+import { isBound, mainSlotOf, usesOfNextTask } from '../../homes/mounts.ts';
+import { slotsBoundTo, volumeRow, slotUsesOf } from '../../homes/users.ts';
+import { giveUpData, vanishedText } from '../../homes/vanished.ts';
+import { isJobSpec } from '../../store/job.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { serviceNamed } from '../services/service.ts';
+import type { PlanDraft } from '../stacks/draft.ts';
+import type { Change } from '../submit.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
+import { holdText, vanishedHold } from '../../homes/holds.ts';
+import { homedRows } from '../../homes/gate.ts';
+import { replicasOf } from '../../store/replicas.ts';
+
+/** The volumes of further slots wait for `volume recover`. */
+const slotsMax = 256;
+
+/** The Docker API cannot ask, so it warns and lets the volumes start empty. */
+export function withEmptyStarts(
+  view: StoreView,
+  change: Change<readonly string[]> & { readonly spec: ServiceSpec },
+): Change<readonly string[]> {
+  const rows = newlyMounted(view, change.spec);
+  const consents = rows.map((row) => giveUpData(view, row));
+  return {
+    ...change,
+    reads: [...change.reads, ...consents.flatMap(({ reads }) => reads)],
+    ops: [...change.ops, ...consents.flatMap(({ ops }) => ops)],
+    result: [
+      ...change.result,
+      ...rows.map((row) => `${vanishedText(view, row)}, so the service starts without it`),
+    ],
+  };
+}
+
+/** A deploy asks. The staging of its release records the consent. */
+export function askEmptyStarts(
+  draft: PlanDraft,
+  stored: StoreView,
+  services: readonly { readonly name: string; readonly spec: ServiceSpec }[],
+): void {
+  const users = services.flatMap(({ name, spec }) =>
+    newlyMounted(stored, spec).map((row) => ({ name, row })),
+  );
+  for (const [row, group] of Map.groupBy(users, (user) => user.row)) {
+    const names = group.map(({ name }) => name).join(', ');
+    const Text = `${names} will start EMPTY: ${vanishedText(stored, row)} while no service used it. To get it back first, see "shoal volume recover".`;
+    draft.questions.push({ ID: `vanished/${row.id}`, Text });
+    const consent = (view: StoreView): Change<void> => {
+      const now = volumeRow(view, row.id);
+      const change = now && isUnclaimed(now) ? giveUpData(view, now) : { reads: [], ops: [] };
+      const reason = reasonWith('volume recover', `${row.id} on ${row.home.nodeName}, empty`);
+      return { ...change, reason, claims: [], result: undefined };
+    };
+    draft.apply(consent(draft.view));
+    draft.creations.push(consent);
+  }
+  for (const { name, spec } of services) noteHolds(draft, name, spec);
+}
+
+/** A release would wait in vain for a held task. A service that is to run none only gets a warning. */
+function noteHolds(draft: PlanDraft, Service: string, spec: ServiceSpec): void {
+  const { view } = draft;
+  const service = serviceNamed(view, spec.name);
+  if (service === undefined) return;
+  const uses = slotUsesOf(view, service).flatMap((slot) => slot.uses.filter(isBound));
+  const notes = (replicasOf(service) ?? 0) > 0 ? draft.errors : draft.warnings;
+  for (const hold of [...new Set(homedRows(view, uses))].flatMap(
+    (row) => vanishedHold(view, row) ?? [],
+  ))
+    notes.push({ Service, Message: holdText(hold) });
+}
+
+function isUnclaimed(row: VolumeRow): boolean {
+  return row.home.vanishedUnused && activeOperation(row) === undefined;
+}
+
+/** Scaling up is no consent: the volume of a slot that was scaled away is still its service's. */
+function newlyMounted(view: StoreView, spec: ServiceSpec): readonly VolumeRow[] {
+  const rows = view.rows(Table.volumes).filter(isUnclaimed);
+  if (rows.length === 0) return [];
+  const service = serviceNamed(view, spec.name);
+  const mode = spec.mode?.mode;
+  const length = mode?.kind === 'replicated' ? Math.min(mode.value.replicas, slotsMax) : 0;
+  const first = isJobSpec(spec) ? 0 : mainSlotOf(view, spec);
+  const slots = [first, ...Array.from({ length }, (_, index) => index + 1)];
+  const namesOf = (of: ServiceSpec): readonly string[] =>
+    slots
+      .flatMap((slot) => usesOfNextTask(view, { serviceId: service?.id ?? '', spec: of, slot }))
+      .filter(isBound)
+      .map(({ name }) => name);
+  const added = new Set(namesOf(spec)).difference(
+    new Set(service && namesOf(service.current.spec)),
+  );
+  return rows.filter(({ id }) => added.has(id) && slotsBoundTo(view, id).length === 0);
+}

@@ -1,0 +1,81 @@
+// Data that a home had and no longer has, although no user asked for its removal.
+import { lacksData } from '../../common/pure/vanished-data.ts';
+import type { Op, Read } from '../../proto/gen/changeset.ts';
+import { CopyState, type VolumeCopy, type VolumeHome } from '../../proto/gen/objects.ts';
+import { hasFeature } from '../store/levels.ts';
+import type { VolumeRow } from '../store/tables/volumes.ts';
+import type { StoreView } from '../store/view.ts';
+import { beginSeries } from './backups.ts';
+import { activeOperation, putHome, readVolume } from './changes.ts';
+import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
+import { describeVolume } from './policy.ts';
+import { slotsBoundTo } from './users.ts';
+
+const notVanished = { vanishedAtMs: 0, vanishedUnused: false };
+
+/** True from the node's report on, before the row records it. */
+export function hasVanished(view: StoreView, row: VolumeRow): boolean {
+  if (!row.home.hadData) return false;
+  if (row.home.vanishedAtMs > 0) return true;
+  const node = homeNode(view, row);
+  const copy = copyOn(node, row.id);
+  const isKnown = copy !== undefined || node?.status.description?.volumes?.truncated === false;
+  return isReporting(node) && isKnown && lacksData(row.home, copy);
+}
+
+export function vanishedText(view: StoreView, row: VolumeRow): string {
+  return `the data of ${describeVolume(row.id)} has vanished from ${homeName(view, row)}`;
+}
+
+/** Says which of the volumes has lost its data; undefined if none has. */
+export function whichVanished(view: StoreView, rows: readonly VolumeRow[]): string | undefined {
+  const row = rows.find((one) => hasVanished(view, one));
+  return row && vanishedText(view, row);
+}
+
+/** Returns the home with what its node last reported of the data, if that is news. */
+export function dataChange(
+  view: StoreView,
+  row: VolumeRow,
+  clusterMs: number,
+): { readonly action: string; readonly home: VolumeHome } | undefined {
+  if (!hasFeature(view, 'vanishedData') || activeOperation(row) !== undefined) return undefined;
+  const { id, home } = row;
+  const copy = copyOn(homeNode(view, row), id);
+  if (home.vanishedAtMs > 0) {
+    if (lacksData(home, copy) || !holdsData(copy)) return undefined;
+    return { action: 'volume data is back', home: { ...home, ...notVanished } };
+  }
+  if (hasVanished(view, row)) {
+    const vanishedUnused = slotsBoundTo(view, id).length === 0;
+    const vanished = { ...home, vanishedAtMs: Math.max(clusterMs, 1), vanishedUnused };
+    return { action: 'volume data vanished', home: vanished };
+  }
+  const hadData = holdsData(copy);
+  if (hadData === home.hadData || !isCurrent(home, copy)) return undefined;
+  return { action: hadData ? 'volume has data' : 'volume has no data', home: { ...home, hadData } };
+}
+
+function holdsData(copy: VolumeCopy | undefined): boolean {
+  return copy?.empty === false && !copy.isOnlyShipped;
+}
+
+/** False for a report that may predate the user's consent. The destination of a move counts before it is marked. */
+function isCurrent({ lineage, generation }: VolumeHome, copy: VolumeCopy | undefined): boolean {
+  const record = copy?.record;
+  if (record?.lineage !== lineage) return false;
+  return record.generation >= generation - Number(record.state === CopyState.copyIncoming);
+}
+
+/** Records the user's consent that the volume starts empty. Its snapshots are kept from the retention. */
+export function giveUpData(
+  view: StoreView,
+  { id, home }: VolumeRow,
+): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
+  const series = beginSeries(view, id, view.clusterMs);
+  const next = { ...home, ...notVanished, hadData: false, generation: home.generation + 1 };
+  return {
+    reads: [...readVolume(view, id), ...series.reads],
+    ops: [putHome(id, next), ...series.ops],
+  };
+}

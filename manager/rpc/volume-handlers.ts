@@ -1,0 +1,30 @@
+import type { RpcHandler } from '../../common/ports/rpc.ts';
+import { volumeHomesHandlers } from '../../proto/rpc/volumes.ts';
+import { submitAnyway, type SubmitParts } from '../controlapi/submit.ts';
+import { activeOperation } from '../homes/changes.ts';
+import { volumeRow } from '../homes/users.ts';
+import { giveUpData } from '../homes/vanished.ts';
+import { hasFeature } from '../store/levels.ts';
+import type { VolumeRow } from '../store/tables/volumes.ts';
+import type { StoreView } from '../store/view.ts';
+import { reasonWith } from '../timeline/reasons.ts';
+
+/** The `VolumeHomes` RPC. A node can give up only the data of which it is the home. */
+export function volumeHandlers(parts: SubmitParts): readonly RpcHandler[] {
+  return volumeHomesHandlers({
+    reportRemoval: async ({ name }, { peer: { nodeId }, signal }) => {
+      const ownRow = (view: StoreView): VolumeRow | undefined => {
+        const row = hasFeature(view, 'vanishedData') ? volumeRow(view, name) : undefined;
+        return row?.home.nodeId === nodeId && activeOperation(row) === undefined ? row : undefined;
+      };
+      await parts.proposer.barrier(signal);
+      if (ownRow(parts.proposer.view) === undefined) return {};
+      const context = { actor: { kind: 'node', nodeId }, traceId: '', signal } as const;
+      return await submitAnyway(parts, context, (view) => {
+        const row = ownRow(view);
+        const change = row === undefined ? { reads: [], ops: [] } : giveUpData(view, row);
+        return { ...change, reason: reasonWith('volume remove', name), claims: [], result: {} };
+      });
+    },
+  });
+}

@@ -1,0 +1,29 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
+import type { Route } from '../call.ts';
+import { relayAnswer, type EngineCalls } from '../engine-calls.ts';
+import type { ApiParts } from '../parts.ts';
+
+/** `docker volume rm` names the volume, unlike a prune, so the managers take it as consent to an empty start. */
+export function volumeRemovalRoute({ volumes, log }: ApiParts, engine: EngineCalls): Route {
+  return {
+    method: 'DELETE',
+    path: '/volumes/:name',
+    role: 'admin',
+    deadlineMs: undefined,
+    handle: async (call) => {
+      const [node, name] = [volumes?.(), call.params['name'] ?? ''];
+      if (node === undefined || name.includes('/')) return undefined;
+      const answer = await engine.forward(call);
+      try {
+        if (answer.status === 204) await node.reportRemoval(name, call.context.signal);
+      } catch (error) {
+        if (!isShoalError(error)) throw error;
+        log.at('warn', 'cannot tell the managers that a user has removed a volume', {
+          name,
+          error,
+        });
+      }
+      return relayAnswer(answer);
+    },
+  };
+}
