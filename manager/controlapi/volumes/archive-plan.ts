@@ -15,7 +15,7 @@ import {
   nodeName,
 } from '../../homes/copies.ts';
 import { seedRefusal } from '../../homes/file-trees.ts';
-import { adoptionHold, holdText, lostHomeHold } from '../../homes/holds.ts';
+import { adoptionHold, holdText, lostHomeHold, vanishedHold } from '../../homes/holds.ts';
 import { isBound } from '../../homes/mounts.ts';
 import { isHostPath } from '../../homes/policy.ts';
 import { slotsUsing, volumeRow } from '../../homes/users.ts';
@@ -87,7 +87,7 @@ export function exportNode(view: StoreView, { name, node }: ExportQuery): NodeRo
   if (node) return usable(findNode(view, node));
   const row = volumeRow(view, name);
   if (row !== undefined) {
-    const hold = lostHomeHold(view, row);
+    const hold = lostHomeHold(view, row) ?? vanishedHold(view, row);
     if (hold !== undefined) throw refused(hold.reason);
     return usable(findNode(view, row.home.nodeId));
   }

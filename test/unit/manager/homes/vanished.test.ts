@@ -8,6 +8,8 @@ import { CopyState, newCopyRecord, newVolumeInventory } from '../../../../proto/
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { admit } from '../../../lib/manager/admission.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
+import { exportNode } from '../../../../manager/controlapi/volumes/archive-plan.ts';
+import { seedRefusal } from '../../../../manager/homes/file-trees.ts';
 
 const gone = 'the data of volume data has vanished from n1';
 const kinds = (rig) => rig.problems().map(({ Kind }) => Kind);
@@ -133,4 +135,11 @@ test('scaling up is no consent for the volume of a slot', () => {
   const { version } = rig.serviceNamed('db').current;
   throughDockerApi(rig, { kind: 'update', ref: 'db', version, spec: volumeSpec('db', options) });
   expect([rig.running('db'), kinds(rig)]).toEqual([['1@n1'], ['vanished']]);
+});
+
+test('a volume that was created again is neither exported nor seeded', () => {
+  const rig = stopped();
+  report(rig, { empty: true });
+  expect(() => exportNode(rig.view, { name: 'data' })).toThrow(gone);
+  expect(seedRefusal(rig.view, 'data')).toBe(gone);
 });
