@@ -2,9 +2,11 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import type { Route } from '../call.ts';
 import { relayAnswer, type EngineCalls } from '../engine-calls.ts';
 import type { ApiParts } from '../parts.ts';
+import { checkComposeRemoval } from './compose-guard.ts';
 
 /** `docker volume rm` names the volume, unlike a prune, so the managers take it as consent to an empty start. */
-export function volumeRemovalRoute({ volumes, log }: ApiParts, engine: EngineCalls): Route {
+export function volumeRemovalRoute(parts: ApiParts, engine: EngineCalls): Route {
+  const { volumes, log } = parts;
   return {
     method: 'DELETE',
     path: '/volumes/:name',
@@ -13,6 +15,7 @@ export function volumeRemovalRoute({ volumes, log }: ApiParts, engine: EngineCal
     handle: async (call) => {
       const [node, name] = [volumes?.(), call.params['name'] ?? ''];
       if (node === undefined || name.includes('/')) return undefined;
+      await checkComposeRemoval(parts, engine, call);
       const answer = await engine.forward(call);
       try {
         if (answer.status === 204) await node.reportRemoval(name, call.context.signal);
