@@ -8,7 +8,7 @@ import { ImagePinning } from './image-pinning.ts';
 import { RegistryLookups } from './registry-lookups.ts';
 import { attachmentRoutes } from './routes/attachments.ts';
 import { backupRoutes } from './routes/backup.ts';
-import { composeStartRoutes } from './routes/compose-guard.ts';
+import { composeStartRoutes, composeVolumeRoute } from './routes/compose-guard.ts';
 import { containerViewRoutes } from './routes/container-views.ts';
 import { distributionRoutes } from './routes/distribution.ts';
 import { eventRoutes } from './routes/events.ts';
@@ -64,6 +64,7 @@ export function allRoutes(
     ...networkRoutes(parts, engine),
     ...attachmentRoutes(parts, engine),
     ...composeStartRoutes(parts, engine),
+    composeVolumeRoute(parts, engine),
     ...containerViewRoutes(parts, engine),
     ...taskContainerRoutes(parts, engine),
     ...portForwardRoutes(parts),

@@ -20,7 +20,7 @@ import {
   readNameservers,
 } from '../shapes/container-networks.ts';
 import { apiEngineAnswerMs, maxApiBodyBytes } from '../limits.ts';
-import { checkComposeContainer } from './compose-guard.ts';
+import { checkComposeProject } from './compose-guard.ts';
 
 interface Scope {
   readonly attachments: ContainerAttachments;
@@ -62,7 +62,7 @@ async function createContainer(scope: Scope): Promise<Response | undefined> {
   if (Number(call.request.headers.get('content-length')) > maxApiBodyBytes) return undefined;
   const bytes = await readBody(call);
   const body = parseObject(decoder.decode(bytes));
-  await checkComposeContainer(scope, body);
+  await checkComposeProject(scope, body);
   const networks = new Map<string, BridgedNetwork>();
   for (const ref of networkRefs(body)) {
     const network = await findAttachable(scope, ref);

@@ -4,10 +4,11 @@ import { taskLabels } from '../../../common/pure/task-labels.ts';
 import { isJsonObject, type JsonObject, type JsonValue } from '../../../proto/http/json.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ContainerAttachments } from '../../../worker/attachments/port.ts';
+import { readBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
-import { decodeJson, type EngineCalls } from '../engine-calls.ts';
+import { decodeJson, relayAnswer, type EngineCalls } from '../engine-calls.ts';
 import type { ApiParts } from '../parts.ts';
-import { objectAt } from '../shapes/container-networks.ts';
+import { objectAt, parseObject } from '../shapes/container-networks.ts';
 
 const projectLabel = 'com.docker.compose.project';
 /** An engine that is busy with a container answers late, and the request itself would wait too. */
@@ -19,8 +20,8 @@ interface Scope {
   readonly call: Call;
 }
 
-/** Checks a container's configuration. @throws ShoalError `conflict` if its Compose project is a deployed stack */
-export async function checkComposeContainer(scope: Scope, config: JsonObject): Promise<void> {
+/** Checks the labels of a container or a volume. @throws ShoalError `conflict` if its Compose project is a deployed stack */
+export async function checkComposeProject(scope: Scope, config: JsonObject): Promise<void> {
   const project = labelOf(config, projectLabel);
   if (!(await isDeployed(scope, project))) return;
   const service = labelOf(config, 'com.docker.compose.service') || 'SERVICE';
@@ -43,7 +44,7 @@ export function composeStartRoutes(parts: ApiParts, engine: EngineCalls): readon
       labelOf(config, 'com.docker.compose.version') !== '' &&
       labelOf(config, 'com.docker.compose.oneoff') === '';
     if (!isInherited && labelOf(config, taskLabels.taskId) === '')
-      await checkComposeContainer(scope, config);
+      await checkComposeProject(scope, config);
   };
   return ['start', 'restart'].map((verb) => ({
     method: 'POST',
@@ -54,7 +55,22 @@ export function composeStartRoutes(parts: ApiParts, engine: EngineCalls): readon
   }));
 }
 
-/** `compose down -v` removes volumes that the user has not named. @throws ShoalError `conflict` for one of a deployed stack */
+/** Compose creates its volumes before its containers, which would leave an empty copy of a stack's volume on this node. */
+export function composeVolumeRoute(parts: ApiParts, engine: EngineCalls): Route {
+  const handle: Route['handle'] = async (call) => {
+    const attachments = parts.attachments?.();
+    if (attachments === undefined) return undefined;
+    const body = await readBody(call);
+    await checkComposeProject(
+      { attachments, engine, call },
+      parseObject(new TextDecoder().decode(body)),
+    );
+    return relayAnswer(await engine.forward(call, { body }));
+  };
+  return { method: 'POST', path: '/volumes/create', role: 'admin', deadlineMs: undefined, handle };
+}
+
+/** `compose down -v` removes volumes that the user has not named. @throws ShoalError `permissionDenied` for one of a deployed stack */
 export async function checkComposeRemoval(
   parts: ApiParts,
   engine: EngineCalls,
@@ -66,8 +82,9 @@ export async function checkComposeRemoval(
   const volume = await inspect(scope, `/volumes/${encodeURIComponent(name)}`);
   const stack = labelOf(volume, stackNamespaceLabel) || labelOf(volume, projectLabel);
   if (!(await isDeployed(scope, stack))) return;
+  // Compose would hide the message of a 409, and exit with 0.
   throw new ShoalError(
-    'conflict',
+    'permissionDenied',
     `the volume ${name} belongs to the Shoal stack ${stack}, so Compose may not remove it. To delete the stack with its data, run "shoal stack rm --volumes ${stack}"`,
   );
 }

@@ -337,6 +337,29 @@ describe('a Compose container', () => {
     expect((await ofProject('blog', 'other')).status).toBe(201);
   });
 
+  test("gets none of a stack's volumes created or removed", async () => {
+    const labels = new Map([['com.docker.stack.namespace', 'shop']]);
+    rig.proposer.fixture.service('s1', { spec: newServiceSpec({ name: 'shop_db', labels }) });
+    const volume = { Name: 'shop_data', Labels: { 'com.docker.compose.project': 'shop' } };
+    expect((await ask('POST', '/volumes/create', volume)).status).toBe(409);
+    const request = async () => ({
+      status: 200,
+      headers: new Map(),
+      body: encodeUtf8(JSON.stringify(volume)),
+    });
+    const withVolume = new ApiFixture(undefined, undefined, {
+      engine: { ...engineHttp, request },
+      volumes: () => ({ reportRemoval: async () => undefined }),
+      clock: rig.clock,
+      attachments: () => attachments,
+    });
+    const headers = { 'user-agent': 'compose/v2.40.0' };
+    expect(await run(withVolume.ask('DELETE', '/volumes/shop_data', { headers }))).toMatchObject({
+      status: 403,
+      text: expect.stringContaining('shoal stack rm --volumes shop'),
+    });
+  });
+
   test("is judged by the node's containers while no manager answers", async () => {
     session.abort();
     await labelled('task', { 'com.docker.stack.namespace': 'shop' });
