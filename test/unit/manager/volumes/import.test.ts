@@ -64,3 +64,16 @@ test('a lost home is given up only with the flag, and not for an older node', as
   expect(rig.takeSteps()).toEqual(['importVolume@n3', 'swap@n3']);
   expect(rig.volume().home.nodeId).toBe('n3');
 });
+
+test('an import ends the wait for vanished data', async () => {
+  const { rig, load } = await setUp(onN2);
+  const { lineage, generation } = rig.volume().home;
+  rig.copy('n2', 'data', { empty: false, record: newCopyRecord({ lineage, generation }) });
+  await rig.deploy({}, { ...onN2, replicas: 0 });
+  rig.copy('n2', 'data', undefined);
+  await rig.deploy({}, onN2);
+  expect(rig.running('db')).toEqual([]);
+  await expect(load({}, operator)).rejects.toThrow('needs the admin role');
+  await load();
+  expect(rig.running('db')).toEqual(['1@n2']);
+});
