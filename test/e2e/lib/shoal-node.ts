@@ -102,6 +102,7 @@ export class ShoalNode implements AsyncDisposable {
   async end(signal: 'SIGTERM' | 'SIGKILL'): Promise<number | string> {
     const daemon = this.#daemon;
     if (daemon === undefined || daemon.exitCode !== null) return daemon?.exitCode ?? 0;
+    if (daemon.signalCode !== null) return daemon.signalCode;
     const ended = once(daemon, 'exit') as Promise<[number | null, string | null]>;
     daemon.kill(signal);
     const [code, byWhat] = await ended;
