@@ -28,7 +28,7 @@ const poll = { firstMs: 1_000, maxMs: 60_000, failingMs: 5_000 };
 /** The shortest pause between two listings, so that a burst of events causes few of them. */
 const pauseMs = 100;
 /** A listing looks into no further volume after this time. The next one continues with the others. */
-const contentsMs = 200;
+const contentsMs = { afterEvent: 200, idle: 40 };
 /** The most bytes that a copy's tag and length add to the encoded inventory. */
 const entryOverheadBytes = 3;
 /** With names of up to 255 bytes, these still fit into the node's description. */
@@ -97,7 +97,8 @@ export class Inventory {
     if (host.contents === undefined) return;
     const filled = new Map(volumes.filter(({ isEmpty }) => !isEmpty).map((one) => [one.name, one]));
     const unread = filled.keys().filter((name) => !this.#contents.has(name));
-    const endMs = clock.nowMs() + contentsMs;
+    const endMs =
+      clock.nowMs() + (this.#pollMs < poll.maxMs ? contentsMs.afterEvent : contentsMs.idle);
     for (const name of [...unread, ...this.#contents.keys()]) {
       const volume = filled.get(name);
       if (volume !== undefined && clock.nowMs() > endMs) continue;

@@ -97,7 +97,9 @@ export class VolumeServer implements NodeVolumesServer {
       if (owner !== undefined) throw usedBy(name, owner);
       return isLiveAt(volume, home) ? undefined : volume;
     };
-    if ((await unmarked()) !== undefined)
+    // The leader has an outdated inventory if it asks for a record that is there.
+    if ((await unmarked()) === undefined) copies.refresh();
+    else
       await copies.hold(name, { activity: 'marking', preempt: false }, signal, async () => {
         const volume = await unmarked();
         if (volume !== undefined) await copies.host.writeRecord(volume, liveRecord(home), signal);

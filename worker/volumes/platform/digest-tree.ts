@@ -31,6 +31,11 @@ export async function digestTree(path: string, signal: AbortSignal): Promise<Cop
   return { hash: hash.digest('hex'), hasFiles };
 }
 
+/** True for a directory that holds nothing but directories. */
+export async function lacksFiles(path: string, signal: AbortSignal): Promise<boolean> {
+  return (await filesBelow(await realpath(path), '', signal).next()).done === true;
+}
+
 /** Yields the relative path of everything but directories, in a fixed order. */
 async function* filesBelow(
   root: string,

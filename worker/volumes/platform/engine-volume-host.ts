@@ -26,7 +26,7 @@ import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
 import { showsHost } from '../../../common/pure/volume-options.ts';
 import type { CopyDigest } from '../../../proto/gen/volumes.ts';
 import { isHostPath } from '../users.ts';
-import { digestTree } from './digest-tree.ts';
+import { digestTree, lacksFiles } from './digest-tree.ts';
 import { explained, unless } from './file-errors.ts';
 import { measureTree } from './measure-tree.ts';
 import {
@@ -228,8 +228,12 @@ export class EngineVolumeHost implements VolumeHost {
       if ((await unless(outOfReach, stat(name))) === undefined) return undefined;
       const isHidden = !(await isWritable(dirname(dirname(recordPath))));
       const copy = { labels: {}, isHidden, ...(await readCopy(name, name, recordPath)) };
-      if (copy.record === undefined || (await isNotedDirectory(name, recordPath))) return copy;
-      if (copy.isEmpty) return { ...copy, record: undefined };
+      const isSame = copy.record === undefined || (await isNotedDirectory(name, recordPath));
+      if (isSame === true) return copy;
+      // A new disk has `lost+found`, and the engine creates the directories of nested mounts.
+      const isEmpty =
+        isSame === false ? await unless(outOfReach, lacksFiles(name, signal)) : copy.isEmpty;
+      if (isEmpty === true) return { ...copy, isEmpty, record: undefined };
       await noteDirectory(name, recordPath);
       return copy;
     };

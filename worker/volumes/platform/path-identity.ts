@@ -2,10 +2,13 @@
 import { readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { unless } from './file-errors.ts';
 
-/** True when the directory at `path` is the one that was last noted beside its record. */
-export async function isNotedDirectory(path: string, recordPath: string): Promise<boolean> {
+/** True when the directory at `path` is the one that was last noted beside its record. Undefined without a note. */
+export async function isNotedDirectory(
+  path: string,
+  recordPath: string,
+): Promise<boolean | undefined> {
   const noted = await unless(['ENOENT', 'EACCES'], readFile(notePath(recordPath), 'utf8'));
-  return noted === (await identityOf(path));
+  return noted ? noted === (await identityOf(path)) : undefined;
 }
 
 /** A lost note only makes an empty directory count as replaced. */

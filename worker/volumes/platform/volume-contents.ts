@@ -38,11 +38,12 @@ export async function readContents(root: string, signal: AbortSignal): Promise<V
   return { database: '', databaseFile: '', hasOwnFiles, isOnlyShipped: differs === false };
 }
 
-/** Undefined if nothing was shipped into the volume. */
+/** Undefined if nothing was shipped into the volume, or if an edit may have gone unseen. */
 async function differsFromShipped(root: string, signal: AbortSignal): Promise<boolean | undefined> {
   const record = await unless(['ENOENT', 'ENOTDIR'], lstat(`${root}/${recordName}`));
   if (record === undefined) return undefined;
-  const { shipped } = await readShipped(root);
+  const { shipped, isEdited } = await readShipped(root);
+  if (isEdited === true) return true;
   let timed = 0;
   for await (const { path, place, dirent } of walk(root, wholeTree, signal)) {
     if (!dirent.isFile() || path === recordName) continue;
@@ -54,7 +55,7 @@ async function differsFromShipped(root: string, signal: AbortSignal): Promise<bo
     const isMountPoint = status.size === 0 && (status.mode & 0o777) === 0o755;
     if (shipped.has(path) ? status.mtimeMs > record.mtimeMs : !isMountPoint) return true;
   }
-  return false;
+  return timed > timedFilesMax ? undefined : isEdited;
 }
 
 /** Visits the entries breadth first. */

@@ -187,6 +187,8 @@ test('a host path keeps its record when it is emptied, but not when an empty one
   await fs.rename(path, `${path}.away`);
   await fs.mkdir(path);
   expect((await host.find(path, signal))?.record).toBeUndefined();
-  await fs.mkdir(join(path, 'rows'));
+  await fs.mkdir(join(path, 'lost+found'));
+  expect(await host.find(path, signal)).toMatchObject({ record: undefined, isEmpty: true });
+  await fs.writeFile(join(path, 'rows'), '1');
   expect((await host.find(path, signal))?.record).toEqual(record);
 });

@@ -37,9 +37,13 @@ test.each(['logo', '2026/12/27/upload'])('sees that a container has written %s',
     { ...entry, path: '', kind: 'directory' },
     { ...entry, path: 'logo', kind: 'file' },
   ];
-  await updateCopy(root, { version: '1', load }, signal);
+  for (const version of ['0', '1']) await updateCopy(root, { version, load }, signal);
   expect(await read()).toMatchObject({ hasOwnFiles: false, isOnlyShipped: true });
   write(path, 'new');
   fs.utimesSync(join(root, path), new Date(), new Date(Date.now() + 1000));
+  expect(await read()).toMatchObject({ hasOwnFiles: true, isOnlyShipped: false });
+  const { mtimeMs } = fs.statSync(join(root, '.shoal-files.json'));
+  fs.utimesSync(join(root, path), new Date(), new Date(mtimeMs - 1000));
+  for (const version of ['2', '3']) await updateCopy(root, { version, load }, signal);
   expect(await read()).toMatchObject({ hasOwnFiles: true, isOnlyShipped: false });
 });

@@ -112,3 +112,19 @@ test('is bounded, and keeps the copies with a record or with data', async () => 
   expect(encodeVolumeInventory(current).length).toBeLessThanOrEqual(maxVolumeInventoryBytes);
   expect(current.copies.slice(-2).map(({ name }) => name)).toEqual(['y-data', 'z-home']);
 });
+
+test('spends little time on the files of an idle node, and still visits every volume', async () => {
+  await using rig = new Rig();
+  const read: string[] = [];
+  for (let index = 0; index < 20; index += 1) rig.host.write(`v${index}`, 'rows', 'x');
+  rig.host.contents = async ({ name }, inner) => {
+    read.push(name);
+    await rig.clock.sleep(10, inner);
+  };
+  await rig.start();
+  await rig.clock.advance(130_000);
+  read.length = 0;
+  await rig.clock.advance(600_000);
+  expect(new Set(read).size).toBe(20);
+  expect(read.length).toBeLessThanOrEqual(60);
+});

@@ -176,3 +176,12 @@ describe('removing', () => {
     expect([rig.host.record('/srv/pg'), rig.host.files('/srv/pg')?.size]).toEqual([undefined, 1]);
   });
 });
+
+test('a mark for a copy that has its record renews the inventory, as when a disk is back', async () => {
+  await using rig = new Rig();
+  rig.host.setRecord('db', recordOf(live, 1));
+  let listings = 0;
+  rig.changed = () => (listings += 1);
+  await rig.mark(1);
+  expect(listings).toBe(1);
+});

@@ -14,6 +14,8 @@ export interface ShippedRecord {
   readonly version: string;
   /** The tree is one file. */
   readonly isFile: boolean;
+  /** Whether a container had changed a shipped file by then. Unknown during an update, and before 0.4.0. */
+  readonly isEdited?: boolean | undefined;
   /** The signatures that each path was shipped with. A path has several during an update. */
   readonly shipped: ReadonlyMap<string, readonly string[]>;
 }
@@ -25,7 +27,9 @@ export async function readShipped(root: string): Promise<ShippedRecord> {
   const isReadable = file !== undefined && status?.isFile() && status.size <= maxRecordBytes;
   const json = isReadable ? parsed(await readFile(pathIn(file), 'utf8')) : undefined;
   const rows = member(json, 'shipped');
+  const isEdited = member(json, 'isEdited');
   return {
+    isEdited: typeof isEdited === 'boolean' ? isEdited : undefined,
     version: textOf(json, 'version'),
     isFile: member(json, 'isFile') === true,
     shipped: new Map(Array.isArray(rows) ? rows.filter(isRow) : []),

@@ -56,7 +56,11 @@ export async function updateCopy(
   for (const entry of entries.filter(({ path }) => path.split('/')[0] !== recordName))
     wanted.set(isFile ? singleName : entry.path, { entry, signature: await signatureOf(entry) });
   const update = new Update(root, isFile, lacksFile ? new Map() : record.shipped);
-  await update.run(wanted, source.version, signal);
+  const checked =
+    record.isEdited === false
+      ? await unless(['ENOENT'], lstat(`${root}/${recordName}`))
+      : undefined;
+  await update.run(wanted, source.version, checked?.mtimeMs ?? 0, signal);
   return { conflicts: update.conflicts, file: isFile ? await exposeFile(root) : undefined };
 }
 
@@ -78,6 +82,7 @@ class Update {
   async run(
     wanted: ReadonlyMap<string, Wanted>,
     version: string,
+    uneditedAtMs: number,
     signal: AbortSignal,
   ): Promise<void> {
     const due = [...wanted].filter(([path, { signature }]) => this.#of(path).join() !== signature);
@@ -102,7 +107,24 @@ class Update {
       if (isDone === true) this.#shipped.set(path, [one.signature]);
       else this.conflicts.push(path);
     }
-    await this.#record(this.conflicts.length === 0 ? version : '', this.#shipped);
+    const untouched = new Set(wanted.keys()).difference(new Map(due));
+    const isWhole = this.conflicts.length === 0;
+    const isEdited = !isWhole || (await this.#hasEdit(untouched, uneditedAtMs, signal));
+    await this.#record(isWhole ? version : '', this.#shipped, isEdited);
+  }
+
+  /** The inventory finds only the edits that are newer than the record. */
+  async #hasEdit(paths: Iterable<string>, sinceMs: number, signal: AbortSignal): Promise<boolean> {
+    for (const path of paths) {
+      signal.throwIfAborted();
+      const status = await unless(['ENOENT', 'ENOTDIR', 'ELOOP'], lstat(`${this.#root}/${path}`));
+      if (status?.isFile() !== true || status.ctimeMs < sinceMs) continue;
+      const names = path.split('/');
+      await using parent = await openBeneath(this.#root, names.slice(0, -1));
+      const found = parent && (await look(pathIn(parent, names.at(-1))));
+      if (found !== undefined && !this.#isShipped(path, found)) return true;
+    }
+    return false;
   }
 
   #of(path: string): readonly string[] {
@@ -117,8 +139,17 @@ class Update {
     return this.#of(path).some((signature) => signature !== '' && !signature.startsWith(kind));
   }
 
-  #record(version: string, shipped: ReadonlyMap<string, readonly string[]>): Promise<void> {
-    return writeShipped(this.#root, this.#scratch, { version, isFile: this.#isFile, shipped });
+  #record(
+    version: string,
+    shipped: ReadonlyMap<string, readonly string[]>,
+    isEdited?: boolean,
+  ): Promise<void> {
+    return writeShipped(this.#root, this.#scratch, {
+      version,
+      isFile: this.#isFile,
+      isEdited,
+      shipped,
+    });
   }
 
   /** Runs `change` on a path that leads through no link. Returns undefined if its parent is not a directory. */
