@@ -41,14 +41,18 @@ export function writerFindings(
     tasks: view.tasksOfService(id).filter((task) => isLive(task) && isPlaced(task)),
   }));
   const unasked = all.filter(({ spec }) => !allowsWriters(spec));
-  const servers = unasked.filter(({ spec }) => serversOf(spec).length > 0);
+  const servers = unasked.flatMap((one) =>
+    serversOf(one.spec).map(({ directory }) => ({ ...one, directory })),
+  );
   return [
     ...all.flatMap(({ tasks }) => tasks.flatMap((task) => foreignWriters(view, task))),
     ...unasked
       .filter(({ spec }) => replicasAtMost(spec) > 1)
       .flatMap((one) => [...secondWriters(view, one), ...forks(view, one)]),
     ...all.filter(({ spec }) => !allowsCopies(spec)).flatMap((one) => imageForks(view, one)),
-    ...servers.flatMap((one, at) => servers.slice(at + 1).flatMap((other) => rivals(one, other))),
+    ...[...Map.groupBy(servers, ({ directory }) => directory).values()].flatMap((same) =>
+      same.flatMap((one, at) => same.slice(at + 1).flatMap((other) => rivals(one, other))),
+    ),
   ];
 }
 

@@ -5,6 +5,7 @@ import { copiesOf } from '../../homes/copies.ts';
 import { localMountsOf } from '../../homes/mounts.ts';
 import { labelledPolicy, policyLabel } from '../../homes/policy.ts';
 import { volumeRow } from '../../homes/users.ts';
+import { allowsWriters, isShipped, replicasAtMost } from '../../homes/writers.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../services/service.ts';
 
@@ -13,9 +14,13 @@ export function withSharedCopies(
   view: StoreView,
   { spec, volumeFacts }: ProjectService,
 ): ServiceSpec {
-  if (volumeFacts?.isDeclared !== false || volumeFacts.dataCopies.length === 0) return spec;
   if (spec.labels.get(policyLabel) !== 'per-node') return spec;
   const before = serviceNamed(view, spec.name)?.current.spec;
+  // An older CLI sends no facts, and must not split a shared copy. A rollback's spec has `volumes`.
+  const shares = volumeFacts
+    ? !volumeFacts.isDeclared && volumeFacts.dataCopies.length > 0
+    : spec.volumes === undefined && before !== undefined && sharesCopiesByDefault(before);
+  if (!shares) return spec;
   const isSplit = localMountsOf(spec).some(
     ({ name }) =>
       volumeRow(view, name) === undefined &&
@@ -23,6 +28,15 @@ export function withSharedCopies(
   );
   if (isSplit || (before && labelledPolicy(before) === VolumePolicy.volumesPerNode)) return spec;
   return { ...spec, labels: new Map([...spec.labels, [policyLabel, 'shared']]) };
+}
+
+function sharesCopiesByDefault(spec: ServiceSpec): boolean {
+  return (
+    labelledPolicy(spec) === VolumePolicy.volumesShared &&
+    !allowsWriters(spec) &&
+    replicasAtMost(spec) > 1 &&
+    localMountsOf(spec).every(({ name }) => isShipped(spec, name))
+  );
 }
 
 /** True when the project sets the policy. A rollback's spec records that, and an older CLI keeps what is stored. */

@@ -9,7 +9,9 @@ import {
   newVolumeInventory,
 } from '../../../../proto/gen/objects.ts';
 import { admit } from '../../../lib/manager/admission.ts';
-import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
+import { JsonFields } from '../../../../proto/http/json-fields.ts';
+import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { formatTreeReference } from '../../../../common/pure/tree-mounts.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
@@ -156,6 +158,15 @@ describe("replicas with a writable copy of the project's files", () => {
       expect.stringContaining('share /uploads'),
     ]);
     expect(await rig.plan({ web }, uploads)).toMatchObject({ Unchanged: true });
+  });
+
+  it('go on sharing it when a CLI of 0.3.0 deploys the project', async () => {
+    const rig = withTree();
+    await rig.deploy({ web }, uploads);
+    const request = requestOf({ web }, uploads);
+    delete request.Services[0].Volumes;
+    const old = readProject(new JsonFields(request), String);
+    expect(await rig.api.stacks.plan(rig.caller, 'shop', old)).toMatchObject({ Unchanged: true });
   });
 
   it('are refused if the files are a database', async () => {
