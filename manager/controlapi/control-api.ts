@@ -95,7 +95,8 @@ import { ImageControl } from './images/image-control.ts';
 import { LoginControl } from './images/login-control.ts';
 import { TreeControl } from './trees/tree-control.ts';
 import type { TreeKeeper } from './trees/tree-keeper.ts';
-import { withEmptyStarts } from './volumes/empty-start.ts';
+import { attempt } from './stacks/draft.ts';
+import { unreportedLosses, withEmptyStarts } from './volumes/empty-start.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
@@ -268,11 +269,19 @@ export class ControlApi implements ClusterApi {
     return { id, warnings: await this.#admit(context, { kind: 'create', id, spec }) };
   }
 
-  #admit(context: RequestContext, request: ServiceRequest): Promise<readonly string[]> {
+  async #admit(context: RequestContext, request: ServiceRequest): Promise<readonly string[]> {
     const { calendar, certificates } = this.#parts;
     const parts = { calendar, role: context.role, secrets: certificates?.secrets };
-    return submitChange(this.#parts, context, (view) =>
-      withEmptyStarts(view, admitService(view, request, parts)),
+    const seen = this.#parts.proposer.view;
+    const hasMounts = 'spec' in request && (request.spec.task?.container?.mounts.length ?? 0) > 0;
+    const tried = hasMounts && attempt(() => admitService(seen, request, parts));
+    const channelTo: ClusterApi['channelTo'] = (id) => this.channelTo(id);
+    const losses =
+      tried && 'spec' in tried
+        ? await unreportedLosses({ channelTo }, seen, [tried.spec], context.signal)
+        : undefined;
+    return await submitChange(this.#parts, context, (view) =>
+      withEmptyStarts(view, admitService(view, request, parts), losses),
     );
   }
 

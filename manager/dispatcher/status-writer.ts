@@ -5,6 +5,7 @@ import { encodeOp } from '../../proto/gen/changeset.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
 import type { TaskReport } from '../../proto/gen/dispatcher.ts';
 import { encodeNodeDescription } from '../../proto/gen/objects.ts';
+import { lostCopies } from '../homes/vanished.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { homeOf, readOf } from '../store/ops.ts';
 import { nodeStatusReason } from '../timeline/reasons.ts';
@@ -64,7 +65,8 @@ export class StatusWriter {
     const version = view.node(nodeId)?.statusVersion ?? 0;
     const reads =
       term === undefined ? [] : [readOf({ ...homeOf.nodeStatus, key: nodeId }, version)];
-    const reason = nodeStatusReason(view.node(nodeId)?.status, op);
+    const lost = lostCopies(view, view.node(nodeId), description?.volumes);
+    const reason = nodeStatusReason(view.node(nodeId)?.status, op, lost);
     await this.#submit({ nodeId, reason, term: term ?? 0, reads }, [op], signal);
   }
 

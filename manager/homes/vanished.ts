@@ -1,16 +1,25 @@
 // Data that a home had and no longer has, although no user asked for its removal.
 import { lacksData } from '../../common/pure/vanished-data.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
-import { CopyState, type VolumeCopy, type VolumeHome } from '../../proto/gen/objects.ts';
+import {
+  CopyState,
+  type VolumeCopy,
+  type VolumeHome,
+  type VolumeInventory,
+} from '../../proto/gen/objects.ts';
 import { hasFeature } from '../store/levels.ts';
+import type { NodeRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { beginSeries } from './backups.ts';
 import { activeOperation, putHome, readVolume } from './changes.ts';
 import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
 import { describeVolume } from './policy.ts';
-import { slotsBoundTo } from './users.ts';
+import { isBound } from './mounts.ts';
+import { slotsBoundTo, slotsUsing } from './users.ts';
 
+/** Host paths that a reboot may clear. */
+const temporaryPath = /^\/(?:tmp|dev\/shm)(?:\/|$)/;
 const notVanished = { vanishedAtMs: 0, vanishedUnused: false };
 
 /** True from the node's report on, before the row records it. */
@@ -19,8 +28,14 @@ export function hasVanished(view: StoreView, row: VolumeRow): boolean {
   if (row.home.vanishedAtMs > 0) return true;
   const node = homeNode(view, row);
   const copy = copyOn(node, row.id);
-  const isKnown = copy !== undefined || node?.status.description?.volumes?.truncated === false;
+  const isKnown = copy !== undefined || listsAllRecords(node?.status.description?.volumes);
   return isReporting(node) && isKnown && lacksData(row.home, copy);
+}
+
+/** An inventory leaves out the copies without a record first. */
+function listsAllRecords(inventory: VolumeInventory | undefined): boolean {
+  if (inventory === undefined) return false;
+  return !inventory.truncated || inventory.copies.some(({ record }) => record === undefined);
 }
 
 export function vanishedText(view: StoreView, row: VolumeRow): string {
@@ -57,7 +72,25 @@ export function dataChange(
 }
 
 function holdsData(copy: VolumeCopy | undefined): boolean {
-  return copy?.empty === false && !copy.isOnlyShipped;
+  if (copy === undefined || copy.empty || copy.isOnlyShipped) return false;
+  return copy.database !== '' || !temporaryPath.test(copy.name);
+}
+
+/** The `per-node` volumes of services that had data on the node, and that its next inventory lacks. */
+export function lostCopies(
+  view: StoreView,
+  node: NodeRow | undefined,
+  next: VolumeInventory | undefined,
+): readonly string[] {
+  if (next?.truncated !== false) return [];
+  const kept = new Set(next.copies.map(({ name }) => name));
+  const isPerNode = (name: string): boolean =>
+    slotsUsing(view, name).some(({ uses }) =>
+      uses.some((use) => use.name === name && !isBound(use)),
+    );
+  return (node?.status.description?.volumes?.copies ?? [])
+    .filter((copy) => !kept.has(copy.name) && holdsData(copy) && isPerNode(copy.name))
+    .map(({ name }) => name);
 }
 
 /** False for a report that may predate the user's consent. The destination of a move counts before it is marked. */

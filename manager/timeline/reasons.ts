@@ -53,12 +53,21 @@ export function nodeUpdateReason(before: NodeSpec, after: NodeSpec): string {
   return reasonWith('node update', nodeChanges(before, after).join('; '));
 }
 
-/** The reason for writing a node's status. It has a detail only if the node or its engine went down or came up. */
-export function nodeStatusReason(before: NodeStatus | undefined, { op }: Op): string {
+/** The reason for writing a node's status. It has a detail only if the node or its engine went down or came up, or it has `lost` volumes. */
+export function nodeStatusReason(
+  before: NodeStatus | undefined,
+  { op }: Op,
+  lost: readonly string[] = [],
+): string {
   const written = op?.kind === 'put' ? op.value.value : undefined;
   if (written?.kind !== 'nodeStatus') return 'node status';
   const after = written.value;
   const health = healthOf(after);
+  if (lost.length > 0)
+    return reasonWith(
+      'node status',
+      `${health}, but its per-node data in ${lost.join(', ')} is gone, so tasks there start empty`,
+    );
   if (before !== undefined && healthOf(before) === health) return 'node status';
   return reasonWith('node status', after.message === '' ? health : `${health} (${after.message})`);
 }

@@ -37,7 +37,7 @@ import {
   type WantedService,
 } from './plan-service.ts';
 import { checkPlannedWriters } from './plan-writers.ts';
-import { askEmptyStarts } from '../volumes/empty-start.ts';
+import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -47,6 +47,7 @@ export interface PlanContext extends Omit<ServiceContext, 'planned'>, Naming {
   readonly stored: StoreView;
   /** Absent unless the nodes were asked about host paths. */
   readonly survey?: PathSurvey | undefined;
+  readonly losses?: Losses | undefined;
 }
 
 /** What a stack is to run. */
@@ -134,7 +135,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;
     draft.errors.push({ Message });
   }
-  askEmptyStarts(draft, stored, members);
+  askEmptyStarts(draft, stored, members, context.losses);
   checkImageVolumes(draft, stored, members);
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const outcomes = trySchedule(

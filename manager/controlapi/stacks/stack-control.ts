@@ -27,6 +27,7 @@ import { askNodes } from '../volumes/survey.ts';
 import { authorizePlan, authorizeStop } from './authorize.ts';
 import { compareSpecs } from './compare.ts';
 import { PlanDraft } from './draft.ts';
+import { unreportedLosses } from '../volumes/empty-start.ts';
 import { withLocalCopies } from './local-images.ts';
 import { nextOrigin } from './origin.ts';
 import { chooseImages } from './plan-images.ts';
@@ -61,7 +62,7 @@ interface Checked extends Planned {
   readonly isDenied: boolean;
 }
 
-interface PlanOptions extends Pick<PlanContext, 'runsJobs' | 'survey'> {
+interface PlanOptions extends Pick<PlanContext, 'runsJobs' | 'survey' | 'losses'> {
   readonly stack: string;
   readonly pendingTrees?: readonly string[];
   readonly accepted?: http.ReleaseOptions['HostPaths'];
@@ -219,7 +220,7 @@ export class StackControl implements StackApi {
     );
   }
 
-  /** Plans a second time if the nodes must be asked about host paths. Only a caller who may mount them learns the answers. */
+  /** Plans a second time if the nodes must be asked about host paths, or have lost data. Only a caller who may mount them learns the answers. */
   async #plan(
     staging: StagingParts,
     caller: ReleaseCaller,
@@ -229,18 +230,24 @@ export class StackControl implements StackApi {
     const { view } = staging.proposer;
     const first = await this.#planOnce(staging, caller, options, goalOf);
     const names = [...new Set(first.services.flatMap((service) => newPathsOf(view, service)))];
-    if (first.isDenied || names.length === 0) return first;
+    if (first.isDenied) return first;
     const channelTo: ClusterApi['channelTo'] = (id) => this.#cluster.channelTo(id);
+    const [{ signal }, specs] = [caller.context, first.services.map(({ spec }) => spec)];
+    const losses = await unreportedLosses({ channelTo }, view, specs, signal);
+    if (names.length === 0)
+      return losses.size === 0
+        ? first
+        : await this.#planOnce(staging, caller, { ...options, losses }, goalOf);
     const query = { names, measure: false, digest: true };
-    const answers = await askNodes({ channelTo }, view.nodes(), query, caller.context.signal);
+    const answers = await askNodes({ channelTo }, view.nodes(), query, signal);
     const survey = { answers, accepted: options.accepted ?? [] };
-    return await this.#planOnce(staging, caller, { ...options, survey }, goalOf);
+    return await this.#planOnce(staging, caller, { ...options, survey, losses }, goalOf);
   }
 
   async #planOnce(
     staging: StagingParts,
     caller: ReleaseCaller,
-    { stack, runsJobs, pendingTrees, survey }: PlanOptions,
+    { stack, runsJobs, pendingTrees, survey, losses }: PlanOptions,
     goalOf: (context: PlanContext) => Goal,
   ): Promise<Checked> {
     const { calendar, certificates, pendingView, proposer } = this.#parts;
@@ -261,6 +268,7 @@ export class StackControl implements StackApi {
         admission,
         runsJobs,
         survey,
+        losses,
         stored: proposer.view,
         nowMs: this.#nowMs(),
       };

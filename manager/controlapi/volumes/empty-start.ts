@@ -1,4 +1,7 @@
 // What a new spec means for volumes whose data has vanished. Only one that no service used then may start empty.
+import { lacksData } from '../../../common/pure/vanished-data.ts';
+import { homeNode, isReporting } from '../../homes/copies.ts';
+import { askNodes, type VolumeParts } from './survey.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { activeOperation } from '../../homes/changes.ts';
@@ -19,12 +22,40 @@ import { replicasOf } from '../../store/replicas.ts';
 /** The volumes of further slots wait for `volume recover`. */
 const slotsMax = 256;
 
+/** The generation of each home whose node has just answered that the data is gone, by volume. */
+export type Losses = ReadonlyMap<string, number>;
+
+/**
+ * Asks the homes of the volumes that the specs begin to use. A node's inventory lags behind a
+ * prune, and a loss that it reported later would count as the new service's and hold its task.
+ */
+export async function unreportedLosses(
+  parts: Pick<VolumeParts, 'channelTo'>,
+  view: StoreView,
+  specs: readonly ServiceSpec[],
+  signal: AbortSignal,
+): Promise<Losses> {
+  const rows = specs.flatMap((spec) =>
+    newlyMounted(view, spec, ({ home }) => home.hadData && home.vanishedAtMs === 0),
+  );
+  const nodes = rows.map((row) => homeNode(view, row)).filter(isReporting);
+  const query = { names: rows.map(({ id }) => id), measure: false };
+  const answers = await askNodes(parts, nodes, query, signal);
+  const lost = rows.filter(({ id, home }) => {
+    const answer = answers.get(home.nodeId);
+    if (typeof answer !== 'object') return false;
+    return lacksData(home, answer.find(({ copy }) => copy?.name === id)?.copy);
+  });
+  return new Map(lost.map(({ id, home }) => [id, home.generation]));
+}
+
 /** The Docker API cannot ask, so it warns and lets the volumes start empty. */
 export function withEmptyStarts(
   view: StoreView,
   change: Change<readonly string[]> & { readonly spec: ServiceSpec },
+  losses?: Losses,
 ): Change<readonly string[]> {
-  const rows = newlyMounted(view, change.spec);
+  const rows = newlyMounted(view, change.spec, (row) => isUnclaimed(row, losses));
   const consents = rows.map((row) => giveUpData(view, row));
   return {
     ...change,
@@ -42,9 +73,10 @@ export function askEmptyStarts(
   draft: PlanDraft,
   stored: StoreView,
   services: readonly { readonly name: string; readonly spec: ServiceSpec }[],
+  losses: Losses | undefined,
 ): void {
   const users = services.flatMap(({ name, spec }) =>
-    newlyMounted(stored, spec).map((row) => ({ name, row })),
+    newlyMounted(stored, spec, (row) => isUnclaimed(row, losses)).map((row) => ({ name, row })),
   );
   for (const [row, group] of Map.groupBy(users, (user) => user.row)) {
     const names = group.map(({ name }) => name).join(', ');
@@ -52,7 +84,8 @@ export function askEmptyStarts(
     draft.questions.push({ ID: `vanished/${row.id}`, Text });
     const consent = (view: StoreView): Change<void> => {
       const now = volumeRow(view, row.id);
-      const change = now && isUnclaimed(now) ? giveUpData(view, now) : { reads: [], ops: [] };
+      const change =
+        now && isUnclaimed(now, losses) ? giveUpData(view, now) : { reads: [], ops: [] };
       const reason = reasonWith('volume recover', `${row.id} on ${row.home.nodeName}, empty`);
       return { ...change, reason, claims: [], result: undefined };
     };
@@ -75,13 +108,18 @@ function noteHolds(draft: PlanDraft, Service: string, spec: ServiceSpec): void {
     notes.push({ Service, Message: holdText(hold) });
 }
 
-function isUnclaimed(row: VolumeRow): boolean {
-  return row.home.vanishedUnused && activeOperation(row) === undefined;
+function isUnclaimed(row: VolumeRow, losses: Losses | undefined): boolean {
+  const isLost = row.home.vanishedUnused || losses?.get(row.id) === row.home.generation;
+  return isLost && activeOperation(row) === undefined;
 }
 
 /** Scaling up is no consent: the volume of a slot that was scaled away is still its service's. */
-function newlyMounted(view: StoreView, spec: ServiceSpec): readonly VolumeRow[] {
-  const rows = view.rows(Table.volumes).filter(isUnclaimed);
+function newlyMounted(
+  view: StoreView,
+  spec: ServiceSpec,
+  selects: (row: VolumeRow) => boolean,
+): readonly VolumeRow[] {
+  const rows = view.rows(Table.volumes).filter(selects);
   if (rows.length === 0) return [];
   const service = serviceNamed(view, spec.name);
   const mode = spec.mode?.mode;

@@ -138,7 +138,7 @@ export class ReleasesRig extends DeciderRig {
   }
 
   #survey(nodeId, { names, digest }) {
-    const paths = digest ? (this.hostPaths[nodeId] ?? {}) : 'this manager cannot call nodes';
+    const paths = this.hostPaths[nodeId] ?? (digest ? {} : 'this manager cannot call nodes');
     if (typeof paths === 'string') throw new ShoalError('unavailable', paths);
     this.surveyed.push(nodeId);
     const copies = Object.entries(paths)

@@ -3,8 +3,15 @@ import { expect, test } from 'vitest';
 import { withEmptyStarts } from '../../../../manager/controlapi/volumes/empty-start.ts';
 import { planRestore } from '../../../../manager/controlapi/volumes/restore-plan.ts';
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { StatusWriter } from '../../../../manager/dispatcher/status-writer.ts';
+import { StoreProposer } from '../../../lib/manager/store-proposer.ts';
 import { volumeHandlers } from '../../../../manager/rpc/volume-handlers.ts';
-import { CopyState, newCopyRecord, newVolumeInventory } from '../../../../proto/gen/objects.ts';
+import {
+  CopyState,
+  newCopyRecord,
+  newVolumeCopy,
+  newVolumeInventory,
+} from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { admit } from '../../../lib/manager/admission.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
@@ -71,11 +78,26 @@ test.for([{ empty: true }, { isOnlyShipped: true }])('a copy with %o is not miss
   expect([rig.running('db'), kinds(rig)]).toEqual([['1@n1'], []]);
 });
 
-test('an incomplete inventory proves no loss', () => {
+test('an incomplete inventory proves a loss only if it had room for every record', () => {
   const rig = stopped();
   rig.nodeDescription('n1', { volumes: newVolumeInventory({ truncated: true }) });
   rig.run();
   expect(kinds(rig)).toEqual([]);
+  const copies = [newVolumeCopy({ name: 'cache' })];
+  rig.nodeDescription('n1', { volumes: newVolumeInventory({ copies, truncated: true }) });
+  expect(kinds(rig)).toEqual(['vanished']);
+});
+
+test.for([
+  ['/tmp/cache', '', []],
+  ['/tmp/pg', 'PostgreSQL', ['vanished']],
+  ['/tmpl', '', ['vanished']],
+])('a reboot that clears %s with the database %j leaves %j', ([path, database, problems]) => {
+  const rig = new HomesRig();
+  rig.create('db', { mounts: [path], labels: { 'shoal.volumes.paths': path } });
+  report(rig, { ...recorded(rig, path), database }, path);
+  report(rig, undefined, path);
+  expect(kinds(rig)).toEqual(problems);
 });
 
 test('a drain moves no emptiness, and the stale copy and backups remain ways out', () => {
@@ -142,4 +164,15 @@ test('a volume that was created again is neither exported nor seeded', () => {
   report(rig, { empty: true });
   expect(() => exportNode(rig.view, { name: 'data' })).toThrow(gone);
   expect(seedRefusal(rig.view, 'data')).toBe(gone);
+});
+
+test('the timeline names the per-node data of a service that a node has lost', async () => {
+  const rig = new HomesRig();
+  rig.create('db', { labels: { 'shoal.volumes': 'per-node' } });
+  rig.copy('n1', 'unused', {});
+  const [proposer, { status }] = [new StoreProposer(rig.fixture), rig.view.node('n1')];
+  const description = { ...status.description, volumes: newVolumeInventory() };
+  const writer = new StatusWriter({ proposer, newSetId: proposer.newSetId });
+  await writer.setStatus('n1', { ...status, description }, new AbortController().signal);
+  expect(rig.fixture.store.timeline().at(-1).reason).toContain('per-node data in data is gone');
 });
