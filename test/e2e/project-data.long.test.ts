@@ -1,0 +1,78 @@
+/**
+ * A Compose project without health checks runs real PostgreSQL, RabbitMQ and SQLite on three hosts, and a careless user works on it. Clients write
+ * during every step. No acknowledged row or message may ever be missing, and an action that would lose one must be refused with its cause.
+ *
+ * The steps of a variant share the hosts and run in order. `-t upgraded` or `-t fresh` selects a variant.
+ */
+import { beforeAll, beforeEach, describe } from 'vitest';
+
+import { releases } from '../lib/releases.ts';
+import { Cluster } from './project-data/cluster.ts';
+import {
+  deploySleeper,
+  hostPathSteps,
+  vanishedDataSteps,
+} from './project-data/empty-start-steps.ts';
+import { importSteps } from './project-data/import-steps.ts';
+import { postgresLedger, rabbitLedger, sqliteLedger } from './project-data/ledger.ts';
+import { originSteps } from './project-data/origin-steps.ts';
+import { writeBooks } from './project-data/projects.ts';
+import { replacementSteps, restartSteps } from './project-data/restart-steps.ts';
+import { upgradeSteps } from './project-data/upgrade-steps.ts';
+import {
+  separateUploadSteps,
+  sharedUploadSteps,
+  writerSteps,
+} from './project-data/writer-steps.ts';
+
+describe('deployed by 0.3.0 and upgraded', () => {
+  const cluster = new Cluster(releases.find(({ version }) => version === '0.3.0'));
+  upgradeSteps(cluster);
+  separateUploadSteps(cluster);
+  projectSteps(cluster);
+});
+
+describe('a fresh deploy', () => {
+  const cluster = new Cluster();
+  sharedUploadSteps(cluster);
+  projectSteps(cluster);
+});
+
+function projectSteps(cluster: Cluster): void {
+  const ledgers = [
+    postgresLedger(cluster, 5432),
+    postgresLedger(cluster, 5433),
+    rabbitLedger(cluster),
+    sqliteLedger(cluster, 'books_notes', '/data/notes.db'),
+  ];
+  const expectIntact = () => Promise.all(ledgers.map((ledger) => ledger.expectIntact()));
+
+  beforeAll(async () => {
+    await writeBooks(cluster);
+    await Promise.all([cluster.must('shoal deploy --yes', 'books'), deploySleeper(cluster)]);
+    await expectIntact();
+  });
+
+  beforeEach(({ onTestFailed }) => {
+    onTestFailed(async () => {
+      console.log(
+        (await cluster.run('shoal status; shoal stack ps books; shoal volume ls')).stdout,
+      );
+    });
+    const step = new AbortController();
+    const writing = ledgers.map((ledger) => ledger.writeUntil(step.signal));
+    return async () => {
+      step.abort();
+      await Promise.all(writing);
+      await expectIntact();
+    };
+  });
+
+  restartSteps(cluster);
+  writerSteps(cluster);
+  vanishedDataSteps(cluster);
+  hostPathSteps(cluster);
+  originSteps(cluster);
+  importSteps(cluster);
+  replacementSteps(cluster);
+}

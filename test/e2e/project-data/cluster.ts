@@ -1,0 +1,146 @@
+import { mkdir } from 'node:fs/promises';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, expect } from 'vitest';
+
+import type { Problem, ProblemKind } from '../../../proto/http/problems.ts';
+import {
+  loadPostgresVolumeImage,
+  loadRabbitImage,
+  loadSqliteImage,
+} from '../../integration/lib/database-images.ts';
+import type { Host } from '../../integration/testbed/host.ts';
+import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
+import { Testbed } from '../../integration/testbed/testbed.ts';
+import { unpackRelease, type Release } from '../../lib/releases.ts';
+import { outputOf, runCommand, type CommandResult } from '../lib/clients.ts';
+import { eventually } from '../lib/shoal-node.ts';
+
+export const patience = { timeout: 90_000, interval: 500 };
+
+export interface Container {
+  readonly host: Host;
+  readonly id: string;
+}
+
+/** Three managers, each with its own `/srv`, and a registry with the images `postgres`, `rabbitmq` and `sqlite`. */
+export class Cluster {
+  bed!: Testbed;
+  swarm!: Swarm;
+
+  /** Registers hooks that start the hosts, on `release` if it is given, and remove them. The fields are unset until then. */
+  constructor(release?: Release) {
+    const started = new AsyncDisposableStack();
+    beforeAll(async () => {
+      this.bed = started.use(await Testbed.start({ hosts: 3, withDaemons: false }));
+      await this.#pushImages();
+      await this.#form(release);
+    });
+    afterAll(() => started.disposeAsync());
+  }
+
+  get registry(): string {
+    return this.bed.image.split('/')[0] ?? '';
+  }
+
+  /** A path in a folder that is removed with the hosts. */
+  path(name: string): string {
+    return join(dirname(this.bed.host(1).node.directory), name);
+  }
+
+  /** Runs a shell command as a user of the first host would: with that host's version of `shoal`, and `DOCKER_HOST` at Shoal's socket. */
+  async run(line: string, folder = '.'): Promise<CommandResult> {
+    const { program, socketPath } = this.bed.host(1).node;
+    return await runCommand(
+      ['env', '-C', this.path(folder), 'sh', '-ec', line],
+      {
+        PATH: `${dirname(program)}:${process.env['PATH']}`,
+        SHOAL_HOST: `unix://${socketPath}`,
+        DOCKER_HOST: `unix://${socketPath}`,
+        REGISTRY: this.registry,
+      },
+      240_000,
+    );
+  }
+
+  /** Like `run`. @throws unless the command exits with 0 */
+  async must(line: string, folder?: string): Promise<string> {
+    return outputOf(await this.run(line, folder));
+  }
+
+  /** Like `run`, for a command that must exit with 1. @returns all that it printed */
+  async refusal(line: string, folder?: string): Promise<string> {
+    const result = await this.run(`exec 2>&1; ${line}`, folder);
+    expect(result.code, `${line}: ${result.stdout}`).toBe(1);
+    return result.stdout;
+  }
+
+  /** The running containers of a service, as the engines list them. */
+  async containers(service: string): Promise<readonly Container[]> {
+    const filter = `label=com.docker.swarm.service.name=${service}`;
+    const lists = this.bed.hosts.map(async (host) => {
+      const { stdout } = await host.dockerOfEngine('ps', '-q', '--filter', filter);
+      return stdout
+        .split('\n')
+        .filter(Boolean)
+        .map((id) => ({ host, id }));
+    });
+    return (await Promise.all(lists)).flat();
+  }
+
+  /** Waits until a container of the service runs. */
+  async container(service: string): Promise<Container> {
+    return await eventually(
+      `${service} runs`,
+      async () => (await this.containers(service))[0],
+      patience.timeout,
+    );
+  }
+
+  /** Runs a shell command in a container of the service. */
+  async exec(service: string, line: string): Promise<string> {
+    const { host, id } = await this.container(service);
+    return outputOf(await host.dockerOfEngine('exec', id, 'sh', '-ec', line));
+  }
+
+  async problems(): Promise<readonly Problem[]> {
+    return JSON.parse((await this.bed.host(1).api('GET', '/shoal/problems')).text);
+  }
+
+  /** Waits for a problem of a kind whose cause contains `text`. */
+  async expectProblem(Kind: ProblemKind, text: string): Promise<void> {
+    await expect
+      .poll(() => this.problems(), patience)
+      .toContainEqual(expect.objectContaining({ Kind, Cause: expect.stringContaining(text) }));
+  }
+
+  async #form(release: Release | undefined): Promise<void> {
+    if (release !== undefined) {
+      await mkdir(this.path('release'));
+      unpackRelease(release, this.path('release'));
+      for (const { node } of this.bed.hosts) node.program = this.path('release/cli/shoal');
+    }
+    const mount = ['-ec', 'mkdir "$1"; mount --bind "$1" /srv', 'mount'];
+    await Promise.all(
+      this.bed.hosts.map(async (host) => {
+        await host.engine.exec('sh', [...mount, join(host.node.directory, 'srv')]);
+        await host.startDaemon();
+      }),
+    );
+    this.swarm = await Swarm.form(shoalSwarm, this.bed.hosts);
+  }
+
+  async #pushImages(): Promise<void> {
+    const first = this.bed.host(1);
+    const loaders = {
+      postgres: loadPostgresVolumeImage,
+      rabbitmq: loadRabbitImage,
+      sqlite: loadSqliteImage,
+    };
+    await Promise.all(
+      Object.entries(loaders).map(async ([name, load]) => {
+        await load(first.engine.socketPath, `${this.registry}/${name}`);
+        outputOf(await first.dockerOfEngine('push', `${this.registry}/${name}`));
+      }),
+    );
+  }
+}

@@ -1,0 +1,80 @@
+import { expect, test, vi } from 'vitest';
+
+import { setBackupRepository } from '../lib/backup-repository.ts';
+import { outputOf, runCommand } from '../lib/clients.ts';
+import { patience, type Cluster } from './cluster.ts';
+import { writeApp } from './projects.ts';
+
+/** Deploys the stack `diary` on n2, and waits until it sleeps. It adds a row at each start, and serves their count. */
+export async function deploySleeper(cluster: Cluster): Promise<void> {
+  const sql =
+    'create table if not exists starts (id); insert into starts values (1); select count(*) from starts';
+  const service = {
+    command: [
+      'sh',
+      '-ec',
+      `sqlite3 /data/diary.db '${sql}' >/tmp/index.html; exec httpd -f -h /tmp`,
+    ],
+    init: true,
+    volumes: ['rows:/data'],
+    deploy: { placement: { constraints: ['node.hostname==n2'] } },
+    'x-shoal': { route: { host: 'diary.test', port: 80 }, scale: { min: 0, max: 1, idle: '2s' } },
+  };
+  await writeApp(cluster, 'diary', service, { rows: {} });
+  await cluster.must('shoal deploy --yes', 'diary');
+  await untilAsleep(cluster);
+}
+
+async function untilAsleep(cluster: Cluster): Promise<void> {
+  const list = async () =>
+    outputOf(await cluster.bed.host(2).dockerOfEngine('ps', '-aqf', 'name=diary'));
+  await vi.waitUntil(async () => (await list()) === '', patience);
+}
+
+export function vanishedDataSteps(cluster: Cluster): void {
+  // Up to the version of the API that this call uses, a prune removes named volumes too.
+  const prune = () => cluster.bed.host(2).api('POST', '/volumes/prune');
+  const starts = async (): Promise<string> => {
+    const curl = ['curl', '-sfm', '3', '-H', 'Host: diary.test', cluster.bed.host(1).address];
+    return (await runCommand([...cluster.bed.outside, ...curl], {})).stdout;
+  };
+
+  test('a sleeping service does not wake after a prune of its volume, until it is recovered', async () => {
+    await setBackupRepository(cluster.bed.host(1));
+    await cluster.must('shoal volume backup diary_rows');
+    expect((await prune()).text).toContain('diary_rows');
+    expect(await starts()).toBe('');
+    await cluster.expectProblem('volume-vanished', 'diary_rows');
+    expect(await cluster.containers('diary_app')).toHaveLength(0);
+    await cluster.must('shoal volume recover diary_rows --to n2 --from backup --yes');
+    await expect.poll(async () => Number(await starts()), patience).toBeGreaterThan(0);
+    expect(Number(await starts())).toBeGreaterThan(1);
+  });
+
+  test('a deploy asks if the data vanished while no service used it', async () => {
+    await cluster.must('shoal stack rm diary');
+    await untilAsleep(cluster);
+    expect((await prune()).text).toContain('diary_rows');
+    expect(await cluster.refusal('shoal deploy', 'diary')).toContain('diary_rows has vanished');
+  });
+}
+
+export function hostPathSteps(cluster: Cluster): void {
+  const on = (number: number, line: string) =>
+    cluster.bed.host(number).engine.exec('sh', ['-ec', line]);
+
+  test('a service runs where its host path has data, and not while two nodes differ', async () => {
+    await writeApp(cluster, 'archive', { volumes: ['/srv/archive:/data', '/srv/inbox:/inbox'] });
+    await on(1, 'mkdir /srv/archive; echo other >/srv/archive/older');
+    await on(3, 'mkdir /srv/archive; echo kept >/srv/archive/letter');
+    expect(await cluster.refusal('shoal deploy --yes', 'archive')).toMatch(
+      /\/srv\/archive.*n1.*n3/,
+    );
+    await on(1, 'rm /srv/archive/older');
+    expect(await cluster.must('shoal deploy --yes', 'archive')).toMatch(
+      /\/srv\/inbox.*n3|n3.*\/srv\/inbox/,
+    );
+    expect(await cluster.exec('archive_app', 'cat /data/letter')).toBe('kept');
+    await cluster.must('shoal stack rm archive');
+  });
+}

@@ -1,0 +1,24 @@
+import { expect, test } from 'vitest';
+
+import { newestLevel } from '../../../manager/store/levels.ts';
+import { shoalProgram } from '../lib/shoal-node.ts';
+import { patience, type Cluster } from './cluster.ts';
+
+export function upgradeSteps(cluster: Cluster): void {
+  const containers = () => Promise.all(cluster.bed.hosts.map((host) => host.containers()));
+
+  test('neither the upgrade nor the next unchanged deploy restarts a task', async () => {
+    const before = await containers();
+    for (const host of cluster.bed.hosts) {
+      expect(await host.stop()).toBe(0);
+      host.node.program = shoalProgram;
+      await host.startDaemon();
+      await cluster.swarm.settled();
+    }
+    const events = 'docker events --since 1 --until 0s --filter type=cluster';
+    await expect.poll(() => cluster.must(events), patience).toContain(`level.new=${newestLevel}`);
+    expect(await cluster.must('shoal deploy', 'books')).not.toMatch(/^\s*[~+-] /m);
+    await expect.poll(() => cluster.problems(), patience).toEqual([]);
+    expect(await containers()).toEqual(before);
+  });
+}
