@@ -10,7 +10,7 @@ const databases: readonly (readonly [
   ['PostgreSQL', /^(?:postgres(?:ql)?|pgsql|pgdata)$/, /^PG_VERSION$/],
   ['MySQL', /^(?:mysql|mariadb)$/, /^(?:ibdata1|aria_log_control)$/],
   ['MongoDB', /^mongo(?:db)?$/, /^WiredTiger$/],
-  ['RabbitMQ', /^rabbitmq$/, /^mnesia$/],
+  ['RabbitMQ', /^rabbitmq$/, /^(?:mnesia|rabbit@.+-plugins-expand)$/],
   ['Redis', /^(?:redis|valkey)$/, /^(?:dump\.rdb|appendonly\.aof|appendonlydir)$/],
   ['Elasticsearch', /^(?:elastic|open)search$/, /^node\.lock$/],
   ['ClickHouse', /^clickhouse$/],
@@ -54,6 +54,11 @@ export function databaseOfImage(image: string): string | undefined {
 export function databaseOfFiles(paths: readonly string[]): string | undefined {
   const names = paths.map((path) => path.slice(path.lastIndexOf('/') + 1));
   return databases.find(([, , file]) => names.some((name) => file?.test(name)))?.[0];
+}
+
+/** The host name in the path of a RabbitMQ node's directory. */
+export function hostnameInData(path: string): string | undefined {
+  return /(?:^|\/)rabbit@([\w.-]+)(?<!-plugins-expand)$/.exec(path)?.[1];
 }
 
 /** How far a directory is searched for such files. `entries` counts within each directory. */

@@ -47,7 +47,7 @@ export function defaultHostname(view: StoreView, task: TaskRow): string {
   const { spec } = task.revision;
   if (!keepsSlots(view, spec) || spec.task?.container?.hostname !== '') return '';
   const isOnHost = nodeLocalNetworks(view, spec).some((row) => row.spec.driver === 'host');
-  return isOnHost ? '' : slotHostname(view, task);
+  return isOnHost ? '' : slotHostname(view, spec.name, task);
 }
 
 /** Adds the slot's host name and volumes to the assignment's spec, where a node of any version finds them. */

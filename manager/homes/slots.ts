@@ -1,10 +1,10 @@
 // What a slot of a deployed service keeps although its spec does not say so: its host name, and the volumes that its image declares.
 import { asId } from '../../common/pure/ids.ts';
 import { anonymousVolumesIn, containerPathOf } from '../../common/pure/image-volumes.ts';
-import { disposableLabel } from '../../common/pure/labels.ts';
+import { VolumeLabel, disposableLabel } from '../../common/pure/labels.ts';
 import { nameChecksum } from '../../common/pure/name-checksum.ts';
 import { Table, type ImageVolume } from '../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { MountType, newMount, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { mountsKey, nameKey } from '../store/buckets.ts';
 import { isJobSpec } from '../store/job.ts';
@@ -31,11 +31,15 @@ export function slotIdOf({ revision, slot, nodeId }: TaskRow): string {
 }
 
 /** The slot's host name if the spec sets none: the one that it has inherited, or one such as `shop-db-1`. Data may be filed under it: never change the rule. */
-export function slotHostname(view: StoreView, task: TaskRow): string {
-  const inherited = view.row(Table.slots, slotIdOf(task))?.identity.hostname;
+export function slotHostname(
+  view: StoreView,
+  service: string,
+  { slot, nodeId = '' }: { readonly slot: number; readonly nodeId?: string },
+): string {
+  const inherited = view.row(Table.slots, `${service}.${slot || nodeId}`)?.identity.hostname;
   if (inherited) return inherited;
-  const place = task.slot || view.node(task.nodeId)?.status.description?.hostname || task.nodeId;
-  const name = `${task.revision.spec.name}-${place}`.toLowerCase().replaceAll(/[^a-z\d]/g, '-');
+  const place = slot || view.node(asId(nodeId))?.status.description?.hostname || nodeId;
+  const name = `${service}-${place}`.toLowerCase().replaceAll(/[^a-z\d]/g, '-');
   if (name.length <= hostnameLengthMax) return name;
   return `${name.slice(0, hostnameLengthMax - 9)}-${nameChecksum(name)}`;
 }
@@ -87,6 +91,18 @@ export function droppedVolumesOf(view: StoreView, spec: ServiceSpec): readonly I
 
 function mountingRows(view: StoreView, spec: ServiceSpec): readonly SlotRow[] {
   return keepsSlots(view, spec) ? view.rowsBy(Table.slots, mountingKey(spec.name)) : none;
+}
+
+/** The spec as if it mounted its first slot's image volumes by name, for checks that compare two services. */
+export function withImageMounts(view: StoreView, spec: ServiceSpec): ServiceSpec {
+  const { task } = spec;
+  const added = imageVolumesOf(view, spec).map(({ name: source, target }) =>
+    newMount({ type: MountType.volume, source, target }),
+  );
+  if (added.length === 0 || task?.container === undefined) return spec;
+  const container = { ...task.container, mounts: [...task.container.mounts, ...added] };
+  const labels = new Map([[VolumeLabel.policy, 'exclusive'], ...spec.labels]);
+  return { ...spec, labels, task: { ...task, container } };
 }
 
 /** The slot that scaling creates first and removes last, so that a single replica always has the same data and host name. */

@@ -9,6 +9,7 @@ import { isBound, usesOfNextTask } from '../../homes/mounts.ts';
 import { describeVolume } from '../../homes/policy.ts';
 import { formatRetention, lowersRetention, type Retention } from '../../homes/retention.ts';
 import { slotUsesOf, volumeRow } from '../../homes/users.ts';
+import { isDeployed } from '../../homes/writers.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../submit.ts';
@@ -111,6 +112,15 @@ function refuseLowering(view: StoreView, { before, keep, lowered: [name] }: Lowe
 
 function backupWarnings(view: StoreView, spec: ServiceSpec, names: readonly string[]): string[] {
   const { schedule = '', mode, command = '' } = backupSettingsOf(spec) ?? {};
+  if (
+    names.length === 0 &&
+    isDeployed(spec) &&
+    spec.mode?.mode?.kind === 'replicated' &&
+    spec.task?.container?.mounts.length === 0
+  )
+    return [
+      'the service mounts no volume, so the shoal.backup.* labels apply only if its image declares a VOLUME',
+    ];
   if (names.length === 0) {
     return [
       'the shoal.backup.* labels have no effect, because no volume of the service has a home: mount a named volume, and set the label shoal.volumes=exclusive or shared',

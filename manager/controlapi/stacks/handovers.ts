@@ -2,6 +2,7 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isLive } from '../../store/task-state.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { withImageMounts } from '../../homes/slots.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import { attempt } from './draft.ts';
@@ -29,8 +30,9 @@ export class Handovers {
 
   plan(context: ServiceContext, wanted: WantedService): ServicePlan | ShoalError {
     const before = serviceNamed(this.#stored, wanted.spec.name)?.current.spec;
+    const whole = (spec: ServiceSpec): ServiceSpec => withImageMounts(this.#stored, spec);
     for (const other of this.others) {
-      const data = contestedData(wanted.spec, before, other.spec);
+      const data = contestedData(whole(wanted.spec), before && whole(before), whole(other.spec));
       if (data === undefined && !sharePort(wanted.spec, other.spec)) continue;
       if (other.action === 'remove') this.#removeFirst(context, other, wanted);
       else if (data && this.#stored.tasksOfService(asId<'service'>(other.id)).some(isLive)) {

@@ -2,6 +2,7 @@
 import type { Mount } from '../../../proto/gen/specs.ts';
 import { localMountsOf } from '../../homes/mounts.ts';
 import { describeVolume, homedPaths, isHostPath } from '../../homes/policy.ts';
+import { withImageMounts } from '../../homes/slots.ts';
 import { servicesWithMounts } from '../../homes/users.ts';
 import {
   allowsWriters,
@@ -70,7 +71,7 @@ function checkRivals(
   services: readonly ServicePlan[],
 ): void {
   for (const { id, current } of servicesWithMounts(draft.view)) {
-    const rivalry = rivalryOf(spec, current.spec);
+    const rivalry = rivalryOf(spec, withImageMounts(draft.view, current.spec));
     if (rivalry === undefined) continue;
     const planned = services.find((one) => one.id === id);
     // A host path without a home may be on another node.

@@ -38,6 +38,7 @@ import {
 } from './plan-service.ts';
 import { checkPlannedWriters } from './plan-writers.ts';
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
+import { askAboutNames } from './plan-names.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -137,6 +138,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   }
   askEmptyStarts(draft, stored, members, context.losses);
   checkImageVolumes(draft, stored, members);
+  askAboutNames(draft, stored, services);
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const outcomes = trySchedule(
     draft.view,

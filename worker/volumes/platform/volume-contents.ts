@@ -3,6 +3,7 @@ import type { Dirent } from 'node:fs';
 import { lstat, open, opendir } from 'node:fs/promises';
 import type { VolumeContents } from '../../../common/ports/volume-host.ts';
 import {
+  hostnameInData,
   databaseOfFiles,
   databaseSearch,
   isSqliteHeader,
@@ -32,10 +33,22 @@ export async function readContents(root: string, signal: AbortSignal): Promise<V
     const database =
       databaseOfFiles([path]) ??
       (mayBeSqlite(path) && (await isSqlite(place)) ? 'SQLite' : undefined);
-    if (database !== undefined)
-      return { database, databaseFile: path, hasOwnFiles, isOnlyShipped: false };
+    if (database === undefined) continue;
+    const node = database === 'RabbitMQ' ? await newestRabbitNode(root, signal) : undefined;
+    return { database, databaseFile: node ?? path, hasOwnFiles, isOnlyShipped: false };
   }
   return { database: '', databaseFile: '', hasOwnFiles, isOnlyShipped: differs === false };
+}
+
+/** RabbitMQ has one directory for each host name under which it has run. */
+async function newestRabbitNode(root: string, signal: AbortSignal): Promise<string | undefined> {
+  let newest: { readonly path: string; readonly mtimeMs: number } | undefined;
+  for await (const { path, place, dirent } of walk(root, databaseSearch, signal)) {
+    if (!dirent.isDirectory() || hostnameInData(path) === undefined) continue;
+    const { mtimeMs = 0 } = (await unless(['ENOENT'], lstat(place))) ?? {};
+    if (mtimeMs > (newest?.mtimeMs ?? 0)) newest = { path, mtimeMs };
+  }
+  return newest?.path;
 }
 
 /** Undefined if nothing was shipped into the volume, or if an edit may have gone unseen. */

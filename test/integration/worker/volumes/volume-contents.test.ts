@@ -47,3 +47,11 @@ test.each(['logo', '2026/12/27/upload'])('sees that a container has written %s',
   for (const version of ['2', '3']) await updateCopy(root, { version, load }, signal);
   expect(await read()).toMatchObject({ hasOwnFiles: true, isOnlyShipped: false });
 });
+
+test('names the directory that RabbitMQ has used last', async () => {
+  const { root, write, read } = volume();
+  for (const name of ['old', 'new', 'new-plugins-expand']) write(`mnesia/rabbit@${name}/file`, '');
+  write('mnesia/rabbit@new.pid', '1');
+  fs.utimesSync(join(root, 'mnesia/rabbit@old'), 1, 1);
+  expect(await read()).toMatchObject({ database: 'RabbitMQ', databaseFile: 'mnesia/rabbit@new' });
+});

@@ -104,6 +104,24 @@ describe("an image's volume", () => {
     expect(await errors({ scale: 2, 'x-shoal': { volumes: 'per-node' } })).toEqual([]);
   });
 
+  it('is not left behind by a rename without a question, whose advice works', async () => {
+    const rig = rigWith('app:1');
+    await rig.deploy({ old: { image: 'app:1' } });
+    const name = volume.replace('app', 'old');
+    const { Questions } = await rig.plan({ app: {}, other: {} });
+    expect(Questions.map(({ Text }) => Text)).toEqual([
+      expect.stringContaining(`EMPTY in /files: that data stays in ${name}`),
+    ]);
+    const app = { volumes: [{ type: 'volume', source: 'kept', target: '/files' }] };
+    const volumes = { kept: { name, external: true } };
+    expect((await rig.plan({ app }, { volumes })).Errors[0].Message).toContain('--prune');
+    rig.onReport = () => expect(rig.running()).toHaveLength(1);
+    await rig.deploy({ app }, { volumes, options: { Prune: true } });
+    expect(containers(rig)).toEqual([`n1 shop-app-1 ${name}`]);
+    await rig.rollBack();
+    expect(rig.running()).toEqual(['old app:1']);
+  });
+
   it('moves with a drain', async () => {
     const rig = rigWith('app:1');
     await rig.deploy({ app: {} });
@@ -265,4 +283,20 @@ it.each([
   const rig = rigWith();
   await rig.deploy({ app });
   expect(containers(rig)).toEqual([container]);
+});
+
+it("a plan asks before RabbitMQ gets another host name than its data's", async () => {
+  const rig = rigWith();
+  const copies = [
+    newVolumeCopy({ name: 'shop_mq', database: 'RabbitMQ', databaseFile: 'mnesia/rabbit@old' }),
+  ];
+  rig.nodeDescription('n1', { volumes: newVolumeInventory({ copies }) });
+  const volumes = [{ type: 'volume', source: 'mq', target: '/var/lib/rabbitmq' }];
+  const questions = async (app) =>
+    (await rig.plan({ app: { volumes, ...app } }, { volumes: { mq: { name: 'shop_mq' } } }))
+      .Questions;
+  expect((await questions({}))[0].Text).toContain(
+    'gets shop-app-1. To keep the data, set hostname: "old"',
+  );
+  expect(await questions({ hostname: 'old' })).toEqual([]);
 });
