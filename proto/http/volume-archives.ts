@@ -10,7 +10,7 @@ export interface ImportQuery {
   readonly size?: number | undefined;
   /** A SHA-256 in hex that identifies the content, by which a dry run recognises a repeated import. */
   readonly source?: string | undefined;
-  /** The stack whose label a new volume gets. */
+  /** The stack whose deploy sends the data. A new volume gets its label, and a volume that is in use or may have data is refused. */
   readonly stack?: string | undefined;
   /** Only checks the request, and reads no archive. */
   readonly dryRun?: boolean | undefined;

@@ -29,7 +29,7 @@ import { refused } from './checks.ts';
 import { checkVolumeName, planRestore } from './restore-plan.ts';
 
 /**
- * Whoever is not an admin may import only where a seed would be accepted.
+ * A deploy, and whoever is not an admin, may import only where a seed would be accepted.
  * @throws ShoalError with the way out
  */
 export function importNode(view: StoreView, query: ImportQuery, isAdmin: boolean): NodeRow {
@@ -49,10 +49,10 @@ export function importNode(view: StoreView, query: ImportQuery, isAdmin: boolean
       'conflict',
       `volume ${name} already has data on ${nodeName(node)}: "shoal volume import --overwrite" replaces it`,
     );
-  const refusal = isAdmin ? '' : seedRefusal(view, name);
-  if (refusal !== '')
-    throw new ShoalError('permissionDenied', `${refusal}, so an import needs the admin role`);
-  return node;
+  const refusal = isAdmin && !query.stack ? '' : seedRefusal(view, name);
+  if (refusal === '') return node;
+  if (query.stack) throw new ShoalError('conflict', refusal);
+  throw new ShoalError('permissionDenied', `${refusal}, so an import needs the admin role`);
 }
 
 /** The volume's last operation, if it has imported the same content or is doing so. */

@@ -65,7 +65,7 @@ test('a lost home is given up only with the flag, and not for an older node', as
   expect(rig.volume().home.nodeId).toBe('n3');
 });
 
-test('an import ends the wait for vanished data', async () => {
+test('an import ends the wait for vanished data, but that of a deploy does not', async () => {
   const { rig, load } = await setUp(onN2);
   const { lineage, generation } = rig.volume().home;
   rig.copy('n2', 'data', { empty: false, record: newCopyRecord({ lineage, generation }) });
@@ -74,6 +74,15 @@ test('an import ends the wait for vanished data', async () => {
   await rig.deploy({}, onN2);
   expect(rig.running('db')).toEqual([]);
   await expect(load({}, operator)).rejects.toThrow('needs the admin role');
+  await expect(load({ stack: 'shop' })).rejects.toMatchObject({ code: 'conflict' });
   await load();
   expect(rig.running('db')).toEqual(['1@n2']);
+});
+
+test('a deploy does not fill an empty home while another node has data', async () => {
+  const { rig, load } = await setUp();
+  rig.hooks.importVolume = () => rig.copy('n2', 'data', { empty: true });
+  await load({ stack: 'shop', defaultNode: 'n2' });
+  rig.copy('n3', 'data', { empty: false });
+  await expect(load({ stack: 'shop', dryRun: true })).rejects.toThrow('already has data on n3');
 });
