@@ -17,6 +17,7 @@ it.each([
   'git@git.test:acme/wiki.git',
   'ssh://git@git.test:2222/acme/wiki.git/',
   'https://me:p@ss/w#rd@git.test/acme/wiki?token=1',
+  'https://git.test/acme/wiki?user=me@acme.test&token=1',
   'git.test/acme/wiki',
 ])('drops everything but the host and path of %s', (url) => {
   expect(plainRemote(url)).toBe('git.test/acme/wiki');
@@ -25,8 +26,19 @@ it.each([
 it.each([
   ['git@ssh.dev.azure.com:v3/acme/it/wiki', 'https://acme@dev.azure.com/acme/it/_git/wiki'],
   ['ssh://git@git.test:7999/it/wiki.git', 'https://git.test/scm/IT/wiki.git'],
+  ['git@git.test-work:acme/wiki.git', 'https://git.test/acme/wiki'],
+  ['work:acme/wiki.git', 'https://git.test/acme/wiki'],
 ])('takes %s for %s', (ssh, https) => {
   expect(isSameRemote(plainRemote(ssh), plainRemote(https))).toBe(true);
+});
+
+it.each([
+  ['work/acme/crm', 'git.test/acme/wiki'],
+  ['other.test/acme/wiki', 'git.test/acme/wiki'],
+  ['one/srv/app', 'two/srv/app'],
+  ['/acme/wiki', 'git.test/acme/wiki'],
+])('tells %s from %s', (one, other) => {
+  expect(isSameRemote(one, other)).toBe(false);
 });
 
 it('asks before another origin takes over the stack or the volumes that it has left', async () => {
