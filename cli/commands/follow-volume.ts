@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { ClusterVolume } from '../../proto/http/volumes.ts';
+import { operationName, type ClusterVolume } from '../../proto/http/volumes.ts';
 import { printable } from '../render/text.ts';
 import { operationProgress } from '../render/volumes.ts';
 import { CliError, type CommandContext } from './context.ts';
@@ -30,7 +30,7 @@ export function followVolumeOperation(
           `the operation on ${name} was withdrawn or replaced: see "shoal volume inspect ${name}"`,
         ),
       );
-    const kind = operation.Import === true ? 'import' : operation.Kind;
+    const kind = operationName(operation);
     if (operation.State === 'failed')
       throw new CliError(printable(`the ${kind} of ${name} failed: ${operation.Error}`));
     if (operation.State === 'done') return { lines: new Map(), result: volume };

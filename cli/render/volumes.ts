@@ -1,6 +1,10 @@
 import { humanBytes } from '../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
-import type { ClusterVolume, VolumeCopyInfo } from '../../proto/http/volumes.ts';
+import {
+  operationName,
+  type ClusterVolume,
+  type VolumeCopyInfo,
+} from '../../proto/http/volumes.ts';
 import { humanAgo } from './age.ts';
 import { renderList } from './format.ts';
 import { renderTable } from './table.ts';
@@ -9,7 +13,12 @@ import { printable } from './text.ts';
 /** Copies that `volume ls` names; it counts the others. */
 const namedCopies = 4;
 
-const operationVerbs = { move: 'moving', restore: 'restoring', backup: 'backing up' } as const;
+const operationVerbs = {
+  move: 'moving',
+  restore: 'restoring',
+  import: 'importing',
+  backup: 'backing up',
+} as const;
 
 /** The table of `volume ls`. */
 export function renderVolumes(
@@ -72,7 +81,7 @@ export function operationProgress(volume: ClusterVolume): { step: string; bytes:
 
 function operationText({ Operation }: ClusterVolume): string {
   if (Operation === undefined) return '';
-  const verb = Operation.Import === true ? 'importing' : operationVerbs[Operation.Kind];
+  const verb = operationVerbs[operationName(Operation)];
   return verb + (Operation.To === '' ? '' : ` to ${Operation.To}`);
 }
 
@@ -82,9 +91,9 @@ function latestOperationText(volume: ClusterVolume, nowMs: number): string {
     const { step, bytes } = operationProgress(volume);
     return step + bytes;
   }
-  const { Kind, To, State, EndedAt, Error: error } = volume.Operation;
+  const { To, State, EndedAt, Error: error } = volume.Operation;
   const outcome = `${State} ${agoText(EndedAt, nowMs) ?? ''}${error === '' ? '' : `: ${error}`}`;
-  return `${Kind}${To === '' ? '' : ` to ${To}`}, ${outcome}`;
+  return `${operationName(volume.Operation)}${To === '' ? '' : ` to ${To}`}, ${outcome}`;
 }
 
 function homeText({ Home }: ClusterVolume): string {

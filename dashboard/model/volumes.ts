@@ -1,5 +1,5 @@
 import type { Problem } from '../../proto/http/problems.ts';
-import type { ClusterVolume } from '../../proto/http/volumes.ts';
+import { operationName, type ClusterVolume } from '../../proto/http/volumes.ts';
 import type { Live } from '../api/use-live.ts';
 import { bytes, capitalize } from './format.ts';
 import { type Health, problemHealth } from './health.ts';
@@ -19,13 +19,18 @@ export function volumeFacts({ Home, Operation, Copies }: ClusterVolume): readonl
   const others = Copies.filter(({ State }) => State !== 'home');
   return [
     Home && `home on ${Home.Node}${homeNotes[Home.State]}`,
-    isBusy && `${Operation.Kind}${Operation.To && ` to ${Operation.To}`} in progress`,
+    isBusy && `${operationName(Operation)}${Operation.To && ` to ${Operation.To}`} in progress`,
     ...others.slice(0, namedCopies).map(({ State, Node }) => `${State} copy on ${Node}`),
     others.length > namedCopies && `${others.length - namedCopies} more`,
   ].filter((fact) => typeof fact === 'string');
 }
 
-const operationVerbs = { move: 'Moving', restore: 'Restoring', backup: 'Backing up' } as const;
+const operationVerbs = {
+  move: 'Moving',
+  restore: 'Restoring',
+  import: 'Importing',
+  backup: 'Backing up',
+} as const;
 
 export function isOperating({ Operation }: ClusterVolume): boolean {
   return Operation?.State === 'preparing' || Operation?.State === 'stopping';
@@ -34,7 +39,7 @@ export function isOperating({ Operation }: ClusterVolume): boolean {
 /** The operation in progress, or else the kind of the volume's problem, or else whether a service uses it. */
 export function volumeHealth(volume: ClusterVolume, problem: Problem | undefined): Health {
   if (volume.Operation && isOperating(volume))
-    return { tone: 'busy', label: operationVerbs[volume.Operation.Kind] };
+    return { tone: 'busy', label: operationVerbs[operationName(volume.Operation)] };
   if (problem !== undefined) {
     const words = problem.Kind.replace(/^volume-/, '').replaceAll('-', ' ');
     return { ...problemHealth(problem), label: capitalize(words) };

@@ -134,3 +134,11 @@ export interface VolumeChange {
 export type AdoptRequest = VolumeChange & { readonly Node: string };
 export type RecoverRequest = AdoptRequest & { readonly From: 'stale' | 'empty' };
 export type PruneRequest = { readonly Names?: readonly string[]; readonly DryRun?: boolean };
+
+/** What the user calls an operation. */
+export function operationName({
+  Kind,
+  Import,
+}: VolumeOperationInfo): VolumeOperationInfo['Kind'] | 'import' {
+  return Import === true ? 'import' : Kind;
+}

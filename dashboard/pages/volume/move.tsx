@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
 import type { VolumeMove, VolumeMoveRequest } from '../../../proto/http/volume-moves.ts';
-import type { ClusterVolume } from '../../../proto/http/volumes.ts';
+import { operationName, type ClusterVolume } from '../../../proto/http/volumes.ts';
 import type { Client } from '../../api/client.ts';
 import { useSession } from '../../api/session.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
@@ -112,7 +112,7 @@ export function OperationCard({ volume }: { readonly volume: ClusterVolume }): V
     </Action>
   );
   return (
-    <Card title={`${capitalize(Operation.Kind)} in progress`} aside={aside}>
+    <Card title={`${capitalize(operationName(Operation))} in progress`} aside={aside}>
       <div class="rollout">
         <span>
           <strong>

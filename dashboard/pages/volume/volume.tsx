@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
-import type { ClusterVolume } from '../../../proto/http/volumes.ts';
+import { operationName, type ClusterVolume } from '../../../proto/http/volumes.ts';
 import { type Live, useRoute } from '../../api/use-live.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
 import { Badge } from '../../components/badge.tsx';
@@ -122,7 +122,7 @@ function DetailsCard({ cluster, volume, measured }: VolumeProps): VNode {
           Home: Home && <NodeLink cluster={cluster} node={Home} />,
           Policy: policies[Policy],
           'Used by': <ServiceLinks services={servicesNamed(cluster, Services)} />,
-          [`Last ${Operation?.Kind}`]: Operation?.EndedAt && (
+          [`Last ${Operation && operationName(Operation)}`]: Operation?.EndedAt && (
             <>
               {Operation.To && `to ${Operation.To}, `}
               {Operation.State} <TimeAgo time={Operation.EndedAt} />
