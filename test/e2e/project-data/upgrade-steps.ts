@@ -9,6 +9,8 @@ export function upgradeSteps(cluster: Cluster): void {
 
   test('neither the upgrade nor the next unchanged deploy restarts a task', async () => {
     const before = await containers();
+    // As the guide advises: on a busy machine, a daemon's restart can outlast the default 30 s.
+    await cluster.must('docker swarm update --dispatcher-heartbeat 40s');
     for (const host of cluster.bed.hosts) {
       expect(await host.stop()).toBe(0);
       host.node.program = shoalProgram;
@@ -17,6 +19,7 @@ export function upgradeSteps(cluster: Cluster): void {
     }
     const events = 'docker events --since 1 --until 0s --filter type=cluster';
     await expect.poll(() => cluster.must(events), patience).toContain(`level.new=${newestLevel}`);
+    await cluster.must('docker swarm update --dispatcher-heartbeat 5s');
     expect(await cluster.must('shoal deploy', 'books')).not.toMatch(/^\s*[~+-] /m);
     await expect.poll(() => cluster.problems(), patience).toEqual([]);
     expect(await containers()).toEqual(before);
