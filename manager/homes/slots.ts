@@ -194,3 +194,12 @@ export function unkeptPathsOf(
   }
   return undefined;
 }
+
+/** True for a task from before level 4 whose anonymous volumes have no home yet, as in the middle of an upgrade. */
+export function hasUnrecordedVolumes(view: StoreView, task: TaskRow): boolean {
+  const paths = anonymousVolumesIn(task.message)?.split(', ');
+  const spec = view.service(task.serviceId)?.current.spec;
+  if (paths === undefined || spec === undefined || isJobSpec(spec)) return false;
+  if (view.row(Table.slots, slotIdOf(task)) !== undefined) return false;
+  return paths.some((path) => !disposablePaths(spec).includes(path));
+}

@@ -1,17 +1,31 @@
 import { mapInSteps, type Steps } from '../../common/pure/steps.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { copiesOf } from '../homes/copies.ts';
-import { droppedVolumesOf, unkeptPathsOf } from '../homes/slots.ts';
+import { imageVolumesOfTask, droppedVolumesOf, unkeptPathsOf } from '../homes/slots.ts';
 import { servicesOfStack } from '../releases/stack.ts';
-import type { ServiceRow } from '../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
+import { isLive } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import type { Finding, ProblemSources } from './finding.ts';
+import { isAnonymousName } from '../../common/pure/image-volumes.ts';
+import { lastPlaced } from '../specs/succession.ts';
+import { nodeNameOf } from '../timeline/names.ts';
+
+/** How long data that a task from before level 4 has left behind stays a problem. */
+const abandonedShownMs = 86_400_000;
 
 /** Services of releases whose image declares a volume that an older node or manager cannot keep, or no longer declares one that has data. */
-export function* anonymousVolumeFindings({ view }: ProblemSources): Steps<readonly Finding[]> {
+export function* anonymousVolumeFindings({
+  view,
+  nowMs,
+}: ProblemSources): Steps<readonly Finding[]> {
   const found = yield* mapInSteps(view.rows(Table.stacks), ({ id }) =>
     servicesOfStack(view, id).flatMap(
-      (service) => findingOf(view, service) ?? droppedData(view, service) ?? [],
+      (service) =>
+        findingOf(view, service) ??
+        droppedData(view, service) ??
+        abandonedData(view, service, nowMs) ??
+        [],
     ),
   );
   return found.flat();
@@ -46,4 +60,33 @@ function droppedData(view: StoreView, { id, current }: ServiceRow): Finding | un
       sinceMs: current.writtenAtMs,
     }
   );
+}
+
+/** A leader of 0.3.0 replaces a task without its anonymous volumes, also if a slow upgrade has made its node count as down. */
+function abandonedData(
+  view: StoreView,
+  { id, current }: ServiceRow,
+  nowMs: number,
+): Finding | undefined {
+  const { name } = current.spec;
+  for (const task of view.tasksOfService(id)) {
+    if (!isLive(task) || task.slot === 0 || nowMs - task.createdAtMs > abandonedShownMs) continue;
+    const volume = imageVolumesOfTask(view, task).find((one) => isAnonymousName(one.name));
+    if (volume === undefined) continue;
+    const isFormer = (other: TaskRow): boolean =>
+      other.revision.version === task.revision.version &&
+      other.runningSinceMs > 0 &&
+      imageVolumesOfTask(view, other).length === 0;
+    const former = lastPlaced(view.tasksOfSlot(id, task.slot).filter(isFormer));
+    if (former === undefined) continue;
+    const place = `${former.containerId.slice(0, 12)}:${volume.target}`;
+    return {
+      kind: 'volume-anonymous',
+      subject: { Type: 'service', ID: id, Name: name },
+      cause: `service ${name} got a new task before the upgrade was complete, and started without its data in ${volume.target}`,
+      remedy: `fetch the earlier data with "docker cp -a ${place} DIRECTORY" on ${nodeNameOf(view, former.nodeId)}, or declare the path disposable in x-shoal.mounts; this problem ends after a day`,
+      sinceMs: task.createdAtMs,
+    };
+  }
+  return undefined;
 }

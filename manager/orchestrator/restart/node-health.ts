@@ -10,6 +10,7 @@ import { readNode } from '../slot/drafts.ts';
 import { isExcludedBy, isUnfit } from './fitness.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { hasOtherNode, isSuspended, restartsInPlace } from '../../homes/in-place.ts';
+import { hasUnrecordedVolumes } from '../../homes/slots.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
@@ -38,9 +39,12 @@ export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
   return isUnfit(view, task, node) ? 'unfit' : undefined;
 }
 
-/** True when a replica keeps its container on a node that is down, because no other node could run it. */
+/** True when a replica keeps its container on a node that is down, because it has data there without a home, or no other node could run it. */
 function awaitsNode(view: StoreView, task: TaskRow): boolean {
-  return task.slot !== 0 && restartsInPlace(view, task) && !hasOtherNode(view, task);
+  if (task.slot === 0) return false;
+  return (
+    hasUnrecordedVolumes(view, task) || (restartsInPlace(view, task) && !hasOtherNode(view, task))
+  );
 }
 
 /**

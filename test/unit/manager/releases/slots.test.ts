@@ -11,6 +11,8 @@ import { volumeHoldOf } from '../../../../manager/homes/gate.ts';
 import { volumeProblems } from '../../../../manager/problems/volume-problems.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import {
+  newTaskStatus,
+  TaskState,
   newVolumeCopy,
   newVolumeInventory,
   NodeState,
@@ -18,6 +20,8 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { startedMessage } from '../../../../common/pure/image-volumes.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 const volume = 'shop_app.1_files-872fa104';
 const anonymous = 'a'.repeat(64);
@@ -34,6 +38,11 @@ function rigWith(...images) {
 }
 
 const tasksOf = (rig) => rig.view.tasksOfService(rig.named('app').id).filter(isLive);
+
+function findings({ view, fixture }, laterMs = 0) {
+  const steps = anonymousVolumeFindings({ view, nowMs: fixture.wallMs + laterMs });
+  for (let step = steps.next(); ; step = steps.next()) if (step.done) return step.value;
+}
 
 /** `NODE HOSTNAME VOLUME` of each task. */
 const containers = (rig) =>
@@ -183,11 +192,7 @@ describe("an image's volume", () => {
 
   it('is a problem while it has data that a new image no longer mounts', async () => {
     const rig = rigWith('app:1');
-    const problems = () => {
-      const steps = anonymousVolumeFindings({ view: rig.view });
-      for (let step = steps.next(); ; step = steps.next())
-        if (step.done) return step.value.map(({ cause }) => cause);
-    };
+    const problems = () => findings(rig).map(({ cause }) => cause);
     await rig.deploy({ app: {} });
     const copies = [newVolumeCopy({ name: volume })];
     rig.nodeDescription('n1', { volumes: newVolumeInventory({ copies }) });
@@ -250,6 +255,7 @@ describe('a container from before level 4', () => {
     rig.run(1000);
     await rig.deploy({ app: { image: 'app:2' } });
     expect(containers(rig)).toEqual([`n2 0123456789ab ${anonymous}`]);
+    expect(findings(rig)).toEqual([]);
   });
 
   it('moves its anonymous volume to no node of 0.3.0, which would not list it', async () => {
@@ -262,6 +268,28 @@ describe('a container from before level 4', () => {
       return whyNotDestination(view, [view.row(Table.volumes, anonymous)], view.node('n2'));
     };
     expect([why(3), why(4)]).toEqual(['it runs an older release of Shoal', undefined]);
+  });
+
+  it('waits for its node while its anonymous volume has no home yet', async () => {
+    const rig = rigWith();
+    await rig.deploy({ app: {} });
+    const [{ id }] = tasksOf(rig);
+    const value = newTaskStatus({ state: TaskState.running, message: startedMessage(['/files']) });
+    rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.run(60_000);
+    expect(tasksOf(rig)).toMatchObject([{ id }]);
+  });
+
+  it('is named for a day if an older leader has replaced it without its data', async () => {
+    const rig = rigWith();
+    await rig.deploy({ app: {} });
+    rig.nodeState('n1', NodeState.nodeDown);
+    rig.run(1000);
+    rig.identify(tasksOf(rig)[0], inherited);
+    const remedies = (laterMs) => findings(rig, laterMs).map(({ remedy }) => remedy);
+    expect(remedies(0)).toEqual([expect.stringContaining(':/files DIRECTORY" on n1')]);
+    expect(remedies(86_400_001)).toEqual([]);
   });
 
   it("cannot claim another service's name or volume", async () => {
