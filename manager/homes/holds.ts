@@ -112,6 +112,9 @@ export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     ...(isHostPath(volume) ? ['mount its disk or put the files back'] : []),
     ...(hasBackup ? [`restore a backup with ${recover(home, 'backup')}`] : []),
     ...ofCopies,
+    ...(isHostPath(volume) || hasBackup
+      ? []
+      : [`load your own copy with "shoal volume import ${volume} PATH"`]),
     `start without the data with ${recover(home, 'empty')}`,
   ].join(', or ');
   return { volume, kind: 'vanished', reason: vanishedText(view, row), remedy };

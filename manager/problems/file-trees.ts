@@ -47,6 +47,6 @@ function conflictsOf({ view }: ProblemSources, service: ServiceRow): readonly Fi
     .find((one) => isLive(one) && noticeIn(one.message) !== '');
   if (task === undefined) return [];
   const cause = `files of ${name} were ${noticeIn(task.message)}`;
-  const remedy = `copy the container's version into the project, or delete it in the container and run "shoal service update --force ${name}"`;
+  const remedy = `copy the container's version into the project and deploy; only if its changes may be lost, overwrite it in the container with the project's version and run "shoal service update --force ${name}"`;
   return [{ kind: 'files-conflict', subject: serviceSubject(service), cause, remedy }];
 }

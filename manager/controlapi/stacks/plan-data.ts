@@ -1,6 +1,7 @@
 // What a plan does to the data that a stack's services mount.
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { databaseIn } from '../../homes/writers.ts';
 import { overlaps } from '../../releases/host-paths.ts';
 import { otherOwnerOf } from '../../releases/stack-volumes.ts';
 import { stackOf } from '../../releases/stack.ts';
@@ -60,7 +61,12 @@ export function checkData(
       const { target, source } = old;
       const next = mounts.find((mount) => mount.target === target);
       const wasData = before !== undefined && isData(before, old);
-      if (next && isData(spec, next) && placeOf(next) !== placeOf(old)) {
+      const isDropped = wasData && action !== 'remove' && !(next && isData(spec, next));
+      const database = isDropped ? databaseIn(stored, before, old) : undefined;
+      if (database !== undefined) {
+        const Text = `${name} will start without its ${database} data in ${target}, because it no longer mounts ${source} there. That data is not deleted.`;
+        draft.questions.push({ ID: `mount/${name}/${target}`, Text });
+      } else if (next && isData(spec, next) && placeOf(next) !== placeOf(old)) {
         const fate = source === '' ? 'is not copied' : 'is kept but not copied';
         const Text = `${name} gets ${placeOf(next)} at ${target}, in place of ${placeOf(old)}, whose data ${fate}.`;
         draft.questions.push({ ID: `mount/${name}/${target}`, Text });

@@ -123,6 +123,13 @@ describe('a plan', () => {
     await expect(rig.rollBack()).rejects.toThrow('db gets shop_data at /data');
   });
 
+  it('asks before a database starts without its mount', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ db: mounting('data', '/var/lib/mysql') }, pruning);
+    const { Questions } = await rig.plan({ db: {} }, pruning);
+    expect(Questions[0].Text).toContain('db will start without its MySQL data in /var/lib/mysql');
+  });
+
   it('names the data that no service mounts any more', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ db: mounting('data'), old: mounting('/srv/old') }, pruning);
