@@ -45,6 +45,16 @@ export function restartSteps(cluster: Cluster): void {
 
 /** Actions that give the databases new containers. */
 export function replacementSteps(cluster: Cluster): void {
+  test("a deploy asks before it changes RabbitMQ's host name or drops a database's mount", async () => {
+    const edit = 'services: { queue: { hostname: rabbit }, db: { volumes: !reset [] } }';
+    const said = await cluster.refusal(
+      `echo '${edit}' >edit.yaml; shoal deploy -f compose.yaml -f edit.yaml`,
+      'books',
+    );
+    expect(said).toMatch(/queue will start EMPTY: .* set hostname: "/);
+    expect(said).toContain('db will start without its PostgreSQL data');
+  });
+
   test('an update of every service', async () => {
     const before = await containerIds(cluster);
     await cluster.must('echo ROUND=2 >.env; shoal deploy --yes', 'books');
