@@ -15,8 +15,9 @@ import type {
 } from '../../../proto/http/volume-archives.ts';
 import { putOperation, readVolume, setHome } from '../../homes/changes.ts';
 import { nodeName } from '../../homes/copies.ts';
-import { volumeRow } from '../../homes/users.ts';
+import { tasksMounting, volumeRow } from '../../homes/users.ts';
 import type { NodeRow } from '../../store/rows.ts';
+import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../timeline/reasons.ts';
 import { jobNodeOf, NodeJobs } from '../../volumes/backup/node-jobs.ts';
@@ -24,6 +25,10 @@ import { volumeLabels } from '../../volumes/backup/restore-runner.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { submitChange, type Change, type SubmitParts } from '../submit.ts';
 import { earlierImport, exportNode, importNode, perNodeWarnings } from './archive-plan.ts';
+
+/** How long an export waits for tasks that are stopping, and how often it checks. */
+const taskStopMs = 25_000;
+const taskPollMs = 100;
 
 interface ArchiveControlParts extends SubmitParts {
   readonly ca: CaParts;
@@ -97,8 +102,19 @@ export class ArchiveControl implements VolumeArchiveApi {
     reading: AbortSignal,
   ): Promise<AsyncIterable<Uint8Array>> {
     await this.#parts.proposer.barrier(signal);
+    await this.#awaitStops(query, signal);
     const jobs = this.#jobsOn(exportNode(this.#parts.proposer.view, query));
     return await jobs.run((client) => client.exportVolume(query.name, reading), signal);
+  }
+
+  /** Scaling to 0 returns before the tasks have ended, and a database writes as it shuts down. */
+  async #awaitStops(query: ExportQuery, signal: AbortSignal): Promise<void> {
+    const { proposer, ca } = this.#parts;
+    const { id } = exportNode(proposer.view, query);
+    const isStopping = (): boolean =>
+      tasksMounting(proposer.view, query.name, id).some((task) => !isLive(task));
+    const untilMs = ca.clock.nowMs() + taskStopMs;
+    while (isStopping() && ca.clock.nowMs() < untilMs) await ca.clock.sleep(taskPollMs, signal);
   }
 
   /** An import is a restore whose files are staged already, so it begins by stopping the tasks at the home. */

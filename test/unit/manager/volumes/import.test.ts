@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
-import { newCopyRecord, NodeState } from '../../../../proto/gen/objects.ts';
+import { newCopyRecord, NodeState, TaskState } from '../../../../proto/gen/objects.ts';
 import { admin, BackupsRig, operator } from '../../../lib/manager/backups-rig.ts';
 
 /** With `options`, the service `db` mounts `data`. */
@@ -85,4 +85,17 @@ test('a deploy does not fill an empty home while another node has data', async (
   await load({ stack: 'shop', defaultNode: 'n2' });
   rig.copy('n3', 'data', { empty: false });
   await expect(load({ stack: 'shop', dryRun: true })).rejects.toThrow('already has data on n3');
+});
+
+test('an export waits for a task that is stopping', async () => {
+  const { rig } = await setUp(onN2);
+  const [task] = rig.tasks(rig.serviceNamed('db').id);
+  rig.desire(task, TaskState.remove);
+  const exporting = rig.api.volumeArchives.exportVolume(admin, { name: 'data' }, admin.signal);
+  await rig.clock.advance(5000);
+  expect(rig.takeSteps()).toEqual([]);
+  rig.report(task, TaskState.shutdown);
+  await rig.clock.advance(1000);
+  await exporting;
+  expect(rig.takeSteps()).toEqual(['exportVolume@n2']);
 });
