@@ -94,6 +94,7 @@ test('a locked manager refuses everything but its key', async () => {
   });
   expect(await keyFile(one)).toBe(before);
   expect(await shoal(one, 'unlock', `  ${key} \r\n`)).toMatchObject({ code: 0 });
+  await serves(one);
   expect((await one.ask('GET', '/secrets')).json).toMatchObject([{ Spec: { Name: 'db' } }]);
   expect(await unlock(one, key)).toBe(409);
 });
