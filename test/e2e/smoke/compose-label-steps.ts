@@ -18,7 +18,7 @@ export function composeLabelSteps(cluster: Cluster): void {
     checkAddresses(cluster));
   test('a task outlasts failing checks and a daemon restart, and finds itself by name', () =>
     checkStartup(cluster));
-  test('a tmpfs has its options, a missing directory is made, and an unmounted volume is a problem', () =>
+  test('a tmpfs has its options, a missing directory is made, and an unmounted volume gets a name', () =>
     checkMounts(cluster));
 }
 
@@ -120,7 +120,7 @@ async function checkMounts(cluster: Cluster): Promise<void> {
   const busybox = await pushBusybox(cluster);
   const image = `${busybox}-volumes`;
   const container = await docker(host, `create ${busybox}`);
-  await docker(host, 'commit --change', 'VOLUME /lost /scratch', container, image);
+  await docker(host, 'commit --change', 'VOLUME /kept /scratch', container, image);
   await docker(host, `rm ${container}`);
   await docker(host, `push ${image}`);
   const { directory } = host.node;
@@ -141,6 +141,9 @@ async function checkMounts(cluster: Cluster): Promise<void> {
   const script =
     'busybox cp /bin/box /scratch/busybox; /scratch/busybox stat -c "%u %a" /scratch; busybox grep " /made " /proc/mounts';
   expect(await docker(host, 'exec mounts_app.1 sh -c', script)).toMatch(/^1234 750\n.* ro,/);
-  expect((await host.shoal('status')).stdout).toContain('mounts_app mounts nothing at /lost,');
+  const volumes = async () =>
+    outputOf(await host.shoal('volume', 'ls')).match(/mounts_app\.1_[a-z]+/g);
+  expect(await volumes()).toEqual(['mounts_app.1_kept']);
   outputOf(await host.shoal('stack', 'rm', '--volumes', '--yes', 'mounts'));
+  await expect.poll(volumes, patiently).toBeNull();
 }
