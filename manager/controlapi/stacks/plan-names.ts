@@ -19,13 +19,16 @@ export function askAboutNames(
   services: readonly ServicePlan[],
 ): void {
   const absent = services.filter(({ action }) => action === 'remove' || action === 'orphan');
+  const mounted = services
+    .filter((one) => !absent.includes(one))
+    .flatMap(({ spec }) => commonMounts(spec).map(({ source }) => source));
   for (const service of services.filter(({ restarts }) => restarts)) {
     askAboutHostname(draft, stored, service);
     if (service.action !== 'create') continue;
     for (const former of absent.filter(({ spec }) => imageOf(spec) === imageOf(service.spec))) {
       for (const { target, name } of anonymousVolumesOf(stored, former.spec)) {
         const Text = `If ${service.name} is ${former.name} under a new name, it will start EMPTY in ${target}: that data stays in ${name}. To keep it, mount that volume there as an external one.`;
-        if (!commonMounts(service.spec).some(({ source }) => source === name))
+        if (!mounted.includes(name))
           draft.questions.push({ ID: `rename/${service.name}/${name}`, Text });
       }
     }

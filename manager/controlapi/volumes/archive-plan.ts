@@ -1,5 +1,6 @@
 // The node that an import writes to, and the node that an export reads from.
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { ExportQuery, ImportQuery } from '../../../proto/http/volume-archives.ts';
@@ -18,7 +19,9 @@ import { seedRefusal } from '../../homes/file-trees.ts';
 import { adoptionHold, holdText, lostHomeHold, vanishedHold } from '../../homes/holds.ts';
 import { isBound } from '../../homes/mounts.ts';
 import { isHostPath } from '../../homes/policy.ts';
+import { imageVolumesOfSlot } from '../../homes/slots.ts';
 import { slotsUsing, volumeRow } from '../../homes/users.ts';
+import { commonMounts } from '../../homes/writers.ts';
 import { firstRefusal, loadOf } from '../../relocation/destination.ts';
 import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -27,6 +30,7 @@ import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { refused } from './checks.ts';
 import { checkVolumeName, planRestore } from './restore-plan.ts';
+import { databaseAtPath } from '../../../common/pure/databases.ts';
 
 /**
  * A deploy, and whoever is not an admin, may import only where a seed would be accepted.
@@ -89,6 +93,7 @@ export function exportNode(view: StoreView, { name, node }: ExportQuery): NodeRo
   if (row !== undefined) {
     const hold = lostHomeHold(view, row) ?? vanishedHold(view, row);
     if (hold !== undefined) throw refused(hold.reason);
+    checkNoInnerDatabase(view, row);
     return usable(findNode(view, row.home.nodeId));
   }
   const copies = copiesOf(view, name);
@@ -100,6 +105,21 @@ export function exportNode(view: StoreView, { name, node }: ExportQuery): NodeRo
   const only = filled[0] ?? copies[0];
   if (only === undefined) throw new ShoalError('notFound', `volume ${name} not found`);
   return usable(only.node);
+}
+
+/** A mount of `/var/lib/postgresql` looks as if it held the database, which is in the image's volume below it. */
+function checkNoInnerDatabase(view: StoreView, row: VolumeRow): void {
+  for (const { service, slot } of slotsUsing(view, row.id)) {
+    const { spec } = service.current;
+    const outer = commonMounts(spec).find(({ source }) => source === row.id);
+    for (const { target, name } of imageVolumesOfSlot(view, spec, slot)) {
+      const isInner = outer !== undefined && target.startsWith(`${containerPathOf(outer.target)}/`);
+      if (!isInner || databaseAtPath(target) === undefined) continue;
+      throw refused(
+        `volume ${row.id} lacks the files in ${target}, a VOLUME of the image: export ${name} for those, or pass --node ${homeName(view, row)} for the rest`,
+      );
+    }
+  }
 }
 
 function checkName(name: string): void {

@@ -21,6 +21,7 @@ import {
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { startedMessage } from '../../../../common/pure/image-volumes.ts';
+import { exportNode } from '../../../../manager/controlapi/volumes/archive-plan.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 const volume = 'shop_app.1_files-872fa104';
@@ -124,11 +125,25 @@ describe("an image's volume", () => {
     const app = { volumes: [{ type: 'volume', source: 'kept', target: '/files' }] };
     const volumes = { kept: { name, external: true } };
     expect((await rig.plan({ app }, { volumes })).Errors[0].Message).toContain('--prune');
+    const beside = await rig.plan(
+      { app, more: { image: 'app:1' } },
+      { volumes, options: { Prune: true } },
+    );
+    expect(beside.Questions).toEqual([]);
     rig.onReport = () => expect(rig.running()).toHaveLength(1);
     await rig.deploy({ app }, { volumes, options: { Prune: true } });
     expect(containers(rig)).toEqual([`n1 shop-app-1 ${name}`]);
     await rig.rollBack();
     expect(rig.running()).toEqual(['old app:1']);
+  });
+
+  it('is named when an export of the volume around it would lack the database', async () => {
+    const rig = Object.assign(new ReleasesRig(), {
+      imageVolumes: { 'app:1': ['/var/lib/postgresql/data'] },
+    });
+    const app = { volumes: [{ type: 'volume', source: 'pg', target: '/var/lib/postgresql' }] };
+    await rig.deploy({ app }, { volumes: { pg: { name: 'shop_pg' } } });
+    expect(() => exportNode(rig.view, { name: 'shop_pg' })).toThrow('export shop_app.1_data-');
   });
 
   it('moves with a drain', async () => {
