@@ -23,7 +23,7 @@ export interface WriterAdmission {
   readonly declaresPolicy?: boolean | undefined;
 }
 
-/** Records that the user has chosen the policy. Outside a plan, whoever changes the label chooses it. */
+/** Records that the user has chosen the policy. Outside a plan, a change of the label is that choice. */
 export function withDeclaredPolicy(
   view: StoreView,
   spec: ServiceSpec,

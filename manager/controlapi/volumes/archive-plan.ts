@@ -33,7 +33,7 @@ import { checkVolumeName, planRestore } from './restore-plan.ts';
 import { databaseAtPath } from '../../../common/pure/databases.ts';
 
 /**
- * A deploy, and whoever is not an admin, may import only where a seed would be accepted.
+ * A deploy, and a caller without the admin role, may import only where a seed would be accepted.
  * @throws ShoalError with the way out
  */
 export function importNode(view: StoreView, query: ImportQuery, isAdmin: boolean): NodeRow {
