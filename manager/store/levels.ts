@@ -36,7 +36,7 @@ const levels: readonly Level[] = [
     level: 4,
     release: '0.4.0',
     story:
-      "Restarts in place; the host names and image volumes of a stack's slots; vanished data; volume imports; the origin of a stack.",
+      "Restarts in place; the host names and image volumes of a stack's slots; vanished data; volume imports; the origin of a stack; checks of backups, accepted risks, and the restore of a whole cluster.",
   },
 ];
 
@@ -104,6 +104,14 @@ export const featureLevel = {
   /** A stack records the repository and commit that it was deployed from. */
   stackOrigins: 4,
   volumeImports: 4,
+  /** The results of checks and prunes of a repository, and the length of a backup's pause. */
+  backupCare: 4,
+  /** A restore keeps the files that it replaces. */
+  restoreUndo: 4,
+  /** Accepted risks, and the schedule of volumes without their own. */
+  risks: 4,
+  /** The progress of a restore from the backup location, and rehearsals. */
+  clusterRestores: 4,
 } as const;
 
 export type Feature = keyof typeof featureLevel;
