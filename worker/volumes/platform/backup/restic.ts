@@ -1,9 +1,6 @@
 import { readdir, realpath, stat } from 'node:fs/promises';
-import { homedir } from 'node:os';
 import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { text as readText } from 'node:stream/consumers';
-import { NodeClock } from '../../../../common/platform/clock.ts';
 import { numberOf, textOf, textsOf } from '../../../../common/platform/engine/parse.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
@@ -16,56 +13,34 @@ import type {
   TreeSource,
 } from '../../backup/port.ts';
 import { explained } from '../file-errors.ts';
-import { detailOf, isLocked, isMissingRepository, resticError } from './restic-errors.ts';
-import { ResticProcess, type ResticExit } from './restic-process.ts';
+import { detailOf, isMissingRepository, resticError } from './restic-errors.ts';
+import type { ResticProcess } from './restic-process.ts';
+import {
+  parseLine,
+  ResticRunner,
+  unreadable,
+  type Outcome,
+  type ResticOptions,
+} from './restic-runner.ts';
 
-/** How long restic may take to open or create a repository. */
-const backupOpenMs = 45_000;
-/** A restic that reads and writes next to nothing for this long is stopped. */
-const backupStallMs = 900_000;
-
-const clock = new NodeClock();
-/** Variables that would replace the repository or its password, or load other code. */
-const reserved = /^(?:RESTIC_(?:PASSWORD|REPOSITORY)|LD_|PATH$)/;
-/** The waits before further attempts on a repository that a live restic has locked. */
-const lockRetriesMs = [0, 2000, 5000];
-
-export interface ResticOptions {
-  /** Where restic keeps encrypted copies of the repositories' metadata. */
-  readonly cacheDirectory: string;
-  /** Replaces `restic`. */
-  readonly program?: string;
-  /** Replaces `backupOpenMs`. */
-  readonly openLimitMs?: number;
-  /** Replaces `backupStallMs`. */
-  readonly stallMs?: number;
-}
-
-type Outcome = ResticExit & { readonly stdout: string };
-
-/**
- * A repository, through restic 0.14 or newer. The location, the password and the credentials
- * travel in the process's environment. Reading takes no lock, so that no lock can hold up a restore.
- */
+/** A restic repository. Reading takes no lock and writes nothing, so that no lock can hold up a restore. */
 export class Restic implements Repository {
-  readonly #access: ResticRepository;
-  readonly #options: ResticOptions;
+  readonly #runner: ResticRunner;
 
   constructor(access: ResticRepository, options: ResticOptions) {
-    this.#access = access;
-    this.#options = options;
+    this.#runner = new ResticRunner(access, options);
   }
 
   async snapshots(signal: AbortSignal): Promise<readonly StoredSnapshot[] | undefined> {
     // Only the first call has a time limit, because a long list may take longer.
-    const opened = await this.#runBriefly(['cat', 'config', '--no-lock'], signal);
+    const opened = await this.#runner.runBriefly(['cat', 'config', '--no-lock'], signal);
     if (isMissingRepository(opened)) {
       await this.#checkDirectory();
       return undefined;
     }
-    this.#succeeded(opened);
-    const { stdout } = this.#succeeded(
-      await this.#run(['snapshots', '--json', '--no-lock'], signal),
+    this.#runner.succeeded(opened);
+    const { stdout } = this.#runner.succeeded(
+      await this.#runner.run(['snapshots', '--json', '--no-lock'], signal),
     );
     const list = stdout.split('\n').map(parseLine).find(Array.isArray);
     if (list === undefined) throw unreadable();
@@ -73,7 +48,7 @@ export class Restic implements Repository {
   }
 
   async create(signal: AbortSignal): Promise<void> {
-    this.#succeeded(await this.#runBriefly(['init'], signal));
+    this.#runner.succeeded(await this.#runner.runBriefly(['init'], signal));
   }
 
   async saveTree(source: TreeSource, signal: AbortSignal): Promise<SavedSnapshot> {
@@ -82,8 +57,8 @@ export class Restic implements Repository {
     const parent = source.parentId === '' ? ['--force'] : ['--parent', source.parentId];
     // A relative path keeps the engine's root out of the snapshot's tree.
     const args = ['backup', '--json', '--tag', source.tag, ...parent, '--', basename(path)];
-    const outcome = await this.#unlocking(signal, async () => {
-      await using restic = this.#start(args, signal, dirname(path));
+    const outcome = await this.#runner.unlocking(signal, async () => {
+      await using restic = this.#runner.start(args, signal, dirname(path));
       restic.stdin.end();
       return await readBackup(restic, source.progress);
     });
@@ -95,9 +70,9 @@ export class Restic implements Repository {
     signal: AbortSignal,
   ): Promise<SavedSnapshot> {
     // The content can be read only once, so stale locks go first.
-    await this.#run(['unlock'], signal);
+    await this.#runner.run(['unlock'], signal);
     const args = ['backup', '--json', '--tag', tag, '--stdin', '--stdin-filename', fileName];
-    await using restic = this.#start([...args, '--force'], signal);
+    await using restic = this.#runner.start([...args, '--force'], signal);
     const ended = new AbortController();
     const inner = AbortSignal.any([signal, ended.signal]);
     feed(restic, content(inner), inner).catch((error: unknown) => restic.stop(error));
@@ -109,43 +84,49 @@ export class Restic implements Repository {
   }
 
   async setTags(id: string, tags: readonly string[], signal: AbortSignal): Promise<void> {
-    await this.#change(['tag', '--set', tags.join(','), id], signal);
+    await this.#runner.change(['tag', '--set', tags.join(','), id], signal);
   }
 
   async remove(ids: readonly string[], signal: AbortSignal): Promise<void> {
     // An append-only storage refuses, and restic would retry for a long time.
-    this.#succeeded(await this.#runBriefly(['forget', ...ids], signal));
+    this.#runner.succeeded(await this.#runner.runBriefly(['forget', ...ids], signal));
   }
 
   async applyPolicy(tag: string, keep: KeepPolicy, signal: AbortSignal): Promise<void> {
     const rules = Object.entries(keep)
       .filter(([, count]) => count !== 0)
       .map(([rule, count]) => `--keep-${rule}=${String(count)}`);
-    await this.#change(['forget', '--tag', tag, '--group-by', '', ...rules, '--prune'], signal);
+    await this.#runner.change(
+      ['forget', '--tag', tag, '--group-by', '', ...rules, '--prune'],
+      signal,
+    );
   }
 
   async restore(id: string, target: string, signal: AbortSignal): Promise<void> {
-    const help = await this.#run(['restore', '--help'], signal);
+    const help = await this.#runner.run(['restore', '--help'], signal);
     const sparse = help.stdout.includes('--sparse') ? ['--sparse'] : [];
     const args = ['restore', id, '--no-lock', '--quiet', '--target', target, ...sparse];
-    const outcome = this.#succeeded(await this.#run(args, signal));
-    if (outcome.stderr.includes('ignoring error')) throw resticError(outcome, this.#access);
+    const outcome = this.#runner.succeeded(await this.#runner.run(args, signal));
+    if (outcome.stderr.includes('ignoring error')) throw resticError(outcome, this.#runner.access);
   }
 
   async *dump(id: string, fileName: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    await using restic = this.#start(['dump', '--no-lock', '--quiet', id, `/${fileName}`], signal);
+    await using restic = this.#runner.start(
+      ['dump', '--no-lock', '--quiet', id, `/${fileName}`],
+      signal,
+    );
     restic.stdin.end();
     try {
       yield* restic.stdout as AsyncIterable<Uint8Array>;
     } catch (error) {
       restic.stop(error);
     }
-    this.#succeeded(await restic.exit());
+    this.#runner.succeeded(await restic.exit());
   }
 
   /** restic takes a disk that is not mounted, and a repository that has lost its `config` file, for a new repository. */
   async #checkDirectory(): Promise<void> {
-    const path = /^(?:local:)?(\/.*)$/s.exec(this.#access.location)?.[1];
+    const path = /^(?:local:)?(\/.*)$/s.exec(this.#runner.access.location)?.[1];
     if (path === undefined) return;
     if ((await stat(dirname(path)).catch(() => undefined)) === undefined)
       throw new ShoalError(
@@ -160,71 +141,12 @@ export class Restic implements Repository {
     const summary = parseLine(outcome.stdout);
     const id = textOf(summary, 'snapshot_id');
     const isPartial = outcome.code === 3 && id !== '';
-    if (!isPartial) this.#succeeded(outcome);
+    if (!isPartial) this.#runner.succeeded(outcome);
     if (!/^[0-9a-f]{8,64}$/.test(id)) throw unreadable();
-    const gaps = isPartial ? detailOf(outcome.stderr, this.#access) || 'no reason given' : '';
+    const gaps = isPartial
+      ? detailOf(outcome.stderr, this.#runner.access) || 'no reason given'
+      : '';
     return { id, sizeBytes: numberOf(summary, 'total_bytes_processed'), gaps };
-  }
-
-  #succeeded<T extends ResticExit>(outcome: T): T {
-    if (outcome.code !== 0) throw resticError(outcome, this.#access);
-    return outcome;
-  }
-
-  async #change(args: readonly string[], signal: AbortSignal): Promise<void> {
-    this.#succeeded(await this.#unlocking(signal, () => this.#run(args, signal)));
-  }
-
-  /** `restic unlock` removes only the locks of dead processes of this host, and those older than 30 minutes. */
-  async #unlocking(signal: AbortSignal, attempt: () => Promise<Outcome>): Promise<Outcome> {
-    let outcome = await attempt();
-    for (const waitMs of lockRetriesMs) {
-      if (!isLocked(outcome)) break;
-      await clock.sleep(waitMs, signal);
-      await this.#run(['unlock'], signal);
-      outcome = await attempt();
-    }
-    return outcome;
-  }
-
-  #runBriefly(args: readonly string[], signal: AbortSignal): Promise<Outcome> {
-    return this.#run(args, signal, this.#options.openLimitMs ?? backupOpenMs);
-  }
-
-  async #run(args: readonly string[], signal: AbortSignal, limitMs?: number): Promise<Outcome> {
-    await using restic = this.#start(args, signal);
-    restic.stdin.end();
-    const giveUp = (afterMs: number): void => {
-      const detail = detailOf(restic.stderr, this.#access);
-      const message = `cannot reach the repository within ${afterMs / 1000} s${detail && `: ${detail}`}`;
-      restic.stop(new ShoalError('unavailable', message));
-    };
-    const timer = limitMs === undefined ? undefined : setTimeout(giveUp, limitMs, limitMs);
-    try {
-      const stdout = await readText(restic.stdout).catch(() => '');
-      return { ...(await restic.exit()), stdout };
-    } finally {
-      clearTimeout(timer);
-    }
-  }
-
-  #start(args: readonly string[], signal: AbortSignal, directory = '/'): ResticProcess {
-    const { location, password } = this.#access;
-    const given = [...this.#access.environment].filter(([name]) => !reserved.test(name));
-    if ([location, password, ...given.flat()].some((text) => text.includes('\0')))
-      throw new ShoalError('invalidArgument', "the repository's settings contain a zero byte");
-    const environment = {
-      HOME: homedir(),
-      RESTIC_CACHE_DIR: this.#options.cacheDirectory,
-      ...Object.fromEntries(given),
-      PATH: process.env['PATH'] ?? '/usr/local/bin:/usr/bin:/bin',
-      RESTIC_PROGRESS_FPS: '1',
-      RESTIC_REPOSITORY: location,
-      RESTIC_PASSWORD: password,
-    };
-    const { program = 'restic', stallMs = backupStallMs } = this.#options;
-    const all = ['--cleanup-cache', ...args];
-    return new ResticProcess({ program, args: all, environment, directory, stallMs }, signal);
   }
 }
 
@@ -256,15 +178,6 @@ async function readBackup(
   return { ...(await restic.exit()), stdout };
 }
 
-/** restic mixes plain lines and terminal codes into its JSON output. */
-function parseLine(line: string): unknown {
-  try {
-    return JSON.parse(line.slice(Math.max(0, line.search(/\{|\[[{\]]/))));
-  } catch {
-    return undefined;
-  }
-}
-
 function readSnapshot(value: unknown): StoredSnapshot {
   return {
     id: textOf(value, 'id'),
@@ -273,11 +186,4 @@ function readSnapshot(value: unknown): StoredSnapshot {
     hostname: textOf(value, 'hostname'),
     tags: textsOf(value, 'tags'),
   };
-}
-
-function unreadable(): ShoalError {
-  return new ShoalError(
-    'storageFailed',
-    "cannot read restic's output: version 0.14 or newer is needed",
-  );
 }

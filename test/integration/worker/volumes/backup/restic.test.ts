@@ -9,10 +9,8 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { newResticRepository } from '../../../../../proto/gen/backups.ts';
 import { detailOf } from '../../../../../worker/volumes/platform/backup/restic-errors.ts';
 import { ResticProcess } from '../../../../../worker/volumes/platform/backup/restic-process.ts';
-import {
-  Restic,
-  type ResticOptions,
-} from '../../../../../worker/volumes/platform/backup/restic.ts';
+import type { ResticOptions } from '../../../../../worker/volumes/platform/backup/restic-runner.ts';
+import { Restic } from '../../../../../worker/volumes/platform/backup/restic.ts';
 
 // Tests how the real restic's failures to open a repository are told apart.
 
