@@ -1,0 +1,31 @@
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+
+/** The earlier snapshots with the same kind of content. `snapshots` and the result are oldest first. */
+export function snapshotsBefore(
+  snapshots: readonly BackupSnapshot[],
+  chosen: BackupSnapshot,
+): readonly BackupSnapshot[] {
+  const index = snapshots.findIndex(({ id }) => id === chosen.id);
+  return snapshots
+    .slice(0, Math.max(index, 0))
+    .filter(({ fileName }) => fileName === chosen.fileName);
+}
+
+/** Warns if `chosen` has less than half the size of the snapshot before it, as after data was deleted. */
+export function shrinkWarning(
+  name: string,
+  snapshots: readonly BackupSnapshot[],
+  chosen: BackupSnapshot,
+): string | undefined {
+  const before = snapshotsBefore(snapshots, chosen).at(-1);
+  if (before === undefined || 2 * chosen.sizeBytes >= before.sizeBytes) return undefined;
+  return `snapshot ${snapshotText(chosen)} of ${name} is far smaller than the one before, ${snapshotText(before)}: it may have been taken after data was lost`;
+}
+
+/** Such as `4f2a91c0 (1.5GiB, 2026-03-01T02:30:00Z)`. */
+export function snapshotText({ id, sizeBytes, timeMs }: BackupSnapshot): string {
+  const time = formatRfc3339(timeMs).replace(/\.\d+/, '');
+  return `${id.slice(0, 8)} (${humanBytes(sizeBytes)}, ${time})`;
+}
