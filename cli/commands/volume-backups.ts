@@ -41,6 +41,8 @@ export async function runVolumeBackup(
   if (error !== '') context.err(`WARNING: ${printable(error)}\n`);
   const stored = `Stored snapshot ${shortSnapshot(Last.Snapshot)} of ${name}`;
   context.out(`${printable(stored)} (${humanBytes(Last.Size)}).\n`);
+  if (Last.Pause !== undefined)
+    context.out(`The containers were paused for ${printable(Last.Pause.Text)}.\n`);
 }
 
 /** `volume snapshots` */

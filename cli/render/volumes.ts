@@ -43,6 +43,7 @@ export function renderVolumes(
 
 /** The text of `volume inspect`. */
 export function renderVolume(volume: ClusterVolume, nowMs: number): string {
+  const pause = volume.LastBackup?.Pause;
   const facts = [
     ['Name', volume.Name],
     ['Home', homeText(volume)],
@@ -50,6 +51,7 @@ export function renderVolume(volume: ClusterVolume, nowMs: number): string {
     ['Services', volume.Services.join(', ') || '-'],
     ['Size', sizeText(volume.Size)],
     ['Last backup', agoText(volume.LastBackup?.Time, nowMs) ?? '-'],
+    ...(pause === undefined ? [] : [['Last pause', pause.Text] as const]),
     ['Operation', latestOperationText(volume, nowMs)],
   ] as const;
   const copies = volume.Copies.map((copy) => [

@@ -2,7 +2,12 @@ import { backoffMs } from '../../common/pure/backoff.ts';
 import type { Calendar } from '../../common/pure/calendar.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
-import { newBackupState, Table, type BackupState } from '../../proto/gen/objects.ts';
+import {
+  newBackupState,
+  Table,
+  type BackupPause,
+  type BackupState,
+} from '../../proto/gen/objects.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import {
@@ -137,6 +142,7 @@ export function nextAttemptMs(state: BackupState, calendar: Calendar): number {
 export interface Taken {
   readonly snapshot: string;
   readonly sizeBytes: number;
+  readonly pause?: BackupPause | undefined;
   /** What went wrong afterwards. */
   readonly warning?: string;
 }
@@ -163,6 +169,7 @@ export function afterAttempt(
   const ended = { ...state, served, error: error.toWellFormed() };
   if (hasFailed) return { ...ended, failedAtMs: endedAtMs, failures: state.failures + 1 };
   const dueAtMs = nextDueMs(calendar, state.schedule, endedAtMs);
-  const success = { snapshot: result.snapshot, sizeBytes: result.sizeBytes, atMs: endedAtMs };
+  const { snapshot, sizeBytes, pause } = result;
+  const success = { snapshot, sizeBytes, pause, atMs: endedAtMs };
   return { ...ended, dueAtMs, success, failedAtMs: 0, failures: 0 };
 }

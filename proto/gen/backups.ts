@@ -1,4 +1,7 @@
 // Generated from proto/backups.proto by `npm run generate`: change that, not this.
+import {
+  PauseMethod,
+} from './objects.ts';
 import { type Draft, noEntries, noItems, Reader, Writer } from './wire.ts';
 
 export const BackupPass = {
@@ -1137,6 +1140,9 @@ export interface BackupResult {
   readonly pausedMs: number;
   /** For `import_volume`: the name of the only entry at the archive's top, if that is a directory. */
   readonly onlyDirectory: string;
+  /** As in `BackupPause`. */
+  readonly pauseMethod: PauseMethod;
+  readonly pauseReason: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1149,6 +1155,8 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     warmSnapshotId: fields.warmSnapshotId ?? '',
     pausedMs: fields.pausedMs ?? 0,
     onlyDirectory: fields.onlyDirectory ?? '',
+    pauseMethod: fields.pauseMethod ?? PauseMethod.pauseUpload,
+    pauseReason: fields.pauseReason ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1175,10 +1183,12 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.warmSnapshotId !== '') writer.string(26, value.warmSnapshotId);
   if (value.pausedMs !== 0) writer.uint64(32, value.pausedMs, 'BackupResult.pausedMs');
   if (value.onlyDirectory !== '') writer.string(1282, value.onlyDirectory);
+  if (value.pauseMethod !== PauseMethod.pauseUpload) writer.int32(1920, value.pauseMethod, 'BackupResult.pauseMethod');
+  if (value.pauseReason !== '') writer.string(1930, value.pauseReason);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 160];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 240, 241];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -1187,6 +1197,8 @@ export function readBackupResult(reader: Reader): BackupResult {
     warmSnapshotId: '',
     pausedMs: 0,
     onlyDirectory: '',
+    pauseMethod: PauseMethod.pauseUpload,
+    pauseReason: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1209,6 +1221,12 @@ export function readBackupResult(reader: Reader): BackupResult {
         break;
       case 1282:
         value.onlyDirectory = reader.string('onlyDirectory');
+        break;
+      case 1920:
+        value.pauseMethod = reader.int32('pauseMethod') as PauseMethod;
+        break;
+      case 1930:
+        value.pauseReason = reader.string('pauseReason');
         break;
       default:
         unknown = reader.skip(tag, backupResultFields, unknown);

@@ -206,6 +206,31 @@ export function copyStateName(copyState: number): string {
   }
 }
 
+/** What a node does while a backup has paused the containers. */
+export const PauseMethod = {
+  /** restic reads the changed files from the volume itself. */
+  pauseUpload: 0,
+  /** The node updates a local copy, which restic reads afterwards. */
+  pauseCopy: 1,
+  /** The same with reflinks. */
+  pauseClone: 2,
+} as const;
+export type PauseMethod = (typeof PauseMethod)[keyof typeof PauseMethod];
+
+/** Key of `pauseMethod` in `PauseMethod`; the number itself when this version does not know it. */
+export function pauseMethodName(pauseMethod: number): string {
+  switch (pauseMethod) {
+    case 0:
+      return 'pauseUpload';
+    case 1:
+      return 'pauseCopy';
+    case 2:
+      return 'pauseClone';
+    default:
+      return String(pauseMethod);
+  }
+}
+
 export const VolumeOperationKind = {
   operationMove: 0,
   /** Fills the volume on `to_node_id` from a snapshot. That node becomes the home. */
@@ -3548,6 +3573,8 @@ export interface BackupSuccess {
   /** Cluster time at which the backup ended. */
   readonly atMs: number;
   readonly sizeBytes: number;
+  /** Absent if the backup paused no container. Needs the feature `backupCare`. */
+  readonly pause: BackupPause | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3558,6 +3585,7 @@ export function newBackupSuccess(fields: Partial<BackupSuccess> = {}): BackupSuc
     snapshot: fields.snapshot ?? '',
     atMs: fields.atMs ?? 0,
     sizeBytes: fields.sizeBytes ?? 0,
+    pause: fields.pause,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3578,16 +3606,22 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   if (value.snapshot !== '') writer.string(10, value.snapshot);
   if (value.atMs !== 0) writer.uint64(16, value.atMs, 'BackupSuccess.atMs');
   if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'BackupSuccess.sizeBytes');
+  if (value.pause !== undefined) {
+    const mark = writer.begin(1922);
+    writeBackupPause(writer, value.pause);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSuccessFields: readonly number[] = [1, 2, 3];
+const backupSuccessFields: readonly number[] = [1, 2, 3, 240];
 
 export function readBackupSuccess(reader: Reader): BackupSuccess {
   const value: Draft<BackupSuccess> = {
     snapshot: '',
     atMs: 0,
     sizeBytes: 0,
+    pause: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3602,8 +3636,81 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
       case 24:
         value.sizeBytes = reader.uint64('sizeBytes');
         break;
+      case 1922: {
+        const outerEnd = reader.enter('pause');
+        value.pause = readBackupPause(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, backupSuccessFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface BackupPause {
+  readonly durationMs: number;
+  readonly method: PauseMethod;
+  /** For `PAUSE_UPLOAD`: why the node used no local copy. Empty from a node of 0.3.0. */
+  readonly reason: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackupPause of `fields`, with defaults for the rest. */
+export function newBackupPause(fields: Partial<BackupPause> = {}): BackupPause {
+  const value: BackupPause = {
+    durationMs: fields.durationMs ?? 0,
+    method: fields.method ?? PauseMethod.pauseUpload,
+    reason: fields.reason ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackupPause(value: BackupPause): Uint8Array {
+  const writer = new Writer();
+  writeBackupPause(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackupPause(bytes: Uint8Array): BackupPause {
+  return readBackupPause(new Reader(bytes, 'BackupPause'));
+}
+
+export function writeBackupPause(writer: Writer, value: BackupPause): void {
+  if (value.durationMs !== 0) writer.uint64(8, value.durationMs, 'BackupPause.durationMs');
+  if (value.method !== PauseMethod.pauseUpload) writer.int32(16, value.method, 'BackupPause.method');
+  if (value.reason !== '') writer.string(26, value.reason);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backupPauseFields: readonly number[] = [1, 2, 3];
+
+export function readBackupPause(reader: Reader): BackupPause {
+  const value: Draft<BackupPause> = {
+    durationMs: 0,
+    method: PauseMethod.pauseUpload,
+    reason: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.durationMs = reader.uint64('durationMs');
+        break;
+      case 16:
+        value.method = reader.int32('method') as PauseMethod;
+        break;
+      case 26:
+        value.reason = reader.string('reason');
+        break;
+      default:
+        unknown = reader.skip(tag, backupPauseFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -41,12 +41,26 @@ export interface BackupStatus {
   readonly Served: number;
   /** The latest backup that succeeded. */
   readonly Last?:
-    | { readonly Snapshot: string; readonly Time: string; readonly Size: number }
+    | {
+        readonly Snapshot: string;
+        readonly Time: string;
+        readonly Size: number;
+        readonly Pause?: BackupPauseInfo | undefined;
+      }
     | undefined;
   /** True if the latest attempt stored no snapshot. */
   readonly Failed: boolean;
   /** What went wrong in the latest attempt, or empty. */
   readonly Error: string;
+}
+
+/** How long a backup kept the volume's containers paused. */
+export interface BackupPauseInfo {
+  readonly Seconds: number;
+  /** What the node did meanwhile. With `clone` and `copy`, the upload came after the pause. */
+  readonly Method: 'clone' | 'copy' | 'upload';
+  /** Such as `0.3 s to clone the files`. For `upload`, it says why the node used no local copy. */
+  readonly Text: string;
 }
 
 export interface VolumeSnapshot {

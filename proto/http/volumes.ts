@@ -1,3 +1,5 @@
+import type { BackupPauseInfo } from './volume-backups.ts';
+
 /** Times are RFC 3339. */
 export interface ClusterVolume {
   /** The volume's name, or an absolute host path. */
@@ -15,7 +17,13 @@ export interface ClusterVolume {
   /** The latest move, restore or backup with stopped tasks. */
   readonly Operation?: VolumeOperationInfo | undefined;
   /** The latest backup that succeeded. */
-  readonly LastBackup?: { readonly Time: string; readonly Snapshot: string } | undefined;
+  readonly LastBackup?:
+    | {
+        readonly Time: string;
+        readonly Snapshot: string;
+        readonly Pause?: BackupPauseInfo | undefined;
+      }
+    | undefined;
 }
 
 export interface VolumeHomeInfo {

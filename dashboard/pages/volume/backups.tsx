@@ -57,6 +57,7 @@ export function BackupsCard({ name }: { readonly name: string }): VNode {
               Next: status.DueAt && <TimeUntil time={status.DueAt} />,
               Keeps: status.Keep,
               Last: status.Last ? <TimeAgo time={status.Last.Time} /> : 'never',
+              Pause: status.Last?.Pause?.Text,
             }}
           />
           <Snapshots name={name} newest={status.Last?.Snapshot ?? ''} />

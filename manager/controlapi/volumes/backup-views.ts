@@ -2,6 +2,7 @@ import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newBackupState, type BackupState } from '../../../proto/gen/objects.ts';
 import type { BackupStatus, VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
+import { describePause } from '../../homes/backup-pause.ts';
 
 export function backupStatus(state: BackupState = newBackupState({})): BackupStatus {
   const { success } = state;
@@ -14,6 +15,7 @@ export function backupStatus(state: BackupState = newBackupState({})): BackupSta
       Snapshot: success.snapshot,
       Time: formatRfc3339(success.atMs),
       Size: success.sizeBytes,
+      Pause: success.pause && describePause(success.pause),
     },
     Failed: state.failures > 0,
     Error: state.error,

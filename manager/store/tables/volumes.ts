@@ -54,6 +54,8 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'backups',
       versionProperty: 'statusVersion',
       isDeletable: true,
+      levelOf: (value: BackupState) =>
+        levelNeeded({ backupCare: value.success?.pause !== undefined }),
     },
   ],
   keys: ({ home }) => [homeKey(home.nodeId)],

@@ -24,6 +24,7 @@ import type { LeaderWriter, Write } from '../leader-writer.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 import { isUp } from '../../store/task-state.ts';
 import { whichVanished } from '../../homes/vanished.ts';
+import { pauseOf } from './pauses.ts';
 
 /** How long the tasks may be stopped for a backup. */
 const backupStoppedMs = 3_600_000;
@@ -49,9 +50,11 @@ export class VolumeBackups {
 
   /** Takes a backup, or waits for the one with stopped tasks that an earlier leader began. Then applies the retention. */
   async take(volume: VolumeRow, signal: AbortSignal): Promise<Taken> {
-    const [snapshot] = (await this.#backUp(volume, signal)).snapshots;
+    const result = await this.#backUp(volume, signal);
+    const [snapshot] = result.snapshots;
     if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');
-    const taken = { snapshot: snapshot.id, sizeBytes: snapshot.sizeBytes };
+    const pause = pauseOf(this.#view, result);
+    const taken = { snapshot: snapshot.id, sizeBytes: snapshot.sizeBytes, pause };
     try {
       await this.#forget(volume.id, signal);
       return taken;

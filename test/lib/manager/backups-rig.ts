@@ -34,6 +34,8 @@ export class BackupsRig extends HomesRig {
   jobs = [];
   /** Runs before a job of that kind or pass, and may throw or wait. */
   hooks = {};
+  /** What a node reports of a backup's pause. */
+  pause = {};
   /** By location. */
   readonly repositories = new Map();
   readonly streams = { openStream: async (target, signal) => this.#open(target, signal) };
@@ -170,6 +172,6 @@ export class BackupsRig extends HomesRig {
       fileName: value.pass === BackupPass.passCommand ? 'dump' : '',
     });
     stored.snapshots.push(snapshot);
-    return { snapshots: [snapshot] };
+    return { snapshots: [snapshot], ...this.pause };
   }
 }

@@ -68,6 +68,12 @@ describe('repository set', () => {
 test.each([
   [{ Failed: false, Error: '' }, { out: 'Stored snapshot 4f1c09ab of pg (1MiB).\n' }],
   [
+    { Error: '', Last: { Snapshot: 'ab', Size: 1, Pause: { Text: '0.3 s to clone the files' } } },
+    {
+      out: 'Stored snapshot ab of pg (1B).\nThe containers were paused for 0.3 s to clone the files.\n',
+    },
+  ],
+  [
     { Failed: true, Error: 'no space' },
     { out: '', error: 'the backup of pg failed: no space' },
   ],

@@ -1,0 +1,26 @@
+import { expect, test } from 'vitest';
+
+import { pauseOf } from '../../../../../manager/volumes/backup/pauses.ts';
+import { newBackupResult } from '../../../../../proto/gen/backups.ts';
+import { PauseMethod } from '../../../../../proto/gen/objects.ts';
+import { BackupsRig } from '../../../../lib/manager/backups-rig.ts';
+
+test.each([
+  [{ pausedMs: 310, pauseMethod: PauseMethod.pauseClone }, '0.3 s to clone the files'],
+  [
+    { pausedMs: 8000, pauseReason: 'the disk is full' },
+    '8.0 s to upload the changed files, because the disk is full',
+  ],
+  [{ pausedMs: 8000 }, '8.0 s to upload the changed files'],
+  [{}, undefined],
+])('the status describes the pause %j', async (pause, text) => {
+  const rig = new BackupsRig();
+  await rig.setRepository();
+  await rig.deploy({});
+  rig.pause = pause;
+  expect((await rig.backUp()).Last.Pause?.Text).toBe(text);
+});
+
+test('no pause is stored while a manager of 0.3.0 may be in the cluster', () => {
+  expect(pauseOf({ level: 3 }, newBackupResult({ pausedMs: 8000 }))).toBeUndefined();
+});
