@@ -17,7 +17,6 @@ import { CallBroker } from './calls/call-broker.ts';
 import { StreamBroker } from './calls/stream-broker.ts';
 import type { Leadership } from './consensus/port.ts';
 import { ControlApi } from './controlapi/control-api.ts';
-import { imageUsers } from './controlapi/services/image.ts';
 import { ReleaseDecider } from './controlapi/stacks/release-decider.ts';
 import { CpuWatch } from './controlapi/usage/cpu-watch.ts';
 import { standardDeciders } from './deciders.ts';
@@ -298,7 +297,7 @@ export class Components {
       streams,
       sha256: (bytes) => this.#parts.signer.sha256(bytes),
       takeBackup: (signal) => this.#takeBackup(signal),
-      imagesInUse: () => imageUsers(this.proposer.view).keys(),
+      trees: this.trees,
       newSetId: this.newSetId,
     });
   }

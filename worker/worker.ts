@@ -220,6 +220,7 @@ function newServers(
       manager: () => streams.manager(),
     },
     pushedArchive: pushed?.archive,
+    loadPushed: pushed?.load,
     tasks: () => tasksWithTrees(journal.content),
     inventoryChanged,
     node: () => executor().node,

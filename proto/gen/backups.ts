@@ -51,7 +51,8 @@ export type BackupJobJob =
   /** Like `stage`, from a tar archive that the caller sends. It uses no repository. */
   | { readonly kind: 'importVolume'; readonly value: ImportVolumeJob }
   /** The node sends the frames of `POST /shoal/volumes/export` instead of a `BackupResult`. It uses no repository. */
-  | { readonly kind: 'exportVolume'; readonly value: ExportVolumeJob };
+  | { readonly kind: 'exportVolume'; readonly value: ExportVolumeJob }
+  | { readonly kind: 'loadImage'; readonly value: LoadImageJob };
 
 export interface BackupJob {
   /** The node uses it for this job and stores nothing of it. */
@@ -161,13 +162,19 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'loadImage': {
+      const mark = writer.begin(1762);
+      writeLoadImageJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 220];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -253,6 +260,12 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 1290: {
         const outerEnd = reader.enter('exportVolume');
         value.job = { kind: 'exportVolume', value: readExportVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1762: {
+        const outerEnd = reader.enter('loadImage');
+        value.job = { kind: 'loadImage', value: readLoadImageJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -1073,6 +1086,10 @@ export interface StoreImageJob {
   readonly imageId: string;
   /** The name under which it was pushed. It becomes a tag of the snapshot. */
   readonly reference: string;
+  /** As in `BackUpVolumeJob`. */
+  readonly series: string;
+  /** Stores it although the repository has it, because that copy may be damaged. */
+  readonly again: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1082,6 +1099,8 @@ export function newStoreImageJob(fields: Partial<StoreImageJob> = {}): StoreImag
   const value: StoreImageJob = {
     imageId: fields.imageId ?? '',
     reference: fields.reference ?? '',
+    series: fields.series ?? '',
+    again: fields.again ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1101,15 +1120,19 @@ export function decodeStoreImageJob(bytes: Uint8Array): StoreImageJob {
 export function writeStoreImageJob(writer: Writer, value: StoreImageJob): void {
   if (value.imageId !== '') writer.string(10, value.imageId);
   if (value.reference !== '') writer.string(18, value.reference);
+  if (value.series !== '') writer.string(1762, value.series);
+  if (value.again) writer.bool(1768, value.again);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const storeImageJobFields: readonly number[] = [1, 2];
+const storeImageJobFields: readonly number[] = [1, 2, 220, 221];
 
 export function readStoreImageJob(reader: Reader): StoreImageJob {
   const value: Draft<StoreImageJob> = {
     imageId: '',
     reference: '',
+    series: '',
+    again: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1121,8 +1144,75 @@ export function readStoreImageJob(reader: Reader): StoreImageJob {
       case 18:
         value.reference = reader.string('reference');
         break;
+      case 1762:
+        value.series = reader.string('series');
+        break;
+      case 1768:
+        value.again = reader.bool('again');
+        break;
       default:
         unknown = reader.skip(tag, storeImageJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Gives the node its copy of a pushed image from a snapshot of `StoreImageJob`, unless it has one. Fails if the snapshot holds another image. */
+export interface LoadImageJob {
+  readonly imageId: string;
+  /** restic's id, in full. */
+  readonly snapshot: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LoadImageJob of `fields`, with defaults for the rest. */
+export function newLoadImageJob(fields: Partial<LoadImageJob> = {}): LoadImageJob {
+  const value: LoadImageJob = {
+    imageId: fields.imageId ?? '',
+    snapshot: fields.snapshot ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLoadImageJob(value: LoadImageJob): Uint8Array {
+  const writer = new Writer();
+  writeLoadImageJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLoadImageJob(bytes: Uint8Array): LoadImageJob {
+  return readLoadImageJob(new Reader(bytes, 'LoadImageJob'));
+}
+
+export function writeLoadImageJob(writer: Writer, value: LoadImageJob): void {
+  if (value.imageId !== '') writer.string(10, value.imageId);
+  if (value.snapshot !== '') writer.string(18, value.snapshot);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const loadImageJobFields: readonly number[] = [1, 2];
+
+export function readLoadImageJob(reader: Reader): LoadImageJob {
+  const value: Draft<LoadImageJob> = {
+    imageId: '',
+    snapshot: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.imageId = reader.string('imageId');
+        break;
+      case 18:
+        value.snapshot = reader.string('snapshot');
+        break;
+      default:
+        unknown = reader.skip(tag, loadImageJobFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -41,6 +41,7 @@ export interface NodeVolumesParts extends VolumePorts {
   /** Reaches the session's manager, and opens streams to other nodes. */
   readonly cluster: TreeManager;
   readonly pushedArchive: BackupServerParts['pushedArchive'];
+  readonly loadPushed: BackupServerParts['loadPushed'];
   readonly pull: VolumeServerParts['pull'];
   readonly tasks: NodeTreesParts['tasks'];
   readonly clock: Clock;

@@ -46,7 +46,9 @@ import {
   pushChange,
   removeImageChange,
 } from './pushed-image.ts';
-import { imageUsers, pushedVersion, versionsWithId } from '../services/image.ts';
+import { imageUsers } from '../../releases/image-users.ts';
+import { versionsWithId } from '../../releases/contents.ts';
+import { pushedVersion } from '../services/image.ts';
 import { nodesWithImage } from '../stacks/local-images.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
 import { isImageReference } from '../validate/image-reference.ts';

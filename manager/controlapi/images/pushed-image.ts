@@ -14,7 +14,8 @@ import type { NodeRow } from '../../store/rows.ts';
 import { imageIdKey, tagKey, type PushedImageRow } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith, unchanged } from '../../timeline/reasons.ts';
-import { imageUsers, versionsWithId } from '../services/image.ts';
+import { imageUsers } from '../../releases/image-users.ts';
+import { versionsWithId } from '../../releases/contents.ts';
 import type { Change } from '../submit.ts';
 
 /** Pushed tags of a cluster. */

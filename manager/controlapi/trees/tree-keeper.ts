@@ -23,6 +23,7 @@ import type { StoreEvent } from '../../store/events.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { TreeRow } from '../../store/tables/file-trees.ts';
 import type { StoreView } from '../../store/view.ts';
+import type { TreeCopies } from '../../volumes/backup/content-backup.ts';
 import { submitAnyway, type Change, type SubmitParts } from '../submit.ts';
 import type { TreeArchives } from './tree-archives.ts';
 import { expiryChange, holderChange } from './tree-changes.ts';
@@ -45,7 +46,7 @@ export interface TreeKeeperParts extends SubmitParts {
 }
 
 /** Keeps a copy of every file tree on this manager, and sends copies to the nodes that may have them. */
-export class TreeKeeper {
+export class TreeKeeper implements TreeCopies {
   /** Notified whenever a tree's row or this manager's copy may have changed. */
   readonly changed: Wakeup = new Wakeup();
   readonly #parts: TreeKeeperParts;
@@ -92,6 +93,26 @@ export class TreeKeeper {
     }
   }
 
+  async *read(hash: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    const row = this.#parts.proposer.view.row(Table.fileTrees, hash);
+    if (row !== undefined) await this.#obtain(row, signal);
+    yield* this.#parts.archives.read(hash);
+  }
+
+  async putBack(
+    hash: string,
+    archive: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { archives, nodeId, refusal } = this.#parts;
+    const noRoom = refusal?.();
+    if (noRoom !== undefined) throw noRoom;
+    await archives.write(hash, archive);
+    await this.submit(ownContext(signal), (view) =>
+      holderChange(view, { hash, nodeId, isHeld: true }),
+    );
+  }
+
   /** True if this manager has the archive, or reaches one that has it. */
   async canGet(row: TreeRow): Promise<boolean> {
     return (await this.#parts.archives.has(row.id)) || this.#sources(row).length > 0;
@@ -134,7 +155,7 @@ export class TreeKeeper {
       const isUploading = [...this.#uploads].some(({ hash }) => hash === name);
       if (!isUploading && !proposer.view.row(Table.fileTrees, name)) await archives.remove(name);
     }
-    const context = { actor: { kind: 'controller', name: 'trees' }, traceId: '', signal } as const;
+    const context = ownContext(signal);
     const present = new Set(names);
     let failure: ShoalError | undefined;
     for (const row of proposer.view.rows(Table.fileTrees)) {
@@ -177,6 +198,10 @@ export class TreeKeeper {
     const { proposer, managerChannel } = this.#parts;
     return holdersOfTree(proposer.view, row).flatMap(({ id }) => managerChannel(id) ?? []);
   }
+}
+
+function ownContext(signal: AbortSignal): RequestContext {
+  return { actor: { kind: 'controller', name: 'trees' }, traceId: '', signal };
 }
 
 function isNeededOn(view: StoreView, nodeId: string, hash: string): boolean {

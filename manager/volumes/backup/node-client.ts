@@ -10,12 +10,14 @@ import {
   newForgetSnapshotsJob,
   newKeepPolicy,
   newRestoreVolumeJob,
+  newStoreImageJob,
   type BackupJob,
   type BackupResult,
   type BackupSnapshot,
   type BackUpVolumeJob,
   type ImportVolumeJob,
   type KeepPolicy,
+  type LoadImageJob,
   type ResticRepository,
   type RestoreVolumeJob,
   type StoreFileJob,
@@ -121,8 +123,12 @@ export class NodeBackupClient {
     return await readResult(stream);
   }
 
-  async storeImage(image: StoreImageJob, signal: AbortSignal): Promise<BackupResult> {
-    return await this.#run({ kind: 'storeImage', value: image }, signal);
+  async storeImage(image: Partial<StoreImageJob>, signal: AbortSignal): Promise<BackupResult> {
+    return await this.#run({ kind: 'storeImage', value: newStoreImageJob(image) }, signal);
+  }
+
+  async loadImage(image: LoadImageJob, signal: AbortSignal): Promise<void> {
+    await this.#run({ kind: 'loadImage', value: image }, signal);
   }
 
   async #run(job: BackupJob['job'], signal: AbortSignal): Promise<BackupResult> {

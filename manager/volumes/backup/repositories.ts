@@ -35,6 +35,11 @@ export function imagesRepository(storage: BackupStorage, sha256: Sha256): Restic
   return repositoryIn('images', storage, sha256);
 }
 
+/** The repository of all file trees and seeds. They may hold secrets, so only managers may get its password. */
+export function treesRepository(storage: BackupStorage, sha256: Sha256): ResticRepository {
+  return repositoryIn('trees', storage, sha256);
+}
+
 /**
  * The password is what `printf %s FOLDER | openssl dgst -sha256 -hmac MASTER` prints. There is one
  * level of folders because restic's REST server allows only two, and one may be the user's.

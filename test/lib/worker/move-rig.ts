@@ -158,7 +158,6 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
       sha256: (bytes) => noSigner.sha256(bytes),
       calendar: systemCalendar,
       takeBackup: notFaked('takeBackup'),
-      imagesInUse: () => [],
       clock: this.#clock,
       log: new KeptLog(),
     });

@@ -9,7 +9,9 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { archiveAbove } from '../../../common/run/image-archive/layers.ts';
-import { tarFile } from '../../../common/run/image-archive/tar.ts';
+import { ImageIdentity } from '../../../common/run/image-archive/image-identity.ts';
+import { readerOf, tarFile } from '../../../common/run/image-archive/tar.ts';
+import { untaggedArchive } from '../../../common/run/image-archive/untagged-archive.ts';
 import { newDescribeImageResponse, newDropImageResponse } from '../../../proto/gen/images.ts';
 import { newPlatform } from '../../../proto/gen/specs.ts';
 import { nodeImagesHandlers } from '../../../proto/rpc/images.ts';
@@ -29,6 +31,8 @@ export interface ImageServer {
   readonly streams: readonly StreamHandler[];
   /** Streams what `docker save` writes for a pushed image. */
   readonly archive: (imageId: string, signal: AbortSignal) => AsyncIterable<Uint8Array>;
+  /** Makes such an archive this node's copy, unless it has one, and tells the managers. */
+  readonly load: (imageId: string, archive: Chunks, signal: AbortSignal) => Promise<void>;
 }
 
 export function imageServer(parts: PushedImagesParts): ImageServer {
@@ -79,7 +83,23 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
       },
     },
   ];
-  return { images, calls, streams, archive };
+  return { images, calls, streams, archive, load: (...job) => load({ engine, images }, ...job) };
+}
+
+async function load(
+  { engine, images }: Holder,
+  imageId: string,
+  archive: Chunks,
+  signal: AbortSignal,
+): Promise<void> {
+  let id = (await engine.find(keeperTag(imageId), signal))?.id;
+  if (id === undefined) {
+    await using source = readerOf(archive);
+    const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
+    id = await engine.load(untaggedArchive(source.reader, { identity }), signal);
+    await engine.tag(id, keeperTag(imageId), signal);
+  }
+  await images.report(imageId, await canSend(engine, { imageId, id }, signal), signal);
 }
 
 async function* saved(engine: EngineImages, imageId: string, signal: AbortSignal): Chunks {

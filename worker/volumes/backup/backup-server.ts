@@ -1,4 +1,4 @@
-import { backupStream, imageFileName } from '../../../common/ports/backup-stream.ts';
+import { backupStream } from '../../../common/ports/backup-stream.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -10,13 +10,11 @@ import {
   type BackupResult,
   type BackupSnapshot,
   type ForgetSnapshotsJob,
-  type StoreImageJob,
 } from '../../../proto/gen/backups.ts';
+import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
 import type { Repository } from './port.ts';
 import {
-  asTagValue,
   describeSnapshot,
-  factOf,
   factTags,
   findSnapshot,
   openOrCreate,
@@ -30,11 +28,7 @@ import { VolumeRestore } from './volume-restore.ts';
 
 const engineRetryMs = 2000;
 
-export interface BackupServerParts extends VolumeBackupParts {
-  /** Streams what `docker save` writes for a pushed image, and throws for any other image. */
-  readonly pushedArchive:
-    | ((imageId: string, signal: AbortSignal) => AsyncIterable<Uint8Array>)
-    | undefined;
+export interface BackupServerParts extends VolumeBackupParts, ImageJobParts {
   readonly log: Log;
 }
 
@@ -122,7 +116,9 @@ export class BackupServer implements StreamHandler {
         return resultOf(await storeFile(repository, source, tags, signal));
       }
       case 'storeImage':
-        return resultOf(await this.#storeImage(repository, job.value, signal));
+        return resultOf(await storeImage(this.#parts, repository, job.value, signal));
+      case 'loadImage':
+        return await loadImage(this.#parts, repository, job.value, signal);
     }
   }
 
@@ -140,24 +136,6 @@ export class BackupServer implements StreamHandler {
     if (name === '') return await apply({ signal: outer });
     const options = { activity: 'removing old snapshots', preempt: false };
     return await this.#parts.copies.hold(name, options, outer, apply);
-  }
-
-  async #storeImage(
-    repository: Repository,
-    { imageId, reference }: StoreImageJob,
-    signal: AbortSignal,
-  ): Promise<BackupSnapshot> {
-    const { pushedArchive } = this.#parts;
-    if (pushedArchive === undefined)
-      throw new ShoalError('notImplemented', 'the node holds no pushed images');
-    const fileName = imageFileName(imageId);
-    const valid = validOnly(await openOrCreate(repository, signal));
-    const stored = valid.find((snapshot) => factOf(snapshot, 'file') === fileName);
-    if (stored !== undefined) return describeSnapshot(stored);
-    const content = (inner: AbortSignal): AsyncIterable<Uint8Array> =>
-      pushedArchive(imageId, inner);
-    const tags = [`image=${asTagValue(reference)}`];
-    return await storeFile(repository, { fileName, content }, tags, signal);
   }
 }
 

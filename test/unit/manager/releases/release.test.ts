@@ -6,7 +6,7 @@ import { PendingView } from '../../../../manager/store/pending-view.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { Store } from '../../../../manager/store/store.ts';
 import { describe, expect, it } from 'vitest';
-import { imageUsers } from '../../../../manager/controlapi/services/image.ts';
+import { imageUsers } from '../../../../manager/releases/image-users.ts';
 import { lockMs } from '../../../../manager/controlapi/stacks/staging.ts';
 import { clusterSamples } from '../../../../manager/metrics/cluster-samples.ts';
 import { releaseFindings } from '../../../../manager/problems/releases.ts';

@@ -1,0 +1,24 @@
+import { isTerminal } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { keptSpecs } from './stack.ts';
+
+/** The names of the services that run a pushed image or can roll back to it, by `name:tag@id`. */
+export function imageUsers(view: StoreView): ReadonlyMap<string, readonly string[]> {
+  const users = new Map<string, string[]>();
+  for (const { id, current, previous } of view.services()) {
+    // After two stalled updates, tasks still run a revision that is older than both.
+    const live = view.tasksOfService(id).filter((task) => !isTerminal(task));
+    const revisions = new Set([current, previous, ...live.map(({ revision }) => revision)]);
+    const images = [...revisions].flatMap((revision) => {
+      const container = revision?.spec.task?.container;
+      return container?.pushedImage === true ? [container.image] : [];
+    });
+    for (const image of new Set(images))
+      users.set(image, [...(users.get(image) ?? []), current.spec.name]);
+  }
+  for (const { name, task } of keptSpecs(view)) {
+    const { image = '', pushedImage = false } = task?.container ?? {};
+    if (pushedImage) users.set(image, [...new Set(users.get(image)).add(name)]);
+  }
+  return users;
+}
