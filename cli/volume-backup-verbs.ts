@@ -57,7 +57,18 @@ function addRepositoryVerbs(group: Command, run: RunBody): void {
   group
     .command('set')
     .description('check a location for backups, and store it with its credentials')
-    .argument('<location>', 'a restic repository such as s3:HOST/BUCKET, or an absolute path')
+    .argument(
+      '[location]',
+      'a restic repository such as s3:HOST/BUCKET, or an absolute path; by default the stored one',
+    )
+    .option(
+      '--schedule <cron>',
+      'when to back up the cluster and every volume without a schedule of its own, in UTC, or none',
+    )
+    .option(
+      '--keep <retention>',
+      'the snapshots to keep of those volumes, such as 7d,4w,6m, or all',
+    )
     .option(
       '--password-file <file>',
       'read the master password from a file, or from standard input for -; by default the stored one is kept, or one is generated',
@@ -69,7 +80,7 @@ function addRepositoryVerbs(group: Command, run: RunBody): void {
       '--cluster-schedule <cron>',
       "when to back up the cluster's state and its pushed images, in UTC, or none",
     )
-    .action(async (location: string, flags: RepositoryFlags) => {
+    .action(async (location: string | undefined, flags: RepositoryFlags) => {
       const { runRepositorySet } = await import('./commands/volume-repository.ts');
       await run((context, signal) => runRepositorySet(context, { location, flags }, signal));
     });

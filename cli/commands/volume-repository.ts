@@ -1,4 +1,5 @@
 import { limits } from '../../common/pure/limits.ts';
+import { renderDefaultSchedule } from '../render/default-schedule.ts';
 import { printable } from '../render/text.ts';
 import { renderRepository } from '../render/volume-backups.ts';
 import { type CommandContext, usageError } from './context.ts';
@@ -13,17 +14,23 @@ export interface RepositoryFlags {
   readonly env?: readonly string[];
   readonly envFile?: readonly string[];
   readonly clusterSchedule?: string;
+  readonly schedule?: string;
+  readonly keep?: string;
 }
 
 /** `volume repository set` */
 export async function runRepositorySet(
   context: CommandContext,
-  { location, flags }: { readonly location: string; readonly flags: RepositoryFlags },
+  { location, flags }: { readonly location: string | undefined; readonly flags: RepositoryFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  const { passwordFile, clusterSchedule } = flags;
+  const { passwordFile, clusterSchedule, schedule, keep } = flags;
   if (flags.replacePassword === true && passwordFile === undefined)
     throw usageError('--replace-password needs --password-file');
+  if (schedule?.trim() === '' || keep?.trim() === '')
+    throw usageError(
+      '--schedule and --keep need a value: none ends the schedule, and all keeps every snapshot',
+    );
   const body = {
     Location: location,
     Password:
@@ -31,11 +38,13 @@ export async function runRepositorySet(
     ReplacePassword: flags.replacePassword,
     Environment: await readEnvironment(context, flags, signal),
     ClusterSchedule: clusterSchedule?.trim() === 'none' ? '' : clusterSchedule,
+    Schedule: schedule?.trim() === 'none' ? '' : schedule,
+    Keep: keep,
   };
   const response = await callRoute(context, 'POST /shoal/volumes/repository', { body }, signal);
-  const { Location, GeneratedPassword, Warnings } = response;
+  const { Location, GeneratedPassword, Warnings, Default } = response;
   for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);
-  const done = `Backups go to ${printable(Location)}.\n`;
+  const done = `Backups go to ${printable(Location)}.\n${Default ? renderDefaultSchedule(Default) : ''}`;
   if (GeneratedPassword === undefined) {
     context.out(done);
     return;
@@ -61,6 +70,7 @@ export async function runRepositoryShow(
   const info = await callRoute(context, 'GET /shoal/volumes/repository', {}, signal);
   if (flags.json === true) printJson(context, info);
   else context.out(renderRepository(info, context.clock.wallMs()));
+  if (flags.json !== true && info.Default) context.out(`\n${renderDefaultSchedule(info.Default)}`);
 }
 
 /** Reads the only line of the file, without a byte order mark or the white space around it. */

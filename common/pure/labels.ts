@@ -172,7 +172,7 @@ const groups = {
     labels: {
       schedule: {
         name: 'shoal.backup.schedule',
-        values: 'five cron fields, or a name such as @daily',
+        values: 'five cron fields, a name such as @daily, or none',
       },
       keep: {
         name: 'shoal.backup.keep',

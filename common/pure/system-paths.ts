@@ -12,3 +12,13 @@ export function holdsNoData(path: string, isReadOnly: boolean): boolean {
   if (dataPath.test(path)) return false;
   return systemPath.test(path) || (isReadOnly && readSystemPath.test(path));
 }
+
+/** Devices, and directories that hold the system's files or the engine's. */
+const hostOwnedPath = /^\/(?:(?:dev|boot)(?:\/|$)|(?:tmp|var|var\/lib|var\/tmp)$)|\.socket$/;
+/** Where software that is installed by hand keeps its data. */
+const localPath = /^\/usr\/(?:local|share|src)\/./;
+
+/** True for a host path that is no service's data, even if a service may write to it. */
+export function belongsToSystem(path: string): boolean {
+  return hostOwnedPath.test(path) || holdsNoData(path, !localPath.test(path));
+}

@@ -25,11 +25,16 @@ export function backupSettingsOf(spec: ServiceSpec): BackupSettings | undefined 
     return undefined;
   const command = backupLabel(spec, BackupLabel.command);
   return {
-    schedule: cleanPattern(backupLabel(spec, BackupLabel.schedule)),
+    schedule: optsOut(spec) ? '' : cleanPattern(backupLabel(spec, BackupLabel.schedule)),
     keep: parseRetention(backupLabel(spec, BackupLabel.keep)) ?? 'all',
     mode: parseBackupMode(backupLabel(spec, BackupLabel.mode)) ?? (command ? 'command' : 'pause'),
     command,
   };
+}
+
+/** True when the service declines the repository's default schedule. */
+export function optsOut(spec: ServiceSpec): boolean {
+  return backupLabel(spec, BackupLabel.schedule).trim().toLowerCase() === 'none';
 }
 
 export function parseBackupMode(value: string): BackupMode | undefined {

@@ -1,5 +1,6 @@
 import { backoffMs } from '../../common/pure/backoff.ts';
 import type { Calendar } from '../../common/pure/calendar.ts';
+import { BackupLabel } from '../../common/pure/labels.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
 import {
@@ -16,7 +17,7 @@ import {
 } from '../store/tables/backup-repositories.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
-import { backupSettingsOf, type BackupSettings } from './backup-labels.ts';
+import { backupLabel, backupSettingsOf, type BackupSettings } from './backup-labels.ts';
 import { isBound } from './mounts.ts';
 import { parseRetention, widerRetention, type Retention } from './retention.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from './users.ts';
@@ -65,11 +66,24 @@ export function promisedRetention(volume: VolumeRow | undefined): Retention | un
   return state?.success === undefined ? undefined : (parseRetention(state.keep) ?? 'all');
 }
 
+/** The retention of the volumes whose services set neither a schedule nor a retention. */
+export function defaultRetention(view: StoreView): Retention {
+  return parseRetention(backupRepository(view)?.spec.defaultKeep ?? '') ?? 'all';
+}
+
+export function hasOwnRetention({ schedule, service }: BackupSource): boolean {
+  return schedule !== '' || backupLabel(service.current.spec, BackupLabel.keep) !== '';
+}
+
 /** The retention of the next backup. It keeps what was promised and what any service asks for. */
-export function retentionInForce(volume: VolumeRow, sources: readonly BackupSource[]): Retention {
+export function retentionInForce(view: StoreView, volume: VolumeRow): Retention {
+  const sources = backupSources(view).get(volume.id) ?? [];
+  const { defaultSchedule, defaultKeep } = backupRepository(view)?.spec ?? {};
+  const byDefault = defaultRetention(view);
   const [first = 'all', ...others] = [
     promisedRetention(volume) ?? [],
-    sources.map(({ keep }) => keep),
+    sources.map((source) => (hasOwnRetention(source) ? source.keep : byDefault)),
+    sources.length === 0 && (defaultSchedule || defaultKeep) ? byDefault : [],
   ].flat();
   return others.reduce(widerRetention, first);
 }

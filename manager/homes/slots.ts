@@ -166,6 +166,15 @@ export function slotOfImageVolume(
   return row && service && { service, slot: row.identity.slot };
 }
 
+/** True for an image's volume whose path was declared disposable after the volume got a home. */
+export function isDisposableVolume(view: StoreView, name: string): boolean {
+  return view.rowsBy(Table.slots, volumeKey(name)).some((row) => {
+    const spec = serviceOfSlot(view, row)?.current.spec;
+    const paths = spec === undefined ? [] : disposablePaths(spec);
+    return row.identity.volumes.some((one) => one.name === name && paths.includes(one.target));
+  });
+}
+
 function serviceOfSlot(view: StoreView, { identity }: SlotRow): ServiceRow | undefined {
   return view.rowsBy(Table.services, nameKey(identity.service))[0];
 }

@@ -2,7 +2,7 @@ import { BackupLabel } from '../../common/pure/labels.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { Table, type BackupState } from '../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
-import { backupLabel } from '../homes/backup-labels.ts';
+import { backupSettingsOf } from '../homes/backup-labels.ts';
 import { backupRepository, backupSources, type BackupSource } from '../homes/backups.ts';
 import { isBound, needsHome } from '../homes/mounts.ts';
 import { describeVolume, policyLabel } from '../homes/policy.ts';
@@ -67,7 +67,7 @@ function withoutRepository(name: string): Finding & Pick<VolumeProblem, 'Remedy'
 
 function withoutHome(view: StoreView, service: ServiceRow): readonly VolumeProblem[] {
   const { spec } = service.current;
-  if (backupLabel(spec, BackupLabel.schedule) === '') return [];
+  if (!backupSettingsOf(spec)?.schedule) return [];
   const uses = slotUsesOf(view, service).flatMap((slot) => slot.uses.filter(isBound));
   if (uses.some((use) => needsHome(use) || volumeRow(view, use.name) !== undefined)) return [];
   return [

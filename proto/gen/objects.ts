@@ -3457,6 +3457,8 @@ export interface BackupState {
   readonly keep: string;
   /** When the volume's data was last replaced by something other than a snapshot. The retention never removes older snapshots. */
   readonly seriesMs: number;
+  /** The volume's last services had `shoal.backup.schedule=none`. */
+  readonly isOptedOut: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3474,6 +3476,7 @@ export function newBackupState(fields: Partial<BackupState> = {}): BackupState {
     failures: fields.failures ?? 0,
     keep: fields.keep ?? '',
     seriesMs: fields.seriesMs ?? 0,
+    isOptedOut: fields.isOptedOut ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3505,10 +3508,11 @@ export function writeBackupState(writer: Writer, value: BackupState): void {
   if (value.failures !== 0) writer.uint32(64, value.failures, 'BackupState.failures');
   if (value.keep !== '') writer.string(74, value.keep);
   if (value.seriesMs !== 0) writer.uint64(80, value.seriesMs, 'BackupState.seriesMs');
+  if (value.isOptedOut) writer.bool(1600, value.isOptedOut);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 200];
 
 export function readBackupState(reader: Reader): BackupState {
   const value: Draft<BackupState> = {
@@ -3522,6 +3526,7 @@ export function readBackupState(reader: Reader): BackupState {
     failures: 0,
     keep: '',
     seriesMs: 0,
+    isOptedOut: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3559,6 +3564,9 @@ export function readBackupState(reader: Reader): BackupState {
         break;
       case 80:
         value.seriesMs = reader.uint64('seriesMs');
+        break;
+      case 1600:
+        value.isOptedOut = reader.bool('isOptedOut');
         break;
       default:
         unknown = reader.skip(tag, backupStateFields, unknown);
@@ -3815,6 +3823,11 @@ export interface BackupRepositorySpec {
   readonly masterPassword: string;
   /** The cron pattern of the backups of the cluster's own state. Empty without a schedule. */
   readonly clusterSchedule: string;
+  /** The cron pattern and the retention of the volumes without their own. An empty retention keeps all. */
+  readonly defaultSchedule: string;
+  readonly defaultKeep: string;
+  /** When `location` replaced another one, or 0. Earlier backups are not there. */
+  readonly locationSinceMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3826,6 +3839,9 @@ export function newBackupRepositorySpec(fields: Partial<BackupRepositorySpec> = 
     environment: fields.environment ?? noEntries,
     masterPassword: fields.masterPassword ?? '',
     clusterSchedule: fields.clusterSchedule ?? '',
+    defaultSchedule: fields.defaultSchedule ?? '',
+    defaultKeep: fields.defaultKeep ?? '',
+    locationSinceMs: fields.locationSinceMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3847,10 +3863,13 @@ export function writeBackupRepositorySpec(writer: Writer, value: BackupRepositor
   writer.stringMap(18, value.environment);
   if (value.masterPassword !== '') writer.string(26, value.masterPassword);
   if (value.clusterSchedule !== '') writer.string(34, value.clusterSchedule);
+  if (value.defaultSchedule !== '') writer.string(1602, value.defaultSchedule);
+  if (value.defaultKeep !== '') writer.string(1610, value.defaultKeep);
+  if (value.locationSinceMs !== 0) writer.uint64(1616, value.locationSinceMs, 'BackupRepositorySpec.locationSinceMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupRepositorySpecFields: readonly number[] = [1, 2, 3, 4];
+const backupRepositorySpecFields: readonly number[] = [1, 2, 3, 4, 200, 201, 202];
 
 export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
   const value: Draft<BackupRepositorySpec> = {
@@ -3858,6 +3877,9 @@ export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
     environment: noEntries,
     masterPassword: '',
     clusterSchedule: '',
+    defaultSchedule: '',
+    defaultKeep: '',
+    locationSinceMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3874,6 +3896,15 @@ export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
         break;
       case 34:
         value.clusterSchedule = reader.string('clusterSchedule');
+        break;
+      case 1602:
+        value.defaultSchedule = reader.string('defaultSchedule');
+        break;
+      case 1610:
+        value.defaultKeep = reader.string('defaultKeep');
+        break;
+      case 1616:
+        value.locationSinceMs = reader.uint64('locationSinceMs');
         break;
       default:
         unknown = reader.skip(tag, backupRepositorySpecFields, unknown);

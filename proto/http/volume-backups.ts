@@ -4,13 +4,15 @@ export interface BackupRepositoryInfo {
   readonly Location: string;
   /** The names of the variables. */
   readonly Environment: readonly string[];
+  /** Absent without a default schedule. */
+  readonly Default?: DefaultSchedule | undefined;
   /** The backups of the cluster's own state. */
   readonly Cluster: BackupStatus;
 }
 
 /** A field that is absent keeps its stored value. */
 export interface SetRepositoryRequest {
-  readonly Location: string;
+  readonly Location?: string | undefined;
   /** The master password. One is generated if none is stored. */
   readonly Password?: string | undefined;
   /** Allows a `Password` that differs from the stored one. */
@@ -19,6 +21,10 @@ export interface SetRepositoryRequest {
   readonly Environment?: Readonly<Record<string, string>> | undefined;
   /** A cron pattern in UTC, or empty for none. */
   readonly ClusterSchedule?: string | undefined;
+  /** The same for every volume without a schedule of its own, and for the cluster unless it has another one. */
+  readonly Schedule?: string | undefined;
+  /** The retention of those volumes, as a value of `shoal.backup.keep`. */
+  readonly Keep?: string | undefined;
 }
 
 export interface SetRepositoryResponse {
@@ -26,6 +32,25 @@ export interface SetRepositoryResponse {
   /** Present only in the response to the request that generated it. */
   readonly GeneratedPassword?: string | undefined;
   readonly Warnings: readonly string[];
+  /** Absent without a default schedule. */
+  readonly Default?: DefaultSchedule | undefined;
+}
+
+/** The schedule of the volumes without their own. */
+export interface DefaultSchedule {
+  readonly Schedule: string;
+  readonly Keep: string;
+  readonly ClusterSchedule: string;
+  readonly Volumes: readonly ScheduledVolume[];
+}
+
+export interface ScheduledVolume {
+  readonly Name: string;
+  readonly Mode: 'pause' | 'stop' | 'command';
+  /** The services that mount it. */
+  readonly Services: readonly string[];
+  /** Why the schedule does not back it up. Absent if it does. */
+  readonly LeftOut?: string | undefined;
 }
 
 /** Times are RFC 3339. */

@@ -3,7 +3,7 @@ import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { BackupLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { backupLabel, backupSettingsOf } from '../../homes/backup-labels.ts';
+import { backupLabel, backupSettingsOf, optsOut } from '../../homes/backup-labels.ts';
 import { backupRepository, promisedRetention, storedBackups } from '../../homes/backups.ts';
 import { isBound, usesOfNextTask } from '../../homes/mounts.ts';
 import { describeVolume } from '../../homes/policy.ts';
@@ -14,6 +14,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../submit.ts';
 import { checkBackupLabels } from '../validate/backup-labels.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
 
 interface BackupAdmission {
   readonly serviceId: string;
@@ -41,6 +42,7 @@ export function withBackups(
   if (settings === undefined) return change;
   const { keep } = settings;
   checkBackupLabels(spec, { calendar, nowMs: view.clusterMs });
+  if (optsOut(spec)) checkFeatureLevel(view, 'risks', `label ${BackupLabel.schedule}=none needs`);
   const names = volumesOf(view, admission);
   const isSameLabel =
     backupLabel(spec, BackupLabel.keep) === backupLabel(before?.current.spec, BackupLabel.keep);

@@ -17,12 +17,7 @@ import type {
   SetRepositoryResponse,
   VolumeSnapshot,
 } from '../../../proto/http/volume-backups.ts';
-import {
-  backupRepository,
-  backupSources,
-  retentionInForce,
-  storedBackups,
-} from '../../homes/backups.ts';
+import { backupRepository, retentionInForce, storedBackups } from '../../homes/backups.ts';
 import { readVolume } from '../../homes/changes.ts';
 import { homeNode, isReporting, nodeName } from '../../homes/copies.ts';
 import { cleanPath, describeVolume } from '../../homes/policy.ts';
@@ -46,6 +41,7 @@ import type { CaParts } from '../cluster/ca-update.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitChange, type SubmitParts } from '../submit.ts';
 import { backupStatus, snapshotView } from './backup-views.ts';
+import { defaultScheduleView, lowerToDefault } from './default-schedule.ts';
 import { repositorySpec, repositoryWarnings, shownLocation } from './repository-spec.ts';
 import { findSnapshot, planRestore, restoreOps } from './restore-plan.ts';
 
@@ -78,6 +74,7 @@ export class BackupControl implements VolumeBackupApi {
     return {
       Location: shownLocation(location),
       Environment: [...environment.keys()].toSorted(),
+      Default: defaultScheduleView(this.#view),
       Cluster: {
         ...backupStatus(backupRepository(this.#view)?.backups),
         Schedule: clusterSchedule,
@@ -97,7 +94,7 @@ export class BackupControl implements VolumeBackupApi {
     const row = backupRepository(this.#view);
     const generated = encodeBase64(ca.entropy.bytes(passwordBytes)).replaceAll(/[+/]/g, 'x');
     const given = { stored: row?.spec, generated, calendar, nowMs: this.#nowMs };
-    const spec = repositorySpec(request, given);
+    const spec = repositorySpec(request, { ...given, level: this.#view.level });
     const isGenerated = row === undefined && request.Password === undefined;
     await this.#check(spec, isGenerated, context.signal);
     const facet = { ...homeOf.backupRepositorySpec, key: backupRepositoryId };
@@ -105,16 +102,19 @@ export class BackupControl implements VolumeBackupApi {
     const op = row
       ? putOp(facet, { kind: 'backupRepositorySpec', value: spec })
       : createOp({ kind: 'backupRepository', value });
-    await submitChange(this.#parts, context, () => {
+    const lowered = await submitChange(this.#parts, context, (view) => {
       if (backupRepository(this.#view)?.specVersion !== row?.specVersion)
         throw new ShoalError('conflict', 'the repository was changed in the meantime; try again');
-      const reads = [readOf(facet, row?.specVersion ?? 0)];
-      return { reason: 'volume repository set', reads, claims: [], ops: [op], result: undefined };
+      const lower = lowerToDefault(view, request.Keep);
+      const reads = [readOf(facet, row?.specVersion ?? 0), ...lower.reads];
+      const ops = [op, ...lower.ops];
+      return { reason: 'volume repository set', reads, claims: [], ops, result: lower.warnings };
     });
     return {
       Location: shownLocation(spec.location),
       GeneratedPassword: isGenerated ? generated : undefined,
-      Warnings: repositoryWarnings(spec, row?.spec),
+      Warnings: [...repositoryWarnings(spec, row?.spec), ...lowered],
+      Default: defaultScheduleView(this.#view),
     };
   }
 
@@ -123,7 +123,7 @@ export class BackupControl implements VolumeBackupApi {
     const name = cleanPath(given);
     const volume = volumeRow(this.#view, name);
     if (volume === undefined) throw noHome(name);
-    const keep = retentionInForce(volume, backupSources(this.#view).get(name) ?? []);
+    const keep = retentionInForce(this.#view, volume);
     return { ...backupStatus(volume.backups), Keep: formatRetention(keep) };
   }
 

@@ -7,8 +7,11 @@ import {
   type BackupRepositorySpec,
 } from '../../../proto/gen/objects.ts';
 import type { SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
+import { formatRetention, parseRetention } from '../../homes/retention.ts';
 import { cleanPattern } from '../../specs/cron-labels.ts';
+import { hasFeature } from '../../store/levels.ts';
 import { patternProblem } from '../validate/cron.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
 
 const remoteLocation = /^(?:s3|sftp|rest|b2|azure|gs|swift|rclone):./;
 
@@ -18,6 +21,7 @@ export interface RepositoryContext {
   readonly generated: string;
   readonly calendar: Calendar;
   readonly nowMs: number;
+  readonly level: number;
 }
 
 /**
@@ -31,16 +35,16 @@ export function repositorySpec(
   context: RepositoryContext,
 ): BackupRepositorySpec {
   const { stored } = context;
-  const location = checkedLocation(request.Location);
+  const location = checkedLocation(request.Location ?? stored?.location);
   const kept = stored?.location === location ? stored.environment : new Map<string, string>();
-  const clusterSchedule = cleanPattern(request.ClusterSchedule ?? stored?.clusterSchedule ?? '');
-  const problem = clusterSchedule === '' ? undefined : patternProblem(clusterSchedule, context);
-  if (problem !== undefined) refuse(`the cluster's schedule ${problem}`);
+  const isMoved = stored !== undefined && stored.location !== location;
   const spec = newBackupRepositorySpec({
     location,
     environment: request.Environment ? checkedEnvironment(request.Environment) : kept,
     masterPassword: checkedPassword(request, context),
-    clusterSchedule,
+    ...checkedSchedules(request, context),
+    locationSinceMs:
+      isMoved && hasFeature(context, 'risks') ? context.nowMs : (stored?.locationSinceMs ?? 0),
   });
   if (encodeBackupRepositorySpec(spec).length > limits.backupRepositoryBytes) {
     refuse(
@@ -73,7 +77,33 @@ export function repositoryWarnings(
   return warnings;
 }
 
-function checkedLocation(given: string): string {
+/** The cluster follows the default schedule, unless it has another one of its own. */
+function checkedSchedules(
+  { Schedule, ClusterSchedule, Keep }: SetRepositoryRequest,
+  context: RepositoryContext,
+): Pick<BackupRepositorySpec, 'defaultSchedule' | 'defaultKeep' | 'clusterSchedule'> {
+  const { stored = newBackupRepositorySpec({}) } = context;
+  if (Schedule || Keep) checkFeatureLevel(context, 'risks', '--schedule and --keep need');
+  const checked = (what: string, given: string): string => {
+    const pattern = cleanPattern(given);
+    const problem = pattern === '' ? undefined : patternProblem(pattern, context);
+    return problem === undefined ? pattern : refuse(`${what} ${problem}`);
+  };
+  const follows = ['', stored.defaultSchedule].includes(stored.clusterSchedule);
+  const ofCluster = ClusterSchedule ?? (follows ? Schedule : undefined) ?? stored.clusterSchedule;
+  const keep =
+    parseRetention(Keep ?? stored.defaultKeep) ??
+    refuse('--keep must be a number of snapshots such as 10, periods such as 7d,4w,6m, or all');
+  return {
+    defaultSchedule: checked('the schedule', Schedule ?? stored.defaultSchedule),
+    defaultKeep: keep === 'all' ? '' : formatRetention(keep),
+    clusterSchedule: checked("the cluster's schedule", ofCluster),
+  };
+}
+
+function checkedLocation(given: string | undefined): string {
+  if (given === undefined)
+    refuse('the cluster has no backup repository yet: give a location, such as s3:HOST/BUCKET');
   const location = given
     .trim()
     .replace(/^local:/, '')

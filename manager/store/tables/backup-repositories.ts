@@ -5,7 +5,7 @@ import {
   type BackupRepositorySpec,
   type BackupState,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { BaseRow, TableDescription } from '../table-description.ts';
 
@@ -33,6 +33,10 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         property: 'spec',
         versionProperty: 'specVersion',
         empty: newBackupRepositorySpec,
+        levelOf: ({ defaultSchedule, defaultKeep, locationSinceMs }: BackupRepositorySpec) =>
+          levelNeeded({
+            risks: defaultSchedule !== '' || defaultKeep !== '' || locationSinceMs > 0,
+          }),
       },
       {
         facet: Facet.status,

@@ -5,14 +5,19 @@ import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table, VolumeOperationKind, type BackupState } from '../../../proto/gen/objects.ts';
 import {
+  backupCoverage,
+  clusterSchedule,
+  rescheduled,
+  volumeSchedule,
+  type WantedSchedule,
+} from '../../homes/backup-coverage.ts';
+import {
   afterAttempt,
   backupRepository,
-  backupSources,
   clusterTarget,
   nextAttemptMs,
   retentionInForce,
   storedBackups,
-  withSchedule,
   type Attempt,
 } from '../../homes/backups.ts';
 import { activeOperation } from '../../homes/changes.ts';
@@ -50,9 +55,8 @@ export interface BackupSchedulerParts
 }
 
 /** A volume, or the cluster itself, with the schedule that it should have. */
-interface Target {
+interface Target extends WantedSchedule {
   readonly name: string;
-  readonly schedule: string;
   readonly volume: VolumeRow | undefined;
 }
 
@@ -103,26 +107,25 @@ export class BackupScheduler {
 
   /** Lists what has or needs a stored state. */
   #targets(): readonly Target[] {
-    const volumes = this.#view.rows(Table.volumes);
-    const sources = volumes.length === 0 ? undefined : backupSources(this.#view);
-    const schedule = backupRepository(this.#view)?.spec.clusterSchedule;
+    const ofCluster = clusterSchedule(this.#view);
     return [
-      ...(schedule === undefined ? [] : [{ name: clusterTarget, schedule, volume: undefined }]),
-      ...volumes
-        .map((volume) => {
-          const [source] = sources?.get(volume.id) ?? [];
-          return { name: volume.id, schedule: source?.schedule ?? '', volume };
-        })
-        .filter((target) => target.schedule !== '' || target.volume.backups !== undefined),
+      ...(ofCluster === undefined
+        ? []
+        : [{ ...ofCluster, name: clusterTarget, volume: undefined }]),
+      ...backupCoverage(this.#view)
+        .map((one) => ({
+          ...volumeSchedule(this.#view, one),
+          name: one.volume.id,
+          volume: one.volume,
+        }))
+        .filter((one) => one.schedule !== '' || one.isOptedOut || one.volume.backups !== undefined),
     ];
   }
 
-  async #storeSchedule({ name, schedule }: Target, signal: AbortSignal): Promise<void> {
+  async #storeSchedule({ name, ...wanted }: Target, signal: AbortSignal): Promise<void> {
     const { calendar } = this.#parts;
     const change = (state: BackupState): BackupState | undefined =>
-      state.schedule === schedule
-        ? undefined
-        : withSchedule(state, schedule, { calendar, nowMs: this.#writer.nowMs });
+      rescheduled(state, wanted, { calendar, nowMs: this.#writer.nowMs });
     await this.#update({ name, action: 'backup schedule' }, change, signal);
   }
 
@@ -182,8 +185,7 @@ export class BackupScheduler {
       const next = afterAttempt(state, attempt, this.#parts.calendar);
       const row = volumeRow(this.#view, name);
       if (hasFailed || row === undefined) return next;
-      const sources = backupSources(this.#view).get(name) ?? [];
-      return { ...next, keep: formatRetention(retentionInForce(row, sources)) };
+      return { ...next, keep: formatRetention(retentionInForce(this.#view, row)) };
     };
     const action = hasFailed ? 'backup failed' : 'backup stored';
     await this.#update({ name, action }, change, signal);

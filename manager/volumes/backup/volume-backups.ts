@@ -145,7 +145,7 @@ export class VolumeBackups {
     const volume = volumeRow(this.#view, name);
     // A restore may need a snapshot that the retention would remove.
     if (volume === undefined || activeOperation(volume) !== undefined) return;
-    const keep = retentionInForce(volume, backupSources(this.#view).get(name) ?? []);
+    const keep = retentionInForce(this.#view, volume);
     if (keep === 'all') return;
     const jobs = NodeJobs.ofVolume(this.#parts, volume.home, name);
     await jobs.run(

@@ -42,13 +42,15 @@ function readRepository(fields: JsonFields<keyof SetRepositoryRequest>): SetRepo
   const optional = (name: keyof SetRepositoryRequest): string | undefined =>
     fields.has(name) ? fields.text(name) : undefined;
   return {
-    Location: fields.text('Location'),
+    Location: optional('Location'),
     Password: optional('Password'),
     ReplacePassword: fields.flag('ReplacePassword'),
     Environment: fields.has('Environment')
       ? Object.fromEntries(fields.textMap('Environment'))
       : undefined,
     ClusterSchedule: optional('ClusterSchedule'),
+    Schedule: optional('Schedule'),
+    Keep: optional('Keep'),
   };
 }
 

@@ -12,6 +12,7 @@ import {
   newBackupResult,
   newBackupSnapshot,
 } from '../../../proto/gen/backups.ts';
+import { newCopyRecord } from '../../../proto/gen/objects.ts';
 import { context, ControlRig } from './control-rig.ts';
 import { HomesRig, volumeSpec } from './homes-rig.ts';
 import { KeptLog } from '../fakes/kept-log.ts';
@@ -107,6 +108,13 @@ export class BackupsRig extends HomesRig {
     return warnings;
   }
 
+  /** Lets the volume's home report data. */
+  async fill(name, fields = {}) {
+    const { nodeId, lineage, generation } = this.volume(name).home;
+    this.copy(nodeId, name, { record: newCopyRecord({ lineage, generation }), ...fields });
+    await this.pass();
+  }
+
   async backUp(name = 'data') {
     await this.backups.request(operator, name);
     await this.pass();
@@ -134,6 +142,9 @@ export class BackupsRig extends HomesRig {
       streams,
       sha256,
       calendar: systemCalendar,
+      nodeId: 'n1',
+      takeBackup: async () => new Uint8Array(1),
+      imagesInUse: () => [],
       subscribe: proposer.subscribe,
       newSetId: proposer.newSetId,
       channelTo: () => ({ unary: async () => ({}) }),
@@ -156,14 +167,19 @@ export class BackupsRig extends HomesRig {
       if (step === 'dump') return new TextEncoder().encode(`dump of ${job.value.snapshot[0]}`);
       return encodeBackupResult(newBackupResult(this.#result(nodeId, repository, job)));
     };
-    return { read, end: () => undefined, [Symbol.dispose]: () => undefined };
+    return {
+      read,
+      write: async () => undefined,
+      end: () => undefined,
+      [Symbol.dispose]: () => undefined,
+    };
   }
 
   #result(nodeId, { location, password }, { kind, value }) {
     const stored = this.repositories.get(location) ?? { password, snapshots: [] };
     if (stored.password !== password) throw new ShoalError('permissionDenied', 'wrong password');
     if (kind === 'check' || kind === 'backUp') this.repositories.set(location, stored);
-    if (kind !== 'backUp') return { snapshots: stored.snapshots };
+    if (kind !== 'backUp' && kind !== 'storeFile') return { snapshots: stored.snapshots };
     if (value.pass === BackupPass.passWarm) return { warmSnapshotId: 'warm' };
     const snapshot = newBackupSnapshot({
       id: `${stored.snapshots.length + 1}`.padEnd(64, 'a'),
