@@ -11,6 +11,7 @@ import {
   type CertificateState,
   type Cluster,
   type ClusterLifecycle,
+  type ClusterRestore,
   Facet,
   type FileTree,
   type FileTreeSpec,
@@ -35,6 +36,7 @@ import {
   readCertificateState,
   readCluster,
   readClusterLifecycle,
+  readClusterRestore,
   readFileTree,
   readFileTreeSpec,
   readNetwork,
@@ -111,6 +113,7 @@ import {
   writeCertificateState,
   writeCluster,
   writeClusterLifecycle,
+  writeClusterRestore,
   writeFileTree,
   writeFileTreeSpec,
   writeNetwork,
@@ -976,7 +979,8 @@ export type PutValue =
   | { readonly kind: 'fileTreeSpec'; readonly value: FileTreeSpec }
   | { readonly kind: 'serviceScale'; readonly value: ServiceScale }
   | { readonly kind: 'notifierState'; readonly value: NotifierState }
-  | { readonly kind: 'slotIdentity'; readonly value: SlotIdentity };
+  | { readonly kind: 'slotIdentity'; readonly value: SlotIdentity }
+  | { readonly kind: 'clusterRestore'; readonly value: ClusterRestore };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
 export interface Put {
@@ -1250,13 +1254,19 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'clusterRestore': {
+      const mark = writer.begin(1682);
+      writeClusterRestore(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 210];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1509,6 +1519,12 @@ export function readPut(reader: Reader): Put {
       case 962: {
         const outerEnd = reader.enter('slotIdentity');
         value.value = { kind: 'slotIdentity', value: readSlotIdentity(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1682: {
+        const outerEnd = reader.enter('clusterRestore');
+        value.value = { kind: 'clusterRestore', value: readClusterRestore(reader) };
         reader.leave(outerEnd);
         break;
       }

@@ -231,6 +231,37 @@ export function pauseMethodName(pauseMethod: number): string {
   }
 }
 
+export const RestoreStage = {
+  /** The leader waits for the nodes. No task is placed. */
+  stageNodes: 0,
+  /** The lost nodes have successors. File trees, images and volumes come back, and no task is placed. */
+  stageContents: 1,
+  /** A service starts once the volumes of its stack are back and its dependencies run. */
+  stageVolumes: 2,
+  /** No volume is being restored any more. */
+  stageServices: 3,
+  stageEnded: 4,
+} as const;
+export type RestoreStage = (typeof RestoreStage)[keyof typeof RestoreStage];
+
+/** Key of `restoreStage` in `RestoreStage`; the number itself when this version does not know it. */
+export function restoreStageName(restoreStage: number): string {
+  switch (restoreStage) {
+    case 0:
+      return 'stageNodes';
+    case 1:
+      return 'stageContents';
+    case 2:
+      return 'stageVolumes';
+    case 3:
+      return 'stageServices';
+    case 4:
+      return 'stageEnded';
+    default:
+      return String(restoreStage);
+  }
+}
+
 export const VolumeOperationKind = {
   operationMove: 0,
   /** Fills the volume on `to_node_id` from a snapshot. That node becomes the home. */
@@ -3732,6 +3763,8 @@ export interface BackupRepository {
   readonly spec: BackupRepositorySpec | undefined;
   /** The status facet: the backups of the cluster's own state. */
   readonly backups: BackupState | undefined;
+  /** The lifecycle facet. Present if the cluster was restored from this location. Needs the feature `clusterRestores`. */
+  readonly restore: ClusterRestore | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3743,6 +3776,7 @@ export function newBackupRepository(fields: Partial<BackupRepository> = {}): Bac
     createdAtMs: fields.createdAtMs ?? 0,
     spec: fields.spec,
     backups: fields.backups,
+    restore: fields.restore,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3772,10 +3806,15 @@ export function writeBackupRepository(writer: Writer, value: BackupRepository): 
     writeBackupState(writer, value.backups);
     writer.finish(mark);
   }
+  if (value.restore !== undefined) {
+    const mark = writer.begin(1682);
+    writeClusterRestore(writer, value.restore);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupRepositoryFields: readonly number[] = [1, 2, 3, 4];
+const backupRepositoryFields: readonly number[] = [1, 2, 3, 4, 210];
 
 export function readBackupRepository(reader: Reader): BackupRepository {
   const value: Draft<BackupRepository> = {
@@ -3783,6 +3822,7 @@ export function readBackupRepository(reader: Reader): BackupRepository {
     createdAtMs: 0,
     spec: undefined,
     backups: undefined,
+    restore: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3803,6 +3843,12 @@ export function readBackupRepository(reader: Reader): BackupRepository {
       case 34: {
         const outerEnd = reader.enter('backups');
         value.backups = readBackupState(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1682: {
+        const outerEnd = reader.enter('restore');
+        value.restore = readClusterRestore(reader);
         reader.leave(outerEnd);
         break;
       }
@@ -3908,6 +3954,323 @@ export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
         break;
       default:
         unknown = reader.skip(tag, backupRepositorySpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The restore of a whole cluster from its backup location. The leader runs it, and a new leader continues it. */
+export interface ClusterRestore {
+  /** The cluster is a copy for a test. The flag outlasts the restore. */
+  readonly rehearsal: boolean;
+  /** The snapshot of the state, and when it was taken. */
+  readonly snapshot: string;
+  readonly takenAtMs: number;
+  readonly startedAtMs: number;
+  readonly stage: RestoreStage;
+  /** Cluster time at which the stage began. */
+  readonly stageSinceMs: number;
+  /** How many nodes must be ready before the others count as lost. */
+  readonly nodes: number;
+  /** No node counts as lost before this cluster time, so that workers can reconnect and old managers are stopped. */
+  readonly graceUntilMs: number;
+  readonly formerNodes: readonly FormerNode[];
+  readonly volumes: readonly RestoredVolume[];
+  /** Why the leader has to repeat the current stage, or empty. */
+  readonly error: string;
+  /** The file trees and images that did not come back, each with its remedy. */
+  readonly gaps: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ClusterRestore of `fields`, with defaults for the rest. */
+export function newClusterRestore(fields: Partial<ClusterRestore> = {}): ClusterRestore {
+  const value: ClusterRestore = {
+    rehearsal: fields.rehearsal ?? false,
+    snapshot: fields.snapshot ?? '',
+    takenAtMs: fields.takenAtMs ?? 0,
+    startedAtMs: fields.startedAtMs ?? 0,
+    stage: fields.stage ?? RestoreStage.stageNodes,
+    stageSinceMs: fields.stageSinceMs ?? 0,
+    nodes: fields.nodes ?? 0,
+    graceUntilMs: fields.graceUntilMs ?? 0,
+    formerNodes: fields.formerNodes ?? noItems,
+    volumes: fields.volumes ?? noItems,
+    error: fields.error ?? '',
+    gaps: fields.gaps ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeClusterRestore(value: ClusterRestore): Uint8Array {
+  const writer = new Writer();
+  writeClusterRestore(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeClusterRestore(bytes: Uint8Array): ClusterRestore {
+  return readClusterRestore(new Reader(bytes, 'ClusterRestore'));
+}
+
+export function writeClusterRestore(writer: Writer, value: ClusterRestore): void {
+  if (value.rehearsal) writer.bool(8, value.rehearsal);
+  if (value.snapshot !== '') writer.string(18, value.snapshot);
+  if (value.takenAtMs !== 0) writer.uint64(24, value.takenAtMs, 'ClusterRestore.takenAtMs');
+  if (value.startedAtMs !== 0) writer.uint64(32, value.startedAtMs, 'ClusterRestore.startedAtMs');
+  if (value.stage !== RestoreStage.stageNodes) writer.int32(40, value.stage, 'ClusterRestore.stage');
+  if (value.stageSinceMs !== 0) writer.uint64(48, value.stageSinceMs, 'ClusterRestore.stageSinceMs');
+  if (value.nodes !== 0) writer.uint32(56, value.nodes, 'ClusterRestore.nodes');
+  if (value.graceUntilMs !== 0) writer.uint64(64, value.graceUntilMs, 'ClusterRestore.graceUntilMs');
+  for (const item of value.formerNodes) {
+    const mark = writer.begin(74);
+    writeFormerNode(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.volumes) {
+    const mark = writer.begin(82);
+    writeRestoredVolume(writer, item);
+    writer.finish(mark);
+  }
+  if (value.error !== '') writer.string(90, value.error);
+  for (const item of value.gaps) writer.string(98, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const clusterRestoreFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
+
+export function readClusterRestore(reader: Reader): ClusterRestore {
+  const value: Draft<ClusterRestore> = {
+    rehearsal: false,
+    snapshot: '',
+    takenAtMs: 0,
+    startedAtMs: 0,
+    stage: RestoreStage.stageNodes,
+    stageSinceMs: 0,
+    nodes: 0,
+    graceUntilMs: 0,
+    formerNodes: noItems,
+    volumes: noItems,
+    error: '',
+    gaps: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.rehearsal = reader.bool('rehearsal');
+        break;
+      case 18:
+        value.snapshot = reader.string('snapshot');
+        break;
+      case 24:
+        value.takenAtMs = reader.uint64('takenAtMs');
+        break;
+      case 32:
+        value.startedAtMs = reader.uint64('startedAtMs');
+        break;
+      case 40:
+        value.stage = reader.int32('stage') as RestoreStage;
+        break;
+      case 48:
+        value.stageSinceMs = reader.uint64('stageSinceMs');
+        break;
+      case 56:
+        value.nodes = reader.uint32('nodes');
+        break;
+      case 64:
+        value.graceUntilMs = reader.uint64('graceUntilMs');
+        break;
+      case 74: {
+        const outerEnd = reader.enter('formerNodes');
+        value.formerNodes = reader.added('formerNodes', value.formerNodes, readFormerNode(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 82: {
+        const outerEnd = reader.enter('volumes');
+        value.volumes = reader.added('volumes', value.volumes, readRestoredVolume(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 90:
+        value.error = reader.string('error');
+        break;
+      case 98:
+        value.gaps = reader.added('gaps', value.gaps, reader.string('gaps'));
+        break;
+      default:
+        unknown = reader.skip(tag, clusterRestoreFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A node of the backed-up state. */
+export interface FormerNode {
+  readonly id: string;
+  readonly name: string;
+  readonly wasManager: boolean;
+  /** The node that takes its place. Empty during `STAGE_NODES`, and for a node that has survived. */
+  readonly successorId: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FormerNode of `fields`, with defaults for the rest. */
+export function newFormerNode(fields: Partial<FormerNode> = {}): FormerNode {
+  const value: FormerNode = {
+    id: fields.id ?? '',
+    name: fields.name ?? '',
+    wasManager: fields.wasManager ?? false,
+    successorId: fields.successorId ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFormerNode(value: FormerNode): Uint8Array {
+  const writer = new Writer();
+  writeFormerNode(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFormerNode(bytes: Uint8Array): FormerNode {
+  return readFormerNode(new Reader(bytes, 'FormerNode'));
+}
+
+export function writeFormerNode(writer: Writer, value: FormerNode): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.name !== '') writer.string(18, value.name);
+  if (value.wasManager) writer.bool(24, value.wasManager);
+  if (value.successorId !== '') writer.string(34, value.successorId);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const formerNodeFields: readonly number[] = [1, 2, 3, 4];
+
+export function readFormerNode(reader: Reader): FormerNode {
+  const value: Draft<FormerNode> = {
+    id: '',
+    name: '',
+    wasManager: false,
+    successorId: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18:
+        value.name = reader.string('name');
+        break;
+      case 24:
+        value.wasManager = reader.bool('wasManager');
+        break;
+      case 34:
+        value.successorId = reader.string('successorId');
+        break;
+      default:
+        unknown = reader.skip(tag, formerNodeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RestoredVolume {
+  readonly name: string;
+  /** Empty if the location has no usable snapshot. */
+  readonly snapshot: string;
+  /** The snapshot holds the output of a backup command. */
+  readonly isDump: boolean;
+  /** The volume had no data of its own, so it needs no snapshot. */
+  readonly wasEmpty: boolean;
+  /** The restore operations that the leader has begun, and the id of the last one. */
+  readonly attempts: number;
+  readonly operationId: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RestoredVolume of `fields`, with defaults for the rest. */
+export function newRestoredVolume(fields: Partial<RestoredVolume> = {}): RestoredVolume {
+  const value: RestoredVolume = {
+    name: fields.name ?? '',
+    snapshot: fields.snapshot ?? '',
+    isDump: fields.isDump ?? false,
+    wasEmpty: fields.wasEmpty ?? false,
+    attempts: fields.attempts ?? 0,
+    operationId: fields.operationId ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRestoredVolume(value: RestoredVolume): Uint8Array {
+  const writer = new Writer();
+  writeRestoredVolume(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRestoredVolume(bytes: Uint8Array): RestoredVolume {
+  return readRestoredVolume(new Reader(bytes, 'RestoredVolume'));
+}
+
+export function writeRestoredVolume(writer: Writer, value: RestoredVolume): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.snapshot !== '') writer.string(18, value.snapshot);
+  if (value.isDump) writer.bool(24, value.isDump);
+  if (value.wasEmpty) writer.bool(32, value.wasEmpty);
+  if (value.attempts !== 0) writer.uint32(40, value.attempts, 'RestoredVolume.attempts');
+  if (value.operationId !== '') writer.string(50, value.operationId);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const restoredVolumeFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readRestoredVolume(reader: Reader): RestoredVolume {
+  const value: Draft<RestoredVolume> = {
+    name: '',
+    snapshot: '',
+    isDump: false,
+    wasEmpty: false,
+    attempts: 0,
+    operationId: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.snapshot = reader.string('snapshot');
+        break;
+      case 24:
+        value.isDump = reader.bool('isDump');
+        break;
+      case 32:
+        value.wasEmpty = reader.bool('wasEmpty');
+        break;
+      case 40:
+        value.attempts = reader.uint32('attempts');
+        break;
+      case 50:
+        value.operationId = reader.string('operationId');
+        break;
+      default:
+        unknown = reader.skip(tag, restoredVolumeFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -4,6 +4,7 @@ import {
   type BackupRepository,
   type BackupRepositorySpec,
   type BackupState,
+  type ClusterRestore,
 } from '../../../proto/gen/objects.ts';
 import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
@@ -13,6 +14,8 @@ import type { BaseRow, TableDescription } from '../table-description.ts';
 export interface BackupRepositoryRow extends BaseRow {
   readonly spec: BackupRepositorySpec;
   readonly backups: BackupState | undefined;
+  readonly restore: ClusterRestore | undefined;
+  readonly lifecycleVersion: number;
   readonly specVersion: number;
   readonly statusVersion: number;
   readonly unknown: Uint8Array | undefined;
@@ -44,6 +47,15 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         field: 'backups',
         property: 'backups',
         versionProperty: 'statusVersion',
+        isDeletable: true,
+      },
+      {
+        facet: Facet.lifecycle,
+        kind: 'clusterRestore',
+        field: 'restore',
+        property: 'restore',
+        versionProperty: 'lifecycleVersion',
+        level: featureLevel.clusterRestores,
         isDeletable: true,
       },
     ],
