@@ -2,6 +2,7 @@ import { concatBytes } from '../../common/pure/bytes.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { printable } from '../render/text.ts';
 import { decryptBackup, newEncrypter } from './age.ts';
+import { runClusterRestore, type LocationFlags, type NodeFlags } from './cluster-restore.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
 import { getInfo, listNodes } from './resources.ts';
 import { callRoute, routeRequest } from './shoal-api.ts';
@@ -11,13 +12,21 @@ export interface BackupFlags {
   readonly recipient?: readonly string[];
 }
 
-export interface RestoreFlags {
+export interface RestoreFlags extends LocationFlags, NodeFlags {
+  readonly from?: string;
   readonly identity?: readonly string[];
-  readonly advertiseAddr?: string;
-  readonly listenAddr: string;
-  readonly dataPathAddr?: string;
-  readonly availability: string;
 }
+
+/** The flags that the restore of a file would ignore. */
+const locationOnly = [
+  'passwordFile',
+  'env',
+  'envFile',
+  'snapshot',
+  'nodes',
+  'rehearse',
+  'dryRun',
+] as const;
 
 /** The largest backup file, allowing for the age header and its 16 bytes of overhead per 64 KiB. */
 const fileBytesMax = limits.backupBytes + limits.backupBytes / 1024;
@@ -41,8 +50,24 @@ export async function runBackup(
   context.out(`Backup written to ${printable(file)} (${encrypted.length} bytes).\n`);
 }
 
-/** `restore`: decrypts `file` and makes this node the only manager of the cluster in it. */
+/** `restore` */
 export async function runRestore(
+  context: CommandContext,
+  { file, flags }: { readonly file: string | undefined; readonly flags: RestoreFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  if (flags.from !== undefined && file === undefined)
+    return await runClusterRestore(context, { location: flags.from, flags }, signal);
+  if (flags.from !== undefined || file === undefined)
+    throw usageError('give either --from LOCATION, or a file that "shoal backup" wrote');
+  const ignored = locationOnly.find((name) => flags[name] !== undefined);
+  if (ignored !== undefined)
+    throw usageError(`--${ignored.replace(/[A-Z]/, '-$&').toLowerCase()} needs --from LOCATION`);
+  await restoreFile(context, { file, flags }, signal);
+}
+
+/** Decrypts `file` and makes this node the only manager of the cluster in it. */
+async function restoreFile(
   context: CommandContext,
   { file, flags }: { readonly file: string; readonly flags: RestoreFlags },
   signal: AbortSignal,

@@ -74,7 +74,7 @@ export async function runRepositoryShow(
 }
 
 /** Reads the only line of the file, without a byte order mark or the white space around it. */
-async function readPassword(
+export async function readPassword(
   context: CommandContext,
   file: string,
   signal: AbortSignal,
@@ -92,7 +92,7 @@ async function readPassword(
 }
 
 /** Undefined if no flag gives a variable. A bare name takes its value from the environment of the command. */
-async function readEnvironment(
+export async function readEnvironment(
   context: CommandContext,
   { env, envFile }: RepositoryFlags,
   signal: AbortSignal,

@@ -2,6 +2,7 @@
 // docs/reference/api.md and openapi.json are generated from it. Fields and values may be added, but none may change its meaning,
 // and a field that a released daemon lacks must be optional.
 import type { ApiRole } from '../../common/pure/api-roles.ts';
+import type * as restores from './cluster-restore.ts';
 import type { ClusterSummary } from './cluster-summary.ts';
 import type { DoctorReport } from './doctor-report.ts';
 import type { ServiceExplanation } from './explanation.ts';
@@ -167,6 +168,23 @@ export const shoalRoutes = {
     { NodeID: string; TakenAt: string; AutoLock: boolean },
     { query: RestoreQuery; body: Uint8Array }
   >,
+  /** What a restore from a backup location would bring back. It changes nothing, and the node must be in no swarm. */
+  'POST /shoal/restore/plan': admin as Post<
+    restores.ClusterRestoreRequest,
+    restores.ClusterRestorePlan
+  >,
+  /** Makes this node the only manager of the cluster at a backup location. The leader then restores the rest. */
+  'POST /shoal/restore/start': admin as Post<
+    restores.ClusterRestoreRequest,
+    { NodeID: string; AutoLock: boolean }
+  >,
+  /** Continues the restore that the cluster came from. */
+  'POST /shoal/restore/resume': admin as Post<
+    restores.ResumeRestoreRequest,
+    restores.ClusterRestoreProgress
+  >,
+  /** The progress of the restore that the cluster came from. */
+  'GET /shoal/restore': reader as Route<restores.ClusterRestoreProgress>,
 
   /** The caller's name and role. */
   'GET /shoal/whoami': reader as Route<{ Name: string; Role: ApiRole }>,
