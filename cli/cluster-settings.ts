@@ -33,9 +33,10 @@ export function openSettings(): ClusterSettings & Disposable {
       if (host === undefined) return undefined;
       return { host, api: clients.use(new ApiClient({ context: name })) };
     },
-    addContext: async (name, host) => {
+    addContext: async (name, host, replaces = false) => {
       const before = readContexts();
-      if (before.endpoints.has(name)) throw new CliError(`context "${name}" already exists`);
+      if (!replaces && before.endpoints.has(name))
+        throw new CliError(`context "${name}" already exists`);
       const current = before.current === defaultContext ? name : before.current;
       const endpoint = { host, ca: '', token: '', cert: '', key: '' };
       await writeContexts({ current, endpoints: new Map(before.endpoints).set(name, endpoint) });

@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 
+import { addLocationOptions } from './backup-verbs.ts';
 import type { ClusterPorts } from './commands/cluster/ports.ts';
 import type { RollFlags, RollRequest } from './commands/cluster/roll.ts';
 import type { UpFlags } from './commands/cluster/up.ts';
@@ -45,7 +46,7 @@ async function runOverSsh(
 }
 
 function addUp(cluster: Command, run: RunBody): void {
-  cluster
+  const up = cluster
     .command('up')
     .description('make a cluster of machines, or add machines to one')
     .argument('<host...>', 'ssh destinations, as [USER@]HOST[:PORT]; the first become managers')
@@ -60,7 +61,10 @@ function addUp(cluster: Command, run: RunBody): void {
       collect,
     )
     .addOption(packageOption())
+    .option('--restore <location>', 'bring back a lost cluster from its backup location');
+  addLocationOptions(up)
     .option('--plan', 'check the hosts and print the plan, and change nothing')
+    .option('--dry-run', 'the same as --plan')
     .addOption(yesOption())
     .action(async (hosts: string[], own: UpFlags & { readonly package?: readonly string[] }) => {
       const target = cluster.optsWithGlobals<Target>();

@@ -27,6 +27,7 @@ export interface HostFacts {
   /** True if the data root belongs to a node of some cluster. */
   readonly hasIdentity: boolean;
   readonly hasEngine: boolean;
+  readonly hasRestic: boolean;
   readonly isInDockerSwarm: boolean;
   /** The free space of the fuller of /usr and /var. */
   readonly freeBytes: number;
@@ -50,6 +51,7 @@ root=$(sed -n 's/^ *SHOAL_DATA_ROOT=//p' /etc/default/shoal | tail -n 1 | tr -d 
 fact root; echo "$root"
 fact identity; ls "$root/node/identity.json"
 fact engine; command -v dockerd || ls /var/run/docker.sock
+fact restic; command -v restic
 # Asking a stopped engine would start it through docker.socket.
 fact swarm
 systemctl -q is-active docker && timeout 20 docker -H unix:///var/run/docker.sock info -f '{{.Swarm.LocalNodeState}}' ||
@@ -89,6 +91,7 @@ export async function inspectHost(
     dataRoot: fact('root'),
     hasIdentity: fact('identity') !== '',
     hasEngine: fact('engine') !== '' && !/^docker.io (?:half-|unpacked)/m.test(fact('packages')),
+    hasRestic: fact('restic') !== '',
     isInDockerSwarm: /^(?:active|pending|locked|\/)/m.test(fact('swarm')),
     freeBytes: 1024 * Math.min(...fact('free').split('\n').map(Number)),
     addresses: readAddresses(fact('addresses')),

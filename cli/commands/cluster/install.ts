@@ -9,6 +9,8 @@ export interface Installation {
   readonly architecture: string;
   /** Also installs the distribution's Docker Engine. */
   readonly withEngine?: boolean;
+  /** Fails unless restic can be installed too. */
+  readonly withRestic?: boolean;
 }
 
 const logPath = '/var/log/shoal-install.log';
@@ -25,17 +27,17 @@ const engineRecommended = 'docker-cli apparmor ca-certificates xz-utils';
  */
 export async function installShoal(
   { ssh, packages }: Pick<ClusterPorts, 'ssh' | 'packages'>,
-  { destination, architecture, withEngine = false }: Installation,
+  { destination, architecture, withEngine = false, withRestic = false }: Installation,
   signal: AbortSignal,
 ): Promise<void> {
   const input = await packages.read(architecture);
-  const script = installScript(input.length, withEngine);
+  const script = installScript(input.length, withEngine, withRestic);
   const { code, stderr } = await ssh.run(destination, { script, input }, signal);
   if (code === 0) return;
   throw new CliError(`${printable(destination)}: cannot install Shoal: ${lastLine(stderr)}`);
 }
 
-function installScript(bytes: number, withEngine: boolean): string {
+function installScript(bytes: number, withEngine: boolean, withRestic: boolean): string {
   return String.raw`
 export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C
 trap '' HUP PIPE
@@ -65,7 +67,7 @@ installable() {
 install() {
   # apt refuses to work after an interrupted dpkg. Whatever this cannot configure, --fix-broken repairs.
   [ -z "$(ls /var/lib/dpkg/updates)" ] || patiently dpkg --force-confdef --force-confold --configure -a
-  set -- ${withEngine ? `docker.io $(installable ${engineRecommended})` : ''}
+  set -- ${withEngine ? `docker.io $(installable ${engineRecommended})` : ''} ${withRestic ? 'restic' : ''}
   command -v shoal >/dev/null || set -- "$@" $(installable ${recommended})
   patiently apt-get install -qy --fix-broken --reinstall --no-remove --no-install-recommends \
     -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$dir/shoal.deb" "$@"

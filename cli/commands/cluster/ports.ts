@@ -26,7 +26,7 @@ export interface ClusterSettings {
   /** The daemon of a context. Undefined if there is no such context. */
   context(name: string): { readonly host: string; readonly api: DaemonApi } | undefined;
   /** Adds a context, which becomes the current one unless the user has chosen another. @returns whether it is the current one */
-  addContext(name: string, host: string): Promise<boolean>;
+  addContext(name: string, host: string, replaces?: boolean): Promise<boolean>;
 }
 
 /** What the verbs of `shoal cluster` need besides their `CommandContext`. */

@@ -56,19 +56,26 @@ export async function surveyHosts(
   contextName: string | undefined,
   signal: AbortSignal,
 ): Promise<Survey> {
-  const inspectAll = (all: readonly string[]): Promise<Outcomes<Host>> =>
-    onEach(
-      all.map((destination) => ({ destination })),
-      ({ destination }) => inspect(ports, destination, signal),
-    );
-  const { results: hosts, failures } = await inspectAll(destinations);
+  const { results: hosts, failures } = await inspectHosts(ports, destinations, signal);
   const cluster = await findCluster(ports, { hosts, destinations, contextName }, signal);
   const record = cluster && ports.settings.records().get(cluster.id);
   const unnamed = (cluster?.members ?? [])
     .filter(({ id }) => !hosts.some(({ info }) => info?.nodeId === id))
     .flatMap(({ id }) => record?.destinations.get(id) ?? [])
     .filter((destination) => !destinations.includes(destination));
-  return { hosts, failures, cluster, record, others: (await inspectAll(unnamed)).results };
+  const others = await inspectHosts(ports, unnamed, signal);
+  return { hosts, failures, cluster, record, others: others.results };
+}
+
+export function inspectHosts(
+  ports: ClusterPorts,
+  destinations: readonly string[],
+  signal: AbortSignal,
+): Promise<Outcomes<Host>> {
+  return onEach(
+    destinations.map((destination) => ({ destination })),
+    ({ destination }) => inspect(ports, destination, signal),
+  );
 }
 
 async function inspect(

@@ -9,14 +9,20 @@ import { installShoal } from './install.ts';
 import { readCluster, type RunningCluster } from './membership.ts';
 import { askInfo, reasonOf } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
-import { onEach } from './survey.ts';
-import type { HostPlan } from './up-plan.ts';
+import { onEach, type Survey } from './survey.ts';
+import type { ContextPlan, HostPlan, Plan } from './up-plan.ts';
 
 const pollMs = 250;
 /** How long a daemon may take to start, and a node to become ready. */
 const waitMs = 90_000;
 const joinHint =
   "The nodes must reach each other at the addresses in the plan. Check your provider's firewall, or choose others with --node-subnet.";
+
+interface Decisions {
+  readonly survey: Survey;
+  readonly plan: Plan;
+  readonly saved: ContextPlan;
+}
 
 export class ClusterBuilder {
   readonly #context: CommandContext;
@@ -50,8 +56,45 @@ export class ClusterBuilder {
     return results[0] ?? stop(failures);
   }
 
+  /** Saves the context and the record, and joins the hosts that are not members yet. */
+  async complete(cluster: RunningCluster, { survey, plan, saved }: Decisions): Promise<void> {
+    const fresh = plan.hosts.filter(({ isNew }) => isNew);
+    if (saved.host !== undefined) {
+      const isCurrent = await this.#ports.settings.addContext(
+        saved.name,
+        saved.host,
+        saved.replaces,
+      );
+      const use = isCurrent
+        ? 'it is now the current one'
+        : `choose it with "shoal context use ${saved.name}"`;
+      this.#context.err(`Saved the context "${saved.name}"; ${use}.\n`);
+    }
+    const destinations = new Map(survey.record?.destinations);
+    const record = async (): Promise<void> => {
+      const { results } = await onEach(plan.hosts, async (host) => {
+        const { nodeId } = host.host.info ?? (await this.#info(host));
+        return [nodeId, host.destination] as const;
+      });
+      for (const [id, destination] of results) if (id !== '') destinations.set(id, destination);
+      await this.#ports.settings.saveRecord(cluster.id, { context: saved.name, destinations });
+    };
+    // The first record lets a run after an interruption recognise the cluster.
+    await record();
+    try {
+      await this.#join(cluster, survey.cluster === undefined ? fresh.slice(1) : fresh);
+    } finally {
+      if (fresh.length > 0 && !this.#signal.aborted) await record();
+    }
+  }
+
+  async openFirewalls(hosts: readonly HostPlan[]): Promise<void> {
+    const { failures } = await onEach(hosts, (plan) => this.#openFirewall(plan));
+    if (failures.length > 0) stop(failures);
+  }
+
   /** Joins the managers one at a time, then the workers in parallel. The token travels in the API request, on ssh's standard input. */
-  async join(cluster: RunningCluster, hosts: readonly HostPlan[]): Promise<void> {
+  async #join(cluster: RunningCluster, hosts: readonly HostPlan[]): Promise<void> {
     const RemoteAddrs = cluster.members.flatMap(({ manager }) =>
       manager?.reachability === 'reachable' ? manager.address : [],
     );
@@ -63,7 +106,7 @@ export class ClusterBuilder {
       const body = { ...addressesOf(plan), RemoteAddrs, JoinToken: cluster.tokens[plan.role] };
       const request = { method: 'POST', path: '/swarm/join', body } as const;
       await this.#ports.ssh.api(plan.destination).call(request, this.#signal);
-      const { nodeId } = await this.info(plan);
+      const { nodeId } = await this.#info(plan);
       await this.#until('it has joined, but is not ready; see "shoal status" there', async () => {
         const { members } = await read();
         const { state, manager } = members.find(({ id }) => id === nodeId) ?? {};
@@ -80,30 +123,35 @@ export class ClusterBuilder {
     if (failures.length > 0) stop([...failures, joinHint]);
   }
 
-  info({ destination }: HostPlan): Promise<InfoView> {
+  #info({ destination }: HostPlan): Promise<InfoView> {
     return askInfo(this.#ports.ssh.api(destination), this.#signal);
   }
 
   async #prepareHost(plan: HostPlan): Promise<void> {
-    const { destination, host, firewallCommands } = plan;
+    const { destination, host, installsRestic: withRestic = false } = plan;
     if (plan.installs) {
       const { architecture, hasEngine } = host;
       this.#report(plan, 'installing');
-      const installation = { destination, architecture, withEngine: !hasEngine };
+      const installation = { destination, architecture, withEngine: !hasEngine, withRestic };
       await installShoal(this.#ports, installation, this.#signal);
       this.#report(plan, `installed Shoal ${this.#ports.packages.version}`);
     }
-    if (firewallCommands.length > 0) {
-      await this.#run(plan, 'cannot open the firewall', firewallCommands.join(' &&\n'));
-      this.#report(plan, `admitted the other nodes in ${host.firewall?.kind ?? ''}`);
-    }
+    await this.#openFirewall(plan);
     if (!plan.isNew) return;
     // The unit also starts the engine.
     await this.#run(plan, 'cannot start Shoal', 'systemctl -q enable --now shoal');
     await this.#until(
       'its Docker Engine does not respond; see "systemctl status docker" there',
-      async () => (await this.info(plan)).engineVersion !== '',
+      async () => (await this.#info(plan)).engineVersion !== '',
     );
+  }
+
+  async #openFirewall(plan: HostPlan): Promise<void> {
+    const { host, firewallCommands } = plan;
+    if (firewallCommands.length > 0) {
+      await this.#run(plan, 'cannot open the firewall', firewallCommands.join(' &&\n'));
+      this.#report(plan, `admitted the other nodes in ${host.firewall?.kind ?? ''}`);
+    }
   }
 
   async #run({ destination }: HostPlan, failure: string, script: string): Promise<void> {
@@ -131,7 +179,7 @@ export class ClusterBuilder {
   }
 }
 
-function addressesOf({ address }: HostPlan): Readonly<Record<string, string>> {
+export function addressesOf({ address }: HostPlan): Readonly<Record<string, string>> {
   return { ListenAddr: defaultListenAddress, AdvertiseAddr: address };
 }
 

@@ -29,8 +29,20 @@ export interface HostPlan {
   readonly role: 'manager' | 'worker';
   readonly isNew: boolean;
   readonly installs: boolean;
+  /** The installation must include restic, which the package only recommends. */
+  readonly installsRestic?: boolean;
   readonly firewallCommands: readonly string[];
 }
+
+/** The cluster's context. `host` is the address to save, if there is no such context yet. */
+export interface ContextPlan {
+  readonly name: string;
+  readonly host: string | undefined;
+  /** `host` may replace the address of an existing context. */
+  readonly replaces?: boolean;
+}
+
+export const contextName: RegExp = /^[a-z0-9][\w.-]{0,63}$/i;
 
 export interface Plan {
   /** The named hosts in their order, then the other nodes that need a change. */
@@ -85,10 +97,12 @@ export function refuseAny(problems: readonly string[]): void {
 }
 
 /** What will be done on a host. Empty if nothing. */
-export function stepsOf({ host, isNew, installs, firewallCommands }: HostPlan): readonly string[] {
+export function stepsOf(plan: HostPlan): readonly string[] {
+  const { host, isNew, installs, installsRestic, firewallCommands } = plan;
   const shoal = host.version === '' || host.isHalfInstalled ? '' : ` over ${host.version}`;
   return [
-    installs && `install ${host.hasEngine ? '' : 'docker.io and '}Shoal${shoal}`,
+    installs &&
+      `install ${host.hasEngine ? '' : 'docker.io and '}Shoal${shoal}${installsRestic ? ' with restic' : ''}`,
     firewallCommands.length > 0 && `admit the other nodes in ${host.firewall?.kind ?? ''}`,
     isNew && 'join',
   ].filter((step) => step !== false);

@@ -1,31 +1,33 @@
 import { parseCidr } from '../../../common/pure/ipv4.ts';
 import { printable } from '../../render/text.ts';
+import type { LocationFlags } from '../cluster-restore.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
 import { runDoctor } from '../doctor.ts';
 import { parseCount } from '../spec/quantities.ts';
 import { parseDestination } from '../ssh-port.ts';
-import type { RunningCluster } from './membership.ts';
 import type { ClusterPorts } from './ports.ts';
-import { onEach, type Survey, surveyHosts } from './survey.ts';
+import { type Survey, surveyHosts } from './survey.ts';
 import { ClusterBuilder } from './up-apply.ts';
-import { type Plan, planCluster, refuseAny, renderPlan, stepsOf, type Wishes } from './up-plan.ts';
+import {
+  contextName,
+  type ContextPlan,
+  type Plan,
+  planCluster,
+  refuseAny,
+  renderPlan,
+  stepsOf,
+  type Wishes,
+} from './up-plan.ts';
+import { restoreOnHosts } from './up-restore.ts';
 
-export interface UpFlags {
+export interface UpFlags extends Omit<LocationFlags, 'nodes'> {
+  readonly restore?: string;
   readonly context?: string | undefined;
   readonly managers?: string;
   readonly nodeSubnet?: readonly string[];
   readonly plan?: boolean;
-  readonly yes?: boolean;
 }
-
-/** The cluster's context. `host` is the address to save, if there is no such context yet. */
-interface ContextPlan {
-  readonly name: string;
-  readonly host: string | undefined;
-}
-
-const contextName = /^[a-z0-9][\w.-]{0,63}$/i;
 
 /** `cluster up`: makes the hosts nodes of one cluster. @throws CliError, also if the doctor finds a fault */
 export async function runClusterUp(
@@ -36,21 +38,44 @@ export async function runClusterUp(
 ): Promise<void> {
   for (const host of hosts) parseDestination(host);
   const wishes = parseWishes(flags);
+  const { restore: location, passwordFile, env, envFile, snapshot, rehearse } = flags;
+  if (
+    location === undefined &&
+    (passwordFile ?? env ?? envFile ?? snapshot ?? rehearse) !== undefined
+  )
+    throw usageError(
+      '--password-file, --env, --env-file, --snapshot and --rehearse need --restore',
+    );
+  const input = { hosts, wishes, flags: { ...flags, dryRun: flags.plan ?? flags.dryRun ?? false } };
+  try {
+    if (location === undefined) await setUp(context, ports, input, signal);
+    else await restoreOnHosts(context, ports, { ...input, location }, signal);
+  } catch (error) {
+    if (!signal.aborted) throw error;
+    throw new CliError('interrupted: run the command again to continue', exitCodes.interrupted);
+  }
+}
+
+async function setUp(
+  context: CommandContext,
+  ports: ClusterPorts,
+  input: { readonly hosts: readonly string[]; readonly wishes: Wishes; readonly flags: UpFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const { hosts, wishes, flags } = input;
   const survey = await surveyHosts(ports, hosts, flags.context, signal);
   const plan = planCluster(survey, ports.packages, wishes);
   const saved = planContext(ports, survey, plan, flags.context);
   const changes = plan.hosts.some((host) => stepsOf(host).length > 0);
   context.out(`${headline(ports, survey, saved, changes)}\n\n${renderPlan(plan)}\n`);
-  if (flags.plan === true) return;
+  if (flags.dryRun === true) return;
   if (changes)
     await confirm(context, { consequences: [], question: 'Continue?', yes: flags.yes }, signal);
-  try {
-    const { api } = await apply(context, ports, { survey, plan, saved }, signal);
-    await runDoctor({ ...context, api }, {}, signal);
-  } catch (error) {
-    if (!signal.aborted) throw error;
-    throw new CliError('interrupted: run the command again to continue', exitCodes.interrupted);
-  }
+  const builder = new ClusterBuilder(context, ports, signal);
+  await builder.prepare(plan.hosts);
+  const cluster = survey.cluster ?? (await builder.create(plan.hosts));
+  await builder.complete(cluster, { survey, plan, saved });
+  await runDoctor({ ...context, api: cluster.api }, {}, signal);
 }
 
 function parseWishes(flags: UpFlags): Wishes {
@@ -112,44 +137,4 @@ function headline(
       ? ''
       : ' To add hosts to an existing cluster, give its --context.';
   return `A new cluster of Shoal ${packages.version}, with the context "${name}".${hint}`;
-}
-
-async function apply(
-  context: CommandContext,
-  ports: ClusterPorts,
-  {
-    survey,
-    plan,
-    saved,
-  }: { readonly survey: Survey; readonly plan: Plan; readonly saved: ContextPlan },
-  signal: AbortSignal,
-): Promise<RunningCluster> {
-  const builder = new ClusterBuilder(context, ports, signal);
-  await builder.prepare(plan.hosts);
-  const fresh = plan.hosts.filter(({ isNew }) => isNew);
-  const cluster = survey.cluster ?? (await builder.create(fresh));
-  if (saved.host !== undefined) {
-    const isCurrent = await ports.settings.addContext(saved.name, saved.host);
-    const use = isCurrent
-      ? 'it is now the current one'
-      : `choose it with "shoal context use ${saved.name}"`;
-    context.err(`Saved the context "${saved.name}"; ${use}.\n`);
-  }
-  const destinations = new Map(survey.record?.destinations);
-  const record = async (): Promise<void> => {
-    const { results } = await onEach(plan.hosts, async (host) => {
-      const { nodeId } = host.host.info ?? (await builder.info(host));
-      return [nodeId, host.destination] as const;
-    });
-    for (const [id, destination] of results) if (id !== '') destinations.set(id, destination);
-    await ports.settings.saveRecord(cluster.id, { context: saved.name, destinations });
-  };
-  // The first record lets a run after an interruption recognise the cluster.
-  await record();
-  try {
-    await builder.join(cluster, survey.cluster === undefined ? fresh.slice(1) : fresh);
-  } finally {
-    if (fresh.length > 0 && !signal.aborted) await record();
-  }
-  return cluster;
 }

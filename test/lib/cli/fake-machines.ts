@@ -7,6 +7,8 @@ const version = '0.3.0';
 
 interface FakeCluster {
   readonly id: string;
+  /** The request that has restored the cluster. */
+  restore?: Record<string, unknown>;
   readonly nodes: { id: string; host: string; address: string; role: string; state: string }[];
 }
 
@@ -22,15 +24,25 @@ export class FakeMachines {
   /** The steps that fail, as `HOST STEP`. `HOST ssh` makes a host unreachable. */
   readonly failing = new Set<string>();
   readonly scripts: string[] = [];
+  readonly contacted = new Set<string>();
+  dataPathPort = 0;
 
   /** Runs `cluster up --yes`. @returns its output, and the changes that this run made */
   async up(hosts: string, flags: UpFlags = {}) {
     const seen = { out: '', error: '' };
-    const clock = { atMs: 0, nowMs: () => clock.atMs, sleep: async (ms) => (clock.atMs += ms) };
+    const clock = {
+      atMs: 0,
+      wallMs: () => 0,
+      nowMs: () => clock.atMs,
+      sleep: async (ms) => (clock.atMs += ms),
+    };
     const context = {
       clock,
       out: (text) => (seen.out += text),
       err: () => {},
+      // Each file holds its own name.
+      readFile: async (path) => Buffer.from(path),
+      sinks: { out: {}, err: {} },
       terminal: { isInteractive: () => false },
     };
     const before = this.changes.length;
@@ -68,6 +80,7 @@ export class FakeMachines {
   }
 
   #reach(host: string): void {
+    this.contacted.add(host);
     if (this.failing.has(`${host} ssh`)) throw new SshError(host, 'unreachable', 'no route');
   }
 
@@ -105,9 +118,34 @@ export class FakeMachines {
     return result(true);
   }
 
+  /** The backup holds the cluster `lost`, whose worker was called h2. Its password is `s3cret`. */
+  #restore(host: string, step: string | undefined, body): unknown {
+    const own = this.facts[host];
+    if (step === 'plan') {
+      if (body.Password !== 's3cret') throw new DaemonError(400, 'wrong password');
+      return { Location: '/b', Snapshot: 'a', Parts: [], Missing: [], Warnings: [], Refusals: [] };
+    }
+    if (step === 'start') {
+      if (!this.#succeeds(host, 'restore')) throw new DaemonError(503, 'refused');
+      own.identity = own.nodeId = 'restorer';
+      const nodes = [
+        { id: 'old', host: 'h2', address: '192.168.0.2', role: 'worker', state: 'disconnected' },
+        { id: own.nodeId, host, address: body.AdvertiseAddr, role: 'manager', state: 'ready' },
+      ];
+      return this.clusters.push({ id: body.Rehearse ? 'copy' : 'lost', nodes, restore: body });
+    }
+    const { restore, nodes } = this.clusters.find((each) =>
+      each.nodes.some(({ id }) => id === own.nodeId),
+    );
+    if (restore === undefined) throw new DaemonError(404, 'not restored');
+    if (body && body.Location !== restore.Location) throw new DaemonError(409, 'another location');
+    return { TakenAt: '', StartedAt: '', Ended: nodes.length > restore.Nodes, Steps: [] };
+  }
+
   #call(host: string, { path, body }: ApiRequest): unknown {
     this.#reach(host);
     const own = this.facts[host];
+    if (path.startsWith('/shoal/restore')) return this.#restore(host, path.split('/')[3], body);
     if (path === '/swarm/init' || path === '/swarm/join') {
       if (!this.#succeeds(host, path.slice('/swarm/'.length)))
         throw new DaemonError(503, 'refused');
@@ -131,6 +169,7 @@ export class FakeMachines {
     return {
       '/swarm': {
         ID: cluster.id,
+        DataPathPort: this.dataPathPort,
         JoinTokens: { Manager: token('manager'), Worker: token('worker') },
       },
       '/nodes': cluster.nodes.map((node) => ({
