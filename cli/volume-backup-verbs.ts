@@ -1,7 +1,7 @@
 import type { Command } from 'commander';
 
 import type { OutputFlags } from './commands/context.ts';
-import type { RestoreFlags } from './commands/volume-backups.ts';
+import type { RestoreFlags } from './commands/volume-restore.ts';
 import type { RepositoryFlags } from './commands/volume-repository.ts';
 import { collect, jsonOption, listFormatOption, yesOption, type RunBody } from './verbs.ts';
 
@@ -33,13 +33,17 @@ export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
 function addReadVerbs(group: Command, run: RunBody): void {
   group
     .command('restore')
-    .description("replace a volume's content with a snapshot")
+    .description(
+      "replace a volume's content with a snapshot, and keep the old content until a prune",
+    )
     .argument('<volume>', 'name')
-    .argument('[snapshot]', 'id; the newest by default')
+    .argument('[snapshot]', 'id, or with --undo that of a replaced content; the newest by default')
+    .option('--undo', 'bring back what a restore or an import has replaced')
+    .option('--cancel', 'stop the running restore or recovery, and leave the volume as it was')
     .option('-d, --detach', 'do not wait for the restore')
     .addOption(yesOption())
     .action(async (name: string, snapshot: string | undefined, flags: RestoreFlags) => {
-      const { runVolumeRestore } = await import('./commands/volume-backups.ts');
+      const { runVolumeRestore } = await import('./commands/volume-restore.ts');
       await run((context, signal) => runVolumeRestore(context, { name, snapshot, flags }, signal));
     });
   group

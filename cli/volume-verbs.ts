@@ -109,7 +109,9 @@ function addRemovalVerbs(group: Command, run: RunBody): void {
     });
   group
     .command('prune')
-    .description('remove the stale and partial copies that moves have left behind')
+    .description(
+      'remove the stale and partial copies that moves have left behind, and what restores have replaced',
+    )
     .addOption(yesOption())
     .action(async (flags: { readonly yes?: boolean }) => {
       const { runVolumePrune } = await import('./commands/volume-remove.ts');

@@ -1,20 +1,11 @@
 import { humanBytes } from '../../common/pure/byte-size.ts';
-import type { BackupStatus, RestoreResponse } from '../../proto/http/volume-backups.ts';
+import type { BackupStatus } from '../../proto/http/volume-backups.ts';
 import { printable } from '../render/text.ts';
-import { renderSnapshots, shortSnapshot, timeWithAge } from '../render/volume-backups.ts';
-import { confirm } from './confirm.ts';
+import { renderSnapshots, shortSnapshot } from '../render/volume-backups.ts';
 import { CliError, type CommandContext, type OutputFlags } from './context.ts';
 import { follow, type Observation } from './follow.ts';
-import { followVolumeOperation } from './follow-volume.ts';
 import { printJson } from './resources.ts';
 import { callRoute, routeRequest } from './shoal-api.ts';
-
-export interface RestoreFlags {
-  /** The node that replaces a lost home. */
-  readonly to?: string;
-  readonly yes?: boolean;
-  readonly detach?: boolean;
-}
 
 interface SnapshotRef {
   readonly name: string;
@@ -55,30 +46,6 @@ export async function runVolumeSnapshots(
   const snapshots = await callRoute(context, 'GET /shoal/volumes/snapshots', { query }, signal);
   if (flags.json === true) printJson(context, snapshots);
   else context.out(renderSnapshots(snapshots, context.clock.wallMs(), flags.format));
-}
-
-/** `volume restore`, and with `to`, `volume recover --from backup` */
-export async function runVolumeRestore(
-  context: CommandContext,
-  { name, snapshot = '', flags }: SnapshotRef & { readonly flags: RestoreFlags },
-  signal: AbortSignal,
-): Promise<void> {
-  const call = async (Snapshot: string, DryRun: boolean): Promise<RestoreResponse> => {
-    const body = { Name: name, To: flags.to ?? '', Snapshot, DryRun };
-    return await callRoute(context, 'POST /shoal/volumes/restore', { body }, signal);
-  };
-  const { Snapshot, Consequences, Node } = await call(snapshot, true);
-  const id = shortSnapshot(Snapshot.ID);
-  const consequences = [
-    `The data will be that of snapshot ${id}, from ${timeWithAge(Snapshot.Time, context.clock.wallMs())}.`,
-    ...Consequences,
-  ];
-  const question = `${flags.to === undefined ? 'Restore' : 'Recover'} volume ${name} on ${Node}?`;
-  await confirm(context, { consequences, question, yes: flags.yes }, signal);
-  const { OperationID: operationId } = await call(Snapshot.ID, false);
-  if (flags.detach === true) return;
-  await followVolumeOperation(context, { name, operationId }, signal);
-  context.out(`${printable(`Restored volume ${name} on ${Node} from snapshot ${id}`)}.\n`);
 }
 
 /** `volume dump` */

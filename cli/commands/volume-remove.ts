@@ -53,7 +53,10 @@ export async function runVolumePrune(
   const failed = [];
   for (const name of names) {
     const { Removed, Kept, Failed } = await prune({ Names: [name] });
-    context.out(Removed.map(({ Node }) => `${printable(`${name} on ${Node}`)}\n`).join(''));
+    for (const { Node, State } of Removed)
+      context.out(
+        `${printable(`${name} on ${Node}`)}${State === 'replaced' ? ' (replaced content)' : ''}\n`,
+      );
     const planned = plan.Removed.filter(({ Volume }) => Volume === name).map(
       ({ NodeID }) => NodeID,
     );

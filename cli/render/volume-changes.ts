@@ -6,7 +6,7 @@ import type {
   VolumeCopyInfo,
   VolumeRemoval,
 } from '../../proto/http/volumes.ts';
-import { agoText, isOperating } from './volumes.ts';
+import { agoText, isOperating, replacedSize } from './volumes.ts';
 
 const lossTexts = {
   down: 'is down',
@@ -17,7 +17,7 @@ const lossTexts = {
 
 /** Such as `1.5GiB, last changed 2 hours ago`. */
 export function copyFacts(
-  { Empty, Size, ChangedAt, Unreachable }: VolumeCopyInfo,
+  { Empty, Size, ChangedAt, Unreachable }: Omit<VolumeCopyInfo, 'State'>,
   nowMs: number,
 ): string {
   if (Empty) return 'empty';
@@ -30,7 +30,11 @@ export function copyFacts(
 export function copyLine(copy: ListedCopy, nowMs: number): string {
   const facts = copyFacts({ ...copy, Unreachable: undefined }, nowMs);
   const reason = copy.Reason === undefined ? '' : `: ${copy.Reason}`;
-  return `${copy.Volume} on ${copy.Node} (${copy.State}, ${facts})${reason}`;
+  const { Volume, Node, State, Replaced } = copy;
+  if (State === 'replaced')
+    return `what restores have replaced in ${Volume} on ${Node} (${facts})${reason}`;
+  const more = Replaced ? ` and what restores have replaced in it (${replacedSize(Replaced)})` : '';
+  return `${Volume} on ${Node} (${State}, ${facts})${more}${reason}`;
 }
 
 export function keptLines(kept: readonly ListedCopy[], nowMs: number): readonly string[] {

@@ -2,7 +2,9 @@ import { humanBytes } from '../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import {
   operationName,
+  replacedBytes,
   type ClusterVolume,
+  type ReplacedContentInfo,
   type VolumeCopyInfo,
 } from '../../proto/http/volumes.ts';
 import { humanAgo } from './age.ts';
@@ -54,12 +56,21 @@ export function renderVolume(volume: ClusterVolume, nowMs: number): string {
     ...(pause === undefined ? [] : [['Last pause', pause.Text] as const]),
     ['Operation', latestOperationText(volume, nowMs)],
   ] as const;
-  const copies = volume.Copies.map((copy) => [
-    copy.Node,
-    copy.State,
-    copy.Empty ? 'empty' : sizeText(copy.Size),
-    agoText(copy.ChangedAt, nowMs) ?? 'unknown',
-    copyNote(copy),
+  const copies = volume.Copies.flatMap((copy) => [
+    [
+      copy.Node,
+      copy.State,
+      copy.Empty ? 'empty' : sizeText(copy.Size),
+      agoText(copy.ChangedAt, nowMs) ?? 'unknown',
+      copyNote(copy),
+    ],
+    ...(copy.Replaced ?? []).map(({ ID, Time, Size, ChangedAt }) => [
+      copy.Node,
+      'replaced',
+      sizeText(Size),
+      agoText(ChangedAt, nowMs) ?? 'unknown',
+      `${ID}, replaced ${agoText(Time, nowMs) ?? ''}`,
+    ]),
   ]);
   const head = facts.map(([name, text]) => `${name.padEnd(13)}${printable(text)}\n`).join('');
   return `${head}\n${renderTable(['NODE', 'STATE', 'SIZE', 'LAST CHANGE', 'NOTE'], copies)}`;
@@ -109,9 +120,24 @@ function otherCopiesText(copies: readonly VolumeCopyInfo[]): string {
     .filter(({ State }) => State !== 'home')
     .map(({ Node, State, Unreachable }) =>
       Unreachable === undefined ? `${Node} (${State})` : `${Node} (${State}, unreachable)`,
+    )
+    .concat(
+      copies.flatMap(({ Node, Replaced }) =>
+        Replaced ? `${Node} (replaced, ${replacedSize(Replaced)})` : [],
+      ),
     );
   const rest = texts.length > namedCopies ? ` and ${texts.length - namedCopies} more` : '';
   return texts.slice(0, namedCopies).join(', ') + rest || '-';
+}
+
+export function replacedSize(contents: readonly ReplacedContentInfo[]): string {
+  const bytes = replacedBytes(contents);
+  return bytes === undefined ? 'size unknown' : humanBytes(bytes);
+}
+
+/** The line after a restore or an import that has replaced data. */
+export function undoHint(name: string): string {
+  return `The replaced content stays until "shoal volume prune". "shoal volume restore ${printable(name)} --undo" brings it back.\n`;
 }
 
 function copyNote({ Unreachable, Container, Activity }: VolumeCopyInfo): string {

@@ -7,6 +7,11 @@ import type {
   VolumeRemoval,
 } from '../../proto/http/volumes.ts';
 import type { RequestContext } from './api-call.ts';
+import type {
+  CancelledRestore,
+  UndoRequest,
+  UndoResponse,
+} from '../../proto/http/volume-restores.ts';
 
 /** Whether the nodes walk their copies for size and last change, which takes time. */
 export interface VolumeQuery {
@@ -26,6 +31,9 @@ export interface VolumeRequest {
 
 /** The local volumes of all nodes. Errors are as `ClusterApi` describes them. */
 export interface VolumeApi {
+  /** Begins the operation that brings back replaced content, and returns at once. */
+  undoRestore(context: RequestContext, request: UndoRequest): Promise<UndoResponse>;
+  cancelRestore(context: RequestContext, name: string): Promise<CancelledRestore>;
   /**
    * Lists all volumes, or those that `service` mounts. A node that does not respond in time
    * contributes its last report, and is no error.

@@ -20,6 +20,8 @@ export interface HostVolume {
   readonly isEmpty: boolean;
   /** True when the daemon has no access to the engine's directories, so it cannot keep a record. */
   readonly isHidden?: boolean;
+  /** The contents that restores have replaced, oldest first. Removing the volume deletes them. Absent if there are none. */
+  readonly replaced?: readonly { readonly id: string; readonly directory: string }[];
 }
 
 /** A container that mounts a volume or a host path. */

@@ -99,7 +99,10 @@ function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly 
   const refill = operation.importSource === '' ? 'restore' : 'import';
   const verb = kind === VolumeOperationKind.operationMove ? 'move' : refill;
   const Message = `the ${verb} of ${describeVolume(id)} failed: ${error}`;
-  return [{ Kind: 'operation-failed', Volume: id, Message, Remedy: `repeat the ${verb}` }];
+  const Remedy = /snapshot \w+ is damaged/.test(error)
+    ? `restore another snapshot: see "shoal volume snapshots ${id}"`
+    : `repeat the ${verb}`;
+  return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
 }
 
 /** Copies beside the home that hold data of their own, except those of `per-node` services. */

@@ -88,6 +88,7 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'volume import failed': 'the import into {volume} failed',
     'volume restore': 'a restore of {volume} {where} was requested',
     'volume restore done': 'the restore of {volume} completed',
+    'volume restore cancelled': 'the restore of {volume} was cancelled',
     'volume restore failed': 'the restore of {volume} failed',
     'volume repository set': 'the repository for backups was set',
     'volume backup': 'a backup of {volume} started',

@@ -733,6 +733,8 @@ export interface RestoreVolumeJob {
   readonly labels: ReadonlyMap<string, string>;
   /** The swap fails if the volume has data. */
   readonly onlyEmpty: boolean;
+  /** Stages this `ReplacedContent` of the volume instead of a snapshot, and uses no repository. */
+  readonly replacedId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -748,6 +750,7 @@ export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): Res
     recover: fields.recover ?? false,
     labels: fields.labels ?? noEntries,
     onlyEmpty: fields.onlyEmpty ?? false,
+    replacedId: fields.replacedId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -773,10 +776,11 @@ export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): 
   if (value.recover) writer.bool(48, value.recover);
   writer.stringMap(58, value.labels);
   if (value.onlyEmpty) writer.bool(1280, value.onlyEmpty);
+  if (value.replacedId !== '') writer.string(1522, value.replacedId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160];
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190];
 
 export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
   const value: Draft<RestoreVolumeJob> = {
@@ -788,6 +792,7 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
     recover: false,
     labels: noEntries,
     onlyEmpty: false,
+    replacedId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -816,6 +821,9 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
         break;
       case 1280:
         value.onlyEmpty = reader.bool('onlyEmpty');
+        break;
+      case 1522:
+        value.replacedId = reader.string('replacedId');
         break;
       default:
         unknown = reader.skip(tag, restoreVolumeJobFields, unknown);

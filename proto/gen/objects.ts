@@ -4418,6 +4418,10 @@ export interface VolumeOperation {
   readonly failedNodeIds: readonly string[];
   /** Set for a restore whose files an import has staged: the client's fingerprint of them, or `archive`. Needs the feature `volumeImports`. */
   readonly importSource: string;
+  /** Set for a restore that brings back content which an earlier one has replaced: its id. Needs the feature `restoreUndo`, as does `stack`. */
+  readonly replacedId: string;
+  /** The stack that a restore creates the volume for, before any service mounts it. */
+  readonly stack: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4438,6 +4442,8 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     error: fields.error ?? '',
     failedNodeIds: fields.failedNodeIds ?? noItems,
     importSource: fields.importSource ?? '',
+    replacedId: fields.replacedId ?? '',
+    stack: fields.stack ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4468,10 +4474,12 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
   if (value.error !== '') writer.string(90, value.error);
   for (const item of value.failedNodeIds) writer.string(98, item);
   if (value.importSource !== '') writer.string(1282, value.importSource);
+  if (value.replacedId !== '') writer.string(1522, value.replacedId);
+  if (value.stack !== '') writer.string(1530, value.stack);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -4488,6 +4496,8 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     error: '',
     failedNodeIds: noItems,
     importSource: '',
+    replacedId: '',
+    stack: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -4531,6 +4541,12 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
         break;
       case 1282:
         value.importSource = reader.string('importSource');
+        break;
+      case 1522:
+        value.replacedId = reader.string('replacedId');
+        break;
+      case 1530:
+        value.stack = reader.string('stack');
         break;
       default:
         unknown = reader.skip(tag, volumeOperationFields, unknown);

@@ -358,6 +358,8 @@ export interface CopyDetails {
   readonly activity: CopyActivity | undefined;
   /** Absent unless it was asked for and the node could read the files in time. */
   readonly digest: CopyDigest | undefined;
+  /** Oldest first. */
+  readonly replaced: readonly ReplacedContent[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -369,6 +371,7 @@ export function newCopyDetails(fields: Partial<CopyDetails> = {}): CopyDetails {
     usage: fields.usage,
     activity: fields.activity,
     digest: fields.digest,
+    replaced: fields.replaced ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -406,10 +409,15 @@ export function writeCopyDetails(writer: Writer, value: CopyDetails): void {
     writeCopyDigest(writer, value.digest);
     writer.finish(mark);
   }
+  for (const item of value.replaced) {
+    const mark = writer.begin(1522);
+    writeReplacedContent(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const copyDetailsFields: readonly number[] = [1, 2, 3, 150];
+const copyDetailsFields: readonly number[] = [1, 2, 3, 150, 190];
 
 export function readCopyDetails(reader: Reader): CopyDetails {
   const value: Draft<CopyDetails> = {
@@ -417,6 +425,7 @@ export function readCopyDetails(reader: Reader): CopyDetails {
     usage: undefined,
     activity: undefined,
     digest: undefined,
+    replaced: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -446,8 +455,83 @@ export function readCopyDetails(reader: Reader): CopyDetails {
         reader.leave(outerEnd);
         break;
       }
+      case 1522: {
+        const outerEnd = reader.enter('replaced');
+        value.replaced = reader.added('replaced', value.replaced, readReplacedContent(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, copyDetailsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What a copy held before a restore or an import. The node keeps it beside the copy. */
+export interface ReplacedContent {
+  /** When it was replaced, in UTC, such as `20260301-023000`. */
+  readonly id: string;
+  /** As in `CopyDetails`. */
+  readonly usage: CopyUsage | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReplacedContent of `fields`, with defaults for the rest. */
+export function newReplacedContent(fields: Partial<ReplacedContent> = {}): ReplacedContent {
+  const value: ReplacedContent = {
+    id: fields.id ?? '',
+    usage: fields.usage,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReplacedContent(value: ReplacedContent): Uint8Array {
+  const writer = new Writer();
+  writeReplacedContent(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReplacedContent(bytes: Uint8Array): ReplacedContent {
+  return readReplacedContent(new Reader(bytes, 'ReplacedContent'));
+}
+
+export function writeReplacedContent(writer: Writer, value: ReplacedContent): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.usage !== undefined) {
+    const mark = writer.begin(18);
+    writeCopyUsage(writer, value.usage);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const replacedContentFields: readonly number[] = [1, 2];
+
+export function readReplacedContent(reader: Reader): ReplacedContent {
+  const value: Draft<ReplacedContent> = {
+    id: '',
+    usage: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('usage');
+        value.usage = readCopyUsage(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, replacedContentFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -905,6 +989,105 @@ export function readRemoveVolumeResponse(reader: Reader): RemoveVolumeResponse {
       default:
         unknown = reader.skip(tag, removeVolumeResponseFields, unknown);
     }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RemoveReplacedRequest {
+  readonly name: string;
+  readonly ids: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RemoveReplacedRequest of `fields`, with defaults for the rest. */
+export function newRemoveReplacedRequest(fields: Partial<RemoveReplacedRequest> = {}): RemoveReplacedRequest {
+  const value: RemoveReplacedRequest = {
+    name: fields.name ?? '',
+    ids: fields.ids ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRemoveReplacedRequest(value: RemoveReplacedRequest): Uint8Array {
+  const writer = new Writer();
+  writeRemoveReplacedRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRemoveReplacedRequest(bytes: Uint8Array): RemoveReplacedRequest {
+  return readRemoveReplacedRequest(new Reader(bytes, 'RemoveReplacedRequest'));
+}
+
+export function writeRemoveReplacedRequest(writer: Writer, value: RemoveReplacedRequest): void {
+  if (value.name !== '') writer.string(10, value.name);
+  for (const item of value.ids) writer.string(18, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const removeReplacedRequestFields: readonly number[] = [1, 2];
+
+export function readRemoveReplacedRequest(reader: Reader): RemoveReplacedRequest {
+  const value: Draft<RemoveReplacedRequest> = {
+    name: '',
+    ids: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.ids = reader.added('ids', value.ids, reader.string('ids'));
+        break;
+      default:
+        unknown = reader.skip(tag, removeReplacedRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RemoveReplacedResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RemoveReplacedResponse of `fields`, with defaults for the rest. */
+export function newRemoveReplacedResponse(fields: Partial<RemoveReplacedResponse> = {}): RemoveReplacedResponse {
+  const value: RemoveReplacedResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRemoveReplacedResponse(value: RemoveReplacedResponse): Uint8Array {
+  const writer = new Writer();
+  writeRemoveReplacedResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRemoveReplacedResponse(bytes: Uint8Array): RemoveReplacedResponse {
+  return readRemoveReplacedResponse(new Reader(bytes, 'RemoveReplacedResponse'));
+}
+
+export function writeRemoveReplacedResponse(writer: Writer, value: RemoveReplacedResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const removeReplacedResponseFields: readonly number[] = [];
+
+export function readRemoveReplacedResponse(reader: Reader): RemoveReplacedResponse {
+  const value: Draft<RemoveReplacedResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, removeReplacedResponseFields, unknown);
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;

@@ -26,6 +26,7 @@ import type * as backups from './volume-backups.ts';
 import type { VolumeMove, VolumeMoveRequest } from './volume-moves.ts';
 import type { VolumeProblem } from './volume-problem.ts';
 import type * as volumes from './volumes.ts';
+import type { CancelledRestore, UndoRequest, UndoResponse } from './volume-restores.ts';
 
 /**
  * `Response` is JSON, except that `void` is no content, `Uint8Array` is raw bytes, and `AsyncIterable` is one JSON value per line.
@@ -240,7 +241,7 @@ export const shoalRoutes = {
   'POST /shoal/volumes/move': operator as Post<VolumeMoveRequest, VolumeMove>,
   /** Deletes a volume, or only its copy on `Node`. */
   'POST /shoal/volumes/remove': admin as Post<volumes.VolumeChange, volumes.VolumeRemoval>,
-  /** Deletes the stale and partial copies of all volumes, or of those in `Names`. */
+  /** Deletes the stale and partial copies and the replaced contents of all volumes, or of those in `Names`. */
   'POST /shoal/volumes/prune': admin as Post<volumes.PruneRequest, volumes.CopyRemoval>,
   /** Makes the copy on `Node` the home. */
   'POST /shoal/volumes/adopt': admin as Post<volumes.AdoptRequest, volumes.HomeChange>,
@@ -262,6 +263,10 @@ export const shoalRoutes = {
   'GET /shoal/volumes/snapshots': reader as Route<readonly backups.VolumeSnapshot[], OfVolume>,
   /** Replaces a volume's data with a snapshot. */
   'POST /shoal/volumes/restore': admin as Post<backups.RestoreRequest, backups.RestoreResponse>,
+  /** Brings back what a restore or an import has replaced, and keeps the current content in its turn. */
+  'POST /shoal/volumes/restore/undo': admin as Post<UndoRequest, UndoResponse>,
+  /** Cancels a restore that has not begun to stop the tasks. */
+  'POST /shoal/volumes/restore/cancel': admin as Route<CancelledRestore, OfVolume>,
   /** Unpacks a tar archive on the volume's node, then starts to put it in place. Only an admin may import into a volume that has data or is in use. */
   'POST /shoal/volumes/import': operator as Route<
     VolumeImport,

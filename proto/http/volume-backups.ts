@@ -104,6 +104,8 @@ export interface RestoreRequest {
   readonly Snapshot: string;
   /** The node that replaces a lost home. Empty to restore at the home. */
   readonly To: string;
+  /** The stack whose label a new volume gets. */
+  readonly Stack?: string | undefined;
   /** Only checks the request and describes its effect. */
   readonly DryRun: boolean;
 }
@@ -115,6 +117,8 @@ export interface RestoreResponse {
   readonly Snapshot: VolumeSnapshot;
   /** What will be lost, and what else the user should know first. */
   readonly Consequences: readonly string[];
+  /** True if the restore replaces data, and the node keeps that until a prune. */
+  readonly KeepsReplaced?: boolean | undefined;
   /** Empty after a dry run. */
   readonly OperationID: string;
 }

@@ -57,10 +57,21 @@ export interface VolumeCopyInfo {
   readonly ChangedAt?: string | undefined;
   /** A container that mounts the copy and is not a task. */
   readonly Container?: string | undefined;
+  /** What restores and imports have replaced in this copy, oldest first. The node keeps it until a prune. */
+  readonly Replaced?: readonly ReplacedContentInfo[] | undefined;
   /** The work that holds the copy at the moment. `TotalBytes` is 0 if unknown. */
   readonly Activity?:
     | { readonly Text: string; readonly DoneBytes: number; readonly TotalBytes: number }
     | undefined;
+}
+
+export interface ReplacedContentInfo {
+  readonly ID: string;
+  /** When it was replaced. */
+  readonly Time: string;
+  /** Absent, like `ChangedAt`, if it was not measured. */
+  readonly Size?: number | undefined;
+  readonly ChangedAt?: string | undefined;
 }
 
 export interface VolumeOperationInfo {
@@ -83,7 +94,9 @@ export interface VolumeOperationInfo {
 }
 
 /** A copy in the report of a removal. */
-export interface ListedCopy extends VolumeCopyInfo {
+export interface ListedCopy extends Omit<VolumeCopyInfo, 'State'> {
+  /** `replaced` stands for only the contents in `Replaced`, without the copy itself. */
+  readonly State: CopyStanding | 'replaced';
   readonly Volume: string;
   /** Why the copy was kept, or why its removal failed. */
   readonly Reason?: string | undefined;
@@ -149,4 +162,10 @@ export function operationName({
   Import,
 }: VolumeOperationInfo): VolumeOperationInfo['Kind'] | 'import' {
   return Import === true ? 'import' : Kind;
+}
+
+/** The size of all these contents; undefined if one was not measured. */
+export function replacedBytes(contents: readonly ReplacedContentInfo[]): number | undefined {
+  const sizes = contents.flatMap(({ Size }) => Size ?? []);
+  return sizes.length < contents.length ? undefined : sizes.reduce((sum, size) => sum + size, 0);
 }

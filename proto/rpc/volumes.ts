@@ -13,6 +13,8 @@ import {
   decodeMarkVolumeResponse,
   decodePullImageRequest,
   decodePullImageResponse,
+  decodeRemoveReplacedRequest,
+  decodeRemoveReplacedResponse,
   decodeRemoveVolumeRequest,
   decodeRemoveVolumeResponse,
   decodeReportRemovalRequest,
@@ -23,6 +25,8 @@ import {
   encodeMarkVolumeResponse,
   encodePullImageRequest,
   encodePullImageResponse,
+  encodeRemoveReplacedRequest,
+  encodeRemoveReplacedResponse,
   encodeRemoveVolumeRequest,
   encodeRemoveVolumeResponse,
   encodeReportRemovalRequest,
@@ -33,6 +37,8 @@ import {
   type MarkVolumeResponse,
   type PullImageRequest,
   type PullImageResponse,
+  type RemoveReplacedRequest,
+  type RemoveReplacedResponse,
   type RemoveVolumeRequest,
   type RemoveVolumeResponse,
   type ReportRemovalRequest,
@@ -44,6 +50,7 @@ export const nodeVolumesMethods: {
   readonly inspectVolumes: RpcMethod<InspectVolumesRequest, InspectVolumesResponse>;
   readonly markVolume: RpcMethod<MarkVolumeRequest, MarkVolumeResponse>;
   readonly removeVolume: RpcMethod<RemoveVolumeRequest, RemoveVolumeResponse>;
+  readonly removeReplaced: RpcMethod<RemoveReplacedRequest, RemoveReplacedResponse>;
   readonly pullImage: RpcMethod<PullImageRequest, PullImageResponse>;
 } = {
   inspectVolumes: {
@@ -73,6 +80,15 @@ export const nodeVolumesMethods: {
     encodeResponse: encodeRemoveVolumeResponse,
     decodeResponse: decodeRemoveVolumeResponse,
   },
+  removeReplaced: {
+    name: 'NodeVolumes/removeReplaced',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeRemoveReplacedRequest,
+    decodeRequest: decodeRemoveReplacedRequest,
+    encodeResponse: encodeRemoveReplacedResponse,
+    decodeResponse: decodeRemoveReplacedResponse,
+  },
   pullImage: {
     name: 'NodeVolumes/pullImage',
     kind: 'unary',
@@ -91,6 +107,8 @@ export interface NodeVolumesServer {
   markVolume(request: MarkVolumeRequest, call: ServerCall): Promise<MarkVolumeResponse>;
   /** Removes the node's copy. Of a host path it removes only the record. Fails with `failedPrecondition` while a container or a job uses it. */
   removeVolume(request: RemoveVolumeRequest, call: ServerCall): Promise<RemoveVolumeResponse>;
+  /** Deletes content that a restore has replaced. Content that is already gone is no error. Nodes before 0.4.0 lack this call. */
+  removeReplaced(request: RemoveReplacedRequest, call: ServerCall): Promise<RemoveReplacedResponse>;
   /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
   pullImage(request: PullImageRequest, call: ServerCall): Promise<PullImageResponse>;
 }
@@ -111,6 +129,11 @@ export interface NodeVolumesClient {
     request: RemoveVolumeRequest,
     options: CallOptions,
   ): Promise<RemoveVolumeResponse>;
+  /** Deletes content that a restore has replaced. Content that is already gone is no error. Nodes before 0.4.0 lack this call. */
+  removeReplaced(
+    request: RemoveReplacedRequest,
+    options: CallOptions,
+  ): Promise<RemoveReplacedResponse>;
   /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
   pullImage(
     request: PullImageRequest,
@@ -127,6 +150,8 @@ export function nodeVolumesClient(channel: RpcChannel): NodeVolumesClient {
       channel.unary(nodeVolumesMethods.markVolume, request, options),
     removeVolume: (request, options) =>
       channel.unary(nodeVolumesMethods.removeVolume, request, options),
+    removeReplaced: (request, options) =>
+      channel.unary(nodeVolumesMethods.removeReplaced, request, options),
     pullImage: (request, options) =>
       channel.unary(nodeVolumesMethods.pullImage, request, options),
   };
@@ -154,6 +179,12 @@ export function nodeVolumesHandlers(
       method: nodeVolumesMethods.removeVolume,
       handle: (request, call) =>
         server.removeVolume(request as RemoveVolumeRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeVolumesMethods.removeReplaced,
+      handle: (request, call) =>
+        server.removeReplaced(request as RemoveReplacedRequest, call),
     },
     {
       kind: 'unary',

@@ -71,7 +71,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   const copies = new LocalCopies({ nodeId, host, changed: () => inventory.refresh() });
   const repair = backupPorts && swapRepair(backupPorts.files);
   const guard = new StartGuard({ copies, repair, node: parts.node, log });
-  const server = new VolumeServer({ ...parts, copies });
+  const server = new VolumeServer({ ...parts, copies, files: backupPorts?.files });
   const calls = nodeVolumesHandlers(server);
   const streams: StreamHandler[] = [];
   const jobs = [
@@ -83,7 +83,10 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   if (backupPorts !== undefined) {
     const backups = new BackupServer({ ...parts, ...backupPorts, copies });
     streams.push(backups);
-    jobs.push((signal) => backups.cleanUp(signal));
+    jobs.push(
+      (signal) => backups.cleanUp(signal),
+      (signal) => backups.sweep(signal),
+    );
   }
   const trees = parts.treeHost && new NodeTrees({ ...parts, host: parts.treeHost, volumes: host });
   if (trees !== undefined) jobs.push((signal) => trees.run(signal));

@@ -21,11 +21,14 @@ import {
   type MarkVolumeResponse,
   type PullImageRequest,
   type PullImageResponse,
+  type RemoveReplacedRequest,
+  type RemoveReplacedResponse,
   type RemoveVolumeRequest,
   type RemoveVolumeResponse,
 } from '../../proto/gen/volumes.ts';
 import type { NodeVolumesServer } from '../../proto/rpc/volumes.ts';
 import { mayLeaveVolumes } from '../task/image-volumes.ts';
+import type { BackupFiles } from './backup/port.ts';
 import { digestsOf } from './digests.ts';
 import { bounded, describeCopies } from './inventory.ts';
 import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.ts';
@@ -45,6 +48,7 @@ const listedBytes = limits.nodeCallBytes / 8;
 export interface VolumeServerParts {
   readonly nodeId: string;
   readonly copies: LocalCopies;
+  readonly files?: Pick<BackupFiles, 'removeReplaced'> | undefined;
   readonly engine: Pick<EngineApi, 'removeContainer'>;
   /** Pulls a task's image, as the executor does before it creates the container. */
   readonly pull: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
@@ -72,7 +76,11 @@ export class VolumeServer implements NodeVolumesServer {
     const { host } = copies;
     const volumes = names.length === 0 ? await host.list(signal) : await this.#find(names, signal);
     const { kept } = bounded(await describeCopies({ host, nodeId }, volumes, signal), listedBytes);
-    const usages = await this.#usages(measure ? volumes : [], signal);
+    const replaced = new Map(volumes.map((volume) => [volume.name, replacedTrees(volume)]));
+    const usages = await this.#usages(
+      measure ? [volumes, ...replaced.values()].flat() : [],
+      signal,
+    );
     const digests = await digestsOf({ host, clock }, digest ? volumes : [], signal);
     return newInspectVolumesResponse({
       ...(await host.storage(signal)),
@@ -82,6 +90,10 @@ export class VolumeServer implements NodeVolumesServer {
           usage: usages.get(copy.name),
           digest: digests.get(copy.name),
           activity: copies.activityOf(copy.name),
+          replaced: (replaced.get(copy.name) ?? []).map(({ id, name }) => ({
+            id,
+            usage: usages.get(name),
+          })),
         }),
       ),
     });
@@ -113,9 +125,7 @@ export class VolumeServer implements NodeVolumesServer {
     { signal }: ServerCall,
   ): Promise<RemoveVolumeResponse> {
     const { copies } = this.#parts;
-    const activity = copies.activityOf(name);
-    if (activity !== undefined)
-      throw new ShoalError('failedPrecondition', `volume ${name} is busy: ${activity.text}`);
+    this.#requireIdle(name);
     const options = { activity: 'removing', preempt: false };
     return await copies.hold(name, options, signal, async (hold) => {
       const volume = await copies.host.find(name, hold.signal);
@@ -135,9 +145,33 @@ export class VolumeServer implements NodeVolumesServer {
     });
   }
 
+  async removeReplaced(
+    { name, ids }: RemoveReplacedRequest,
+    { signal }: ServerCall,
+  ): Promise<RemoveReplacedResponse> {
+    const { copies, files } = this.#parts;
+    if (files === undefined) throw new ShoalError('notImplemented', 'the node runs no restores');
+    this.#requireIdle(name);
+    await copies.hold(name, { activity: 'pruning', preempt: false }, signal, async (hold) => {
+      const volume = await copies.host.find(name, hold.signal);
+      if (volume?.replaced === undefined) return;
+      for (const { id } of volume.replaced.filter((one) => ids.includes(one.id))) {
+        hold.signal.throwIfAborted();
+        await files.removeReplaced(volume, id);
+      }
+    });
+    return {};
+  }
+
   async pullImage({ assignment }: PullImageRequest, call: ServerCall): Promise<PullImageResponse> {
     if (assignment !== undefined) await this.#parts.pull(assignment, call.signal);
     return {};
+  }
+
+  #requireIdle(name: string): void {
+    const activity = this.#parts.copies.activityOf(name);
+    if (activity !== undefined)
+      throw new ShoalError('failedPrecondition', `volume ${name} is busy: ${activity.text}`);
   }
 
   async #find(names: readonly string[], signal: AbortSignal): Promise<readonly HostVolume[]> {
@@ -220,6 +254,15 @@ export class VolumeServer implements NodeVolumesServer {
       if (!isShoalError(error, 'notFound')) throw error;
     }
   }
+}
+
+/** The volume's replaced contents, in the form in which they can be measured. */
+function replacedTrees({
+  name,
+  replaced = [],
+}: HostVolume): readonly (HostVolume & { readonly id: string })[] {
+  const plain = { labels: {}, record: undefined, isEmpty: false };
+  return replaced.map((tree) => ({ ...plain, ...tree, name: `${name}/${tree.id}` }));
 }
 
 function usageOf({ record }: HostVolume, usage: TreeUsage): CopyUsage {

@@ -2,6 +2,7 @@ import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { ImportQuery, VolumeImport } from '../../../proto/http/volume-archives.ts';
 import { printable } from '../../render/text.ts';
+import { undoHint } from '../../render/volumes.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
 import { followVolumeOperation } from '../follow-volume.ts';
 import { routeRequest } from '../shoal-api.ts';
@@ -63,7 +64,16 @@ export async function importVolume(
     upload,
     signal,
   );
-  await followVolumeOperation(context, { name, operationId: OperationID }, signal);
+  const { Copies } = await followVolumeOperation(
+    context,
+    { name, operationId: OperationID },
+    signal,
+  );
+  if (
+    query.overwrite === true &&
+    Copies.some(({ State, Replaced }) => State === 'home' && Replaced)
+  )
+    context.err(undoHint(name));
   for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);
   return `${printable(`Imported ${humanBytes(progress.bytes)} into volume ${name} on ${Node}`)}.\n`;
 }

@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { operationName, type ClusterVolume } from '../../../proto/http/volumes.ts';
+import { operationName, replacedBytes, type ClusterVolume } from '../../../proto/http/volumes.ts';
 import { type Live, useRoute } from '../../api/use-live.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
 import { Badge } from '../../components/badge.tsx';
@@ -154,7 +154,7 @@ function CopiesCard({ cluster, volume, measured }: VolumeProps): VNode {
           </thead>
           <tbody>
             {copies.map((copy) => {
-              const { Size, ChangedAt } = sized.get(copy.NodeID) ?? copy;
+              const { Size, ChangedAt, Replaced } = sized.get(copy.NodeID) ?? copy;
               const { tone, note } = standings[copy.State];
               return (
                 <tr key={copy.NodeID}>
@@ -164,6 +164,8 @@ function CopiesCard({ cluster, volume, measured }: VolumeProps): VNode {
                       {note}
                       {copy.Unreachable && ` · as last reported: ${copy.Unreachable}`}
                       {copy.Container && ` · container ${copy.Container} mounts it`}
+                      {copy.Replaced &&
+                        ` · keeps what restores have replaced (${sizeText(Replaced && replacedBytes(Replaced), measured)}) until a prune`}
                     </div>
                   </td>
                   <td>

@@ -7,7 +7,6 @@ import {
   VolumeOperationKind,
   VolumeOperationState,
 } from '../../../proto/gen/objects.ts';
-import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type {
   ExportQuery,
   ImportQuery,
@@ -63,7 +62,7 @@ export class ArchiveControl implements VolumeArchiveApi {
     const job = newImportVolumeJob({
       name,
       operationId: this.#parts.newSetId(),
-      labels: stack ? new Map([[stackNamespaceLabel, stack]]) : volumeLabels(view, name),
+      labels: volumeLabels(view, name, stack),
       sizeBytes: query.size ?? 0,
       onlyEmpty: query.overwrite !== true,
       keepsPrivileges: isAdmin,
@@ -87,7 +86,7 @@ export class ArchiveControl implements VolumeArchiveApi {
         ),
       );
     } catch (error) {
-      // If this fails too, the volume's next import or restore removes the files.
+      // If this fails too, the node removes the files after a while.
       await jobs
         .run((client) => client.restore('discard', job, signal), signal)
         .catch(() => undefined);

@@ -18,8 +18,7 @@ import type {
   VolumeSnapshot,
 } from '../../../proto/http/volume-backups.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../../homes/backups.ts';
-import { readVolume } from '../../homes/changes.ts';
-import { homeNode, isReporting, nodeName } from '../../homes/copies.ts';
+import { homeNode, isReporting } from '../../homes/copies.ts';
 import { cleanPath, describeVolume } from '../../homes/policy.ts';
 import { formatRetention } from '../../homes/retention.ts';
 import { volumeRow } from '../../homes/users.ts';
@@ -43,7 +42,9 @@ import { submitChange, type SubmitParts } from '../submit.ts';
 import { backupStatus, snapshotView } from './backup-views.ts';
 import { defaultScheduleView, lowerToDefault } from './default-schedule.ts';
 import { repositorySpec, repositoryWarnings, shownLocation } from './repository-spec.ts';
-import { findSnapshot, planRestore, restoreOps } from './restore-plan.ts';
+import { findSnapshot } from './restore-plan.ts';
+import { RestoreStarter } from './begin-restore.ts';
+import type { VolumeParts } from './survey.ts';
 
 const passwordBytes = 24;
 
@@ -60,12 +61,19 @@ interface BackupControlParts extends SubmitParts {
 export class BackupControl implements VolumeBackupApi {
   readonly #parts: BackupControlParts;
   readonly #jobParts: NodeJobParts;
+  readonly #restores: RestoreStarter;
 
-  constructor(parts: BackupControlParts, streams: StreamOpener) {
+  constructor(parts: BackupControlParts, streams: StreamOpener & Pick<VolumeParts, 'channelTo'>) {
     this.#parts = parts;
     const { proposer, ca } = parts;
     const sha256 = (bytes: Uint8Array): Uint8Array => ca.signer.sha256(bytes);
     this.#jobParts = { proposer, streams, sha256, clock: ca.clock };
+    this.#restores = new RestoreStarter({
+      ...parts,
+      channelTo: (nodeId) => streams.channelTo(nodeId),
+      ownNodeId: () => this.#ownNodeId,
+      list: (node, name, signal) => this.#list(node, name, signal),
+    });
   }
 
   async repository({ signal }: RequestContext): Promise<BackupRepositoryInfo> {
@@ -146,36 +154,8 @@ export class BackupControl implements VolumeBackupApi {
     return (await this.#list(this.#readerOf(name), name, signal)).map(snapshotView);
   }
 
-  async restore(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {
-    const { Name: name, Snapshot: ref, To: to } = request;
-    await this.#parts.proposer.barrier(context.signal);
-    const target = { name, to, ownNodeId: this.#ownNodeId };
-    const { node, consequences } = planRestore(this.#view, target);
-    // The destination lists, which shows that it can read the repository before anything changes.
-    const snapshots = await this.#list(node, name, context.signal);
-    const snapshot = findSnapshot(snapshots, { name, ref, content: 'files' });
-    const id = request.DryRun ? '' : this.#parts.newSetId();
-    if (!request.DryRun) {
-      await submitChange(this.#parts, context, (view) => {
-        const plan = planRestore(view, { ...target, to: node.id });
-        const fields = { id, snapshot: snapshot.id, startedAtMs: this.#nowMs };
-        return {
-          reason: reasonWith('volume restore', `${name} from snapshot ${snapshot.id.slice(0, 8)}`),
-          reads: readVolume(view, name),
-          claims: [],
-          ops: restoreOps(view, plan, fields),
-          result: undefined,
-        };
-      });
-    }
-    const Snapshot = snapshotView(snapshot);
-    return {
-      Name: name,
-      Node: nodeName(node),
-      Snapshot,
-      Consequences: consequences,
-      OperationID: id,
-    };
+  restore(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {
+    return this.#restores.begin(context, request);
   }
 
   async dump(

@@ -1,6 +1,6 @@
 import type { VolumeRequest } from '../../../common/ports/volume-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import type { ClusterVolume, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
+import type { ClusterVolume, ListedCopy, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
 import { describeVolume } from '../../homes/policy.ts';
 import { volumeRow } from '../../homes/users.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -30,7 +30,7 @@ export function checkAnswered(
 export function checkToken(
   { token }: VolumeRequest,
   { Name, Home }: ClusterVolume,
-  copies: readonly VolumeCopyInfo[],
+  copies: readonly Omit<ListedCopy, 'Volume'>[],
 ): string {
   const states = copies.map(
     ({ NodeID, State, Empty }) => `${NodeID}:${State}${Empty ? ':empty' : ''}`,

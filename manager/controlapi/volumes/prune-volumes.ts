@@ -1,7 +1,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
-import type { CopyRemoval, ListedCopy } from '../../../proto/http/volumes.ts';
+import { replacedBytes, type CopyRemoval, type ListedCopy } from '../../../proto/http/volumes.ts';
 import { activeOperation, putHome, readVolume } from '../../homes/changes.ts';
 import { copiesOf, standingOf } from '../../homes/copies.ts';
 import { volumeRow } from '../../homes/users.ts';
@@ -11,7 +11,13 @@ import type { StoreView } from '../../store/view.ts';
 import { submitAnyway, type Change } from '../submit.ts';
 import { checkUnchanged } from './checks.ts';
 import { isLeftover, listedCopies, removeLeftovers } from './remove-copies.ts';
-import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
+import {
+  answeredCopy,
+  surveyVolume,
+  surveyVolumes,
+  type Survey,
+  type VolumeParts,
+} from './survey.ts';
 
 /** Volumes that are pruned at once. It stays below `maxNodeCalls`. */
 const batchSize = 8;
@@ -23,9 +29,20 @@ export async function pruneVolumes(
   { names, dryRun }: { readonly names: readonly string[]; readonly dryRun: boolean },
 ): Promise<CopyRemoval> {
   const { view } = parts.proposer;
-  const due = view
+  const rows = view
     .rows(Table.volumes)
-    .filter((row) => (names.length === 0 || names.includes(row.id)) && hasLeftover(view, row))
+    .filter(({ id }) => names.length === 0 || names.includes(id));
+  // Replaced contents are not in the nodes' inventories.
+  const others = rows.filter((row) => !hasLeftover(view, row)).map(({ id }) => id);
+  const asked = await surveyVolumes(parts, { names: others, measure: false }, context.signal);
+  const keeping = new Set(
+    asked
+      .flatMap(listedCopies)
+      .flatMap(replacedAtHome)
+      .map(({ Volume }) => Volume),
+  );
+  const due = rows
+    .filter((row) => keeping.has(row.id) || hasLeftover(view, row))
     .map(({ id }) => id)
     .toSorted();
   const prune = async (name: string): Promise<CopyRemoval> => {
@@ -49,9 +66,26 @@ function hasLeftover(view: StoreView, row: VolumeRow): boolean {
   );
 }
 
+/** The replaced contents of any other copy go, or stay, with that copy. */
+function replacedAtHome({
+  Volume,
+  NodeID,
+  Node,
+  State,
+  Replaced,
+}: ListedCopy): readonly ListedCopy[] {
+  if (State !== 'home' || Replaced === undefined) return [];
+  const facts = {
+    Empty: false,
+    Size: replacedBytes(Replaced),
+    ChangedAt: Replaced.at(-1)?.ChangedAt,
+  };
+  return [{ Volume, NodeID, Node, State: 'replaced', Replaced, ...facts }];
+}
+
 function planPrune(survey: Survey): CopyRemoval {
   const copies = listedCopies(survey.volume)
-    .filter(isLeftover)
+    .flatMap((copy) => (isLeftover(copy) ? [copy] : replacedAtHome(copy)))
     .map((copy) => ({ ...copy, Reason: whyKept(survey, copy) }));
   return {
     Removed: copies.filter(({ Reason }) => Reason === undefined),
@@ -76,7 +110,8 @@ function flawOfHome(survey: Survey, leftover: ListedCopy): string | undefined {
     return answer === undefined ? 'was removed' : `cannot be asked: ${answer}`;
   const copy = answeredCopy(survey, nodeId);
   if (copy === undefined) return 'has no copy';
-  if (copy.empty && !leftover.Empty) return 'has an empty copy';
+  if (copy.empty && (!leftover.Empty || leftover.Replaced !== undefined))
+    return 'has an empty copy';
   const isLive = copy.record?.state === CopyState.copyLive && copy.record.lineage === lineage;
   return isLive ? undefined : 'has not confirmed its copy yet';
 }
@@ -94,7 +129,10 @@ async function carryOut(
   const home = survey.row?.home;
   if (home === undefined || copies.length === 0) return { Removed: [], Failed: [] };
   const generation = Math.max(
-    ...copies.map(({ NodeID }) => answeredCopy(survey, NodeID)?.record?.generation ?? 0),
+    0,
+    ...copies
+      .filter(isLeftover)
+      .map(({ NodeID }) => answeredCopy(survey, NodeID)?.record?.generation ?? 0),
   );
   try {
     await submitAnyway(parts, context, (view) => pruneChange(view, survey, { generation, copies }));

@@ -1,12 +1,7 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { newCopyRecord, type VolumeHome } from '../../../proto/gen/objects.ts';
 import { newRemoveVolumeRequest, type RemoveVolumeRequest } from '../../../proto/gen/volumes.ts';
-import type {
-  ClusterVolume,
-  CopyRemoval,
-  ListedCopy,
-  VolumeCopyInfo,
-} from '../../../proto/http/volumes.ts';
+import type { ClusterVolume, CopyRemoval, ListedCopy } from '../../../proto/http/volumes.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { describeVolume } from '../../homes/policy.ts';
 import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
@@ -19,7 +14,7 @@ export function listedCopies({ Name, Copies }: ClusterVolume): readonly ListedCo
 }
 
 /** True for a copy that a move left behind, and that holds no data of its own. */
-export function isLeftover({ State }: VolumeCopyInfo): boolean {
+export function isLeftover({ State }: Pick<ListedCopy, 'State'>): boolean {
   return State === 'stale' || State === 'partial';
 }
 
@@ -47,7 +42,7 @@ export async function removeNamed(
   }
 }
 
-/** Removes stale and partial copies. Each node checks again that its copy is one, and of at most the generation of `home`. */
+/** Removes stale and partial copies, and replaced contents. Each node checks again that its copy is one, and of at most the generation of `home`. */
 export async function removeLeftovers(
   parts: VolumeParts,
   {
@@ -74,15 +69,16 @@ export async function removeLeftovers(
 
 async function removeOn(
   { channelTo }: VolumeParts,
-  { Volume: name, NodeID }: ListedCopy,
+  { Volume: name, NodeID, State, Replaced = [] }: ListedCopy,
   condition: Partial<RemoveVolumeRequest>,
   signal: AbortSignal,
 ): Promise<ShoalError | undefined> {
   try {
-    await nodeVolumesClient(channelTo(NodeID)).removeVolume(
-      newRemoveVolumeRequest({ name, ...condition }),
-      { signal, deadlineMs: volumeRemoveMs },
-    );
+    const client = nodeVolumesClient(channelTo(NodeID));
+    const options = { signal, deadlineMs: volumeRemoveMs };
+    if (State === 'replaced')
+      await client.removeReplaced({ name, ids: Replaced.map(({ ID }) => ID) }, options);
+    else await client.removeVolume(newRemoveVolumeRequest({ name, ...condition }), options);
     return undefined;
   } catch (error) {
     if (!isShoalError(error) || signal.aborted) throw error;

@@ -7,6 +7,7 @@ import {
   newVolumeOperation,
   VolumeOperationKind,
   VolumeOperationState,
+  type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
 import { activeOperation, putOperation, setHome } from '../../homes/changes.ts';
 import {
@@ -21,12 +22,15 @@ import {
 import { isBound } from '../../homes/mounts.ts';
 import { isHostPath } from '../../homes/policy.ts';
 import { slotsUsing, volumeGroup, volumeRow } from '../../homes/users.ts';
+import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import { createOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { hasVanished } from '../../homes/vanished.ts';
+
+const keptText = 'The node keeps it until "shoal volume prune".';
 
 export interface RestoreTarget {
   readonly name: string;
@@ -62,13 +66,31 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   const isInPlace = holders.length === 1 && holders[0] === node.id;
   const consequences = isInPlace
     ? [
-        `The content of volume ${name} on ${nodeName(node)} is replaced. Everything written since the snapshot is lost.`,
+        `The content of volume ${name} on ${nodeName(node)} is replaced. ${fateText(view, node)}`,
         ...(services === '' ? [] : [`The tasks of ${services} stop for a moment.`]),
       ]
     : recoveryConsequences(view, row, { name, node });
   if (slots.some(({ uses }) => uses.some((use) => use.name === name && !isBound(use))))
     consequences.push('Per-node tasks on other nodes keep their own copies.');
   return { name, node, isInPlace, consequences };
+}
+
+/** True if the node keeps what a restore replaces, and the managers can bring that back. */
+export function canUndo(view: StoreView, { status }: NodeRow): boolean {
+  const levelMax = status.description?.levelMax ?? 0;
+  return hasFeature(view, 'restoreUndo') && nodeHasFeature(levelMax, 'restoreUndo');
+}
+
+/** True if a restore on the node replaces data and can be undone. */
+export function keepsReplaced(view: StoreView, name: string, node: NodeRow): boolean {
+  const [row, copy] = [volumeRow(view, name), copyOn(node, name)];
+  if (copy?.empty !== false || !canUndo(view, node)) return false;
+  return row === undefined || row.home.nodeId === node.id || standingOf(row, copy) !== 'partial';
+}
+
+function fateText(view: StoreView, node: NodeRow): string {
+  if (canUndo(view, node)) return keptText;
+  return `Everything written since the snapshot is lost: an undo needs Shoal 0.4.0 on ${nodeName(node)} and on every manager.`;
 }
 
 /** @throws ShoalError `invalidArgument` */
@@ -117,7 +139,10 @@ function recoveryConsequences(
       `node ${to} has a diverged copy of volume ${name}, which may hold newer data than the backup: choose another node, or remove it with "shoal volume rm ${name} --node ${to}"`,
     );
   }
-  if (copy?.empty === false) lines.push(`The stale copy on ${to} is replaced.`);
+  if (copy?.empty === false)
+    lines.push(
+      `The stale copy on ${to} is replaced.${keepsReplaced(view, name, node) ? ` ${keptText}` : ''}`,
+    );
   if (isGone) lines.push('Everything written since the snapshot is lost.');
   else if (row.home.nodeId !== '') {
     lines.push(
@@ -136,7 +161,7 @@ function recoveryConsequences(
 export function restoreOps(
   view: StoreView,
   { name, node, isInPlace }: RestorePlan,
-  fields: { readonly id: string; readonly snapshot: string; readonly startedAtMs: number },
+  fields: Partial<VolumeOperation> & Pick<VolumeOperation, 'id' | 'snapshot' | 'startedAtMs'>,
 ): readonly Op[] {
   const operation = newVolumeOperation({
     ...fields,

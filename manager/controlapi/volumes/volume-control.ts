@@ -8,6 +8,11 @@ import type {
   HomeChange,
   VolumeRemoval,
 } from '../../../proto/http/volumes.ts';
+import type {
+  CancelledRestore,
+  UndoRequest,
+  UndoResponse,
+} from '../../../proto/http/volume-restores.ts';
 import { activeOperation } from '../../homes/changes.ts';
 import { cleanPath } from '../../homes/policy.ts';
 import { slotUsesOf, volumeRow } from '../../homes/users.ts';
@@ -20,6 +25,7 @@ import { drainedVolumes } from './drained-volumes.ts';
 import { pruneVolumes } from './prune-volumes.ts';
 import { removeVolume } from './remove-volume.ts';
 import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
+import { cancelRestore, undoRestore } from './undo-restore.ts';
 
 /** The use cases of `shoal volume` that neither move nor back up data. */
 export class VolumeControl implements VolumeApi {
@@ -102,6 +108,16 @@ export class VolumeControl implements VolumeApi {
   ): Promise<HomeChange> {
     await this.#freshView(context);
     return await changeHome(this.#parts, context, { ...request, name: cleanPath(request.name) });
+  }
+
+  async undoRestore(context: RequestContext, request: UndoRequest): Promise<UndoResponse> {
+    await this.#freshView(context);
+    return await undoRestore(this.#parts, context, request);
+  }
+
+  async cancelRestore(context: RequestContext, name: string): Promise<CancelledRestore> {
+    await this.#freshView(context);
+    return await cancelRestore(this.#parts, context, name);
   }
 
   async #freshView({ signal }: RequestContext): Promise<StoreView> {

@@ -1,4 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
+import { replacedAtMs } from '../../../common/pure/replaced-content.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
   NodeState,
@@ -8,10 +9,11 @@ import {
   type VolumeCopy,
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
-import type { CopyDetails } from '../../../proto/gen/volumes.ts';
+import type { CopyDetails, ReplacedContent } from '../../../proto/gen/volumes.ts';
 import type {
   ClusterVolume,
   CopyStanding,
+  ReplacedContentInfo,
   VolumeCopyInfo,
   VolumeHomeInfo,
   VolumeOperationInfo,
@@ -52,6 +54,7 @@ interface User {
 }
 
 interface FoundCopy extends Pick<CopyDetails, 'usage' | 'activity'> {
+  readonly replaced?: CopyDetails['replaced'];
   readonly node: NodeRow;
   readonly copy: VolumeCopy;
   readonly unreachable: string | undefined;
@@ -79,8 +82,8 @@ export function volumeViews(
 
 function copiesAt(node: NodeRow, answer: NodeAnswer | undefined): readonly FoundCopy[] {
   if (typeof answer === 'object')
-    return answer.flatMap(({ copy, usage, activity }) =>
-      copy === undefined ? [] : [{ node, copy, usage, activity, unreachable: undefined }],
+    return answer.flatMap(({ copy, ...details }) =>
+      copy === undefined ? [] : [{ ...details, node, copy, unreachable: undefined }],
     );
   const unreachable =
     answer ?? (node.status.state === NodeState.nodeDown ? 'it is down' : undefined);
@@ -161,7 +164,7 @@ function standing(
 }
 
 function copyView(found: FoundCopy, State: CopyStanding): VolumeCopyInfo {
-  const { node, copy, usage, activity } = found;
+  const { node, copy, usage, activity, replaced = [] } = found;
   return {
     NodeID: node.id,
     Node: nodeName(node),
@@ -171,11 +174,21 @@ function copyView(found: FoundCopy, State: CopyStanding): VolumeCopyInfo {
     Size: usage?.sizeBytes,
     ChangedAt: timeText(usage?.changedAtMs ?? 0),
     Container: copy.foreignContainer || undefined,
+    Replaced: replaced.length === 0 ? undefined : replaced.map(replacedView),
     Activity: activity && {
       Text: activity.text,
       DoneBytes: activity.doneBytes,
       TotalBytes: activity.totalBytes,
     },
+  };
+}
+
+function replacedView({ id, usage }: ReplacedContent): ReplacedContentInfo {
+  return {
+    ID: id,
+    Time: formatRfc3339(replacedAtMs(id) ?? 0),
+    Size: usage?.sizeBytes,
+    ChangedAt: timeText(usage?.changedAtMs ?? 0),
   };
 }
 

@@ -37,6 +37,8 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'operation',
       versionProperty: 'desiredVersion',
       isDeletable: true,
+      levelOf: ({ replacedId, stack }: VolumeOperation) =>
+        levelNeeded({ restoreUndo: replacedId !== '' || stack !== '' }),
     },
     {
       facet: Facet.placement,

@@ -1,14 +1,16 @@
 import type { Log } from '../../../common/ports/log.ts';
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { RestoreVolumeJob } from '../../../proto/gen/backups.ts';
 import { VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { activeOperation } from '../../homes/changes.ts';
 import { slotsUsing, volumeRow } from '../../homes/users.ts';
 import { nodeNameOf } from '../../timeline/names.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRunner } from '../operation.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
+import { snapshotsBefore, snapshotText } from './shrunk-snapshot.ts';
 
 const stageRetryMs = 10_000;
 /** Long, because a swap whose response was lost may have happened, and only a repetition tells. */
@@ -28,17 +30,31 @@ interface RestoreParts extends NodeJobParts {
 export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): OperationRunner {
   return async (run, signal) => {
     const { id: operationId, toNodeId: nodeId, snapshot, state, overwrite } = run.operation;
+    const { replacedId, stack } = run.operation;
     // An import has staged its files before the operation began.
     const isImport = run.operation.importSource !== '';
     const onlyEmpty = isImport && !overwrite;
     for (const { id: name, home } of run.volumes) {
       const { view } = parts.proposer;
       const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
-      const jobs = isImport ? new NodeJobs(parts, node) : NodeJobs.ofVolume(parts, node, name);
+      const jobs =
+        isImport || replacedId !== ''
+          ? new NodeJobs(parts, node)
+          : NodeJobs.ofVolume(parts, node, name);
       const { lineage, generation } = home;
       const recover = home.nodeId !== nodeId;
-      const labels = volumeLabels(view, name);
-      const job = { name, lineage, generation, operationId, snapshot, recover, labels, onlyEmpty };
+      const labels = volumeLabels(view, name, stack);
+      const job = {
+        name,
+        lineage,
+        generation,
+        operationId,
+        snapshot,
+        recover,
+        labels,
+        onlyEmpty,
+        replacedId,
+      };
       try {
         // After the stop, an earlier leader may have swapped. A failure here would hide that.
         if (state === VolumeOperationState.operationPreparing && !isImport)
@@ -48,10 +64,33 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
       } catch (error) {
         const isActive = activeOperation(volumeRow(parts.proposer.view, name))?.id === operationId;
         if (!signal.aborted || !isActive) await discard(parts, { jobs, job }, leadership);
-        throw error;
+        if (!isShoalError(error, 'corrupt') || snapshot === '') throw error;
+        const advice = await adviceAfterDamage({ jobs, job }, node.nodeName, signal);
+        throw new ShoalError('corrupt', `${error.message}. Nothing was changed. ${advice}`);
       }
     }
   };
+}
+
+async function adviceAfterDamage(
+  { jobs, job }: { readonly jobs: NodeJobs; readonly job: RestoreVolumeJob },
+  nodeName: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const all = await jobs
+    .run((client) => client.snapshots(signal), signal)
+    .catch((error: unknown) => {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      return [];
+    });
+  const damaged = all.find(({ id }) => id === job.snapshot);
+  if (damaged === undefined) return `Choose another from "shoal volume snapshots ${job.name}"`;
+  const before = snapshotsBefore(all, damaged).at(-1);
+  if (before === undefined) return 'The repository has no earlier snapshot';
+  const verb = job.recover
+    ? `recover ${job.name} --to ${nodeName} --from backup --snapshot`
+    : `restore ${job.name}`;
+  return `Try the snapshot before, ${snapshotText(before)}, with "shoal volume ${verb} ${before.id.slice(0, 8)}"`;
 }
 
 async function discard(
@@ -70,7 +109,12 @@ async function discard(
 }
 
 /** The labels with which a task would have created the volume, such as its stack's name. */
-export function volumeLabels(view: StoreView, name: string): ReadonlyMap<string, string> {
+export function volumeLabels(
+  view: StoreView,
+  name: string,
+  stack = '',
+): ReadonlyMap<string, string> {
+  if (stack !== '') return new Map([[stackNamespaceLabel, stack]]);
   const mounts = slotsUsing(view, name).flatMap(
     ({ service }) => service.current.spec.task?.container?.mounts ?? [],
   );

@@ -2,6 +2,7 @@ import type { VolumeBackupApi } from '../../../common/ports/volume-backup-api.ts
 import { limits } from '../../../common/pure/limits.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import type { RestoreRequest, SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
+import type { UndoRequest } from '../../../proto/http/volume-restores.ts';
 import type { Route } from '../call.ts';
 import type { Response } from '../http.ts';
 import type { ApiParts } from '../parts.ts';
@@ -34,6 +35,12 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
     route('POST /shoal/volumes/restore', async ({ context, body }) =>
       api().restore(context, readRestore(await body())),
     ),
+    route('POST /shoal/volumes/restore/undo', async ({ context, body }) =>
+      control.cluster().volumes.undoRestore(context, readUndo(await body())),
+    ),
+    route('POST /shoal/volumes/restore/cancel', (call) =>
+      control.cluster().volumes.cancelRestore(call.context, volumeNameOf(call)),
+    ),
     rawShoalRoute('POST /shoal/volumes/dump', dump, slow),
   ];
 }
@@ -59,6 +66,11 @@ function readRestore(fields: JsonFields<keyof RestoreRequest>): RestoreRequest {
     Name: fields.text('Name'),
     Snapshot: fields.text('Snapshot'),
     To: fields.text('To'),
+    Stack: fields.text('Stack'),
     DryRun: fields.flag('DryRun'),
   };
+}
+
+function readUndo(fields: JsonFields<keyof UndoRequest>): UndoRequest {
+  return { Name: fields.text('Name'), ID: fields.text('ID'), DryRun: fields.flag('DryRun') };
 }

@@ -40,12 +40,17 @@ export class BackupsRig extends HomesRig {
   /** By location. */
   readonly repositories = new Map();
   readonly streams = { openStream: async (target, signal) => this.#open(target, signal) };
+  /** Responds to a call of `NodeVolumes`, given the node's id and the request. */
+  onCall = (): object => {
+    throw new ShoalError('unavailable', 'the node does not respond');
+  };
   readonly api = new ControlApi({
     ...new ControlRig().parts,
     ca: { ...noCa, signer: { ...noCa.signer, sha256 }, clock: this.clock },
     nodeId: 'n1',
     proposer: this.proposer,
     streams: this.streams,
+    calls: { channelTo: (id) => ({ unary: async (_, request) => this.onCall(id, request) }) },
     wallMs: () => this.clock.wallMs(),
     newSetId: this.proposer.newSetId,
     newServiceId: () => `s${(this.#ids += 1)}`,

@@ -75,6 +75,9 @@ export const simContainers: BackupContainers = {
 export class RestoreFiles implements BackupFiles {
   /** What the repository has restored, by target directory. */
   readonly filled = new Map<string, readonly number[]>();
+  /** Simulated users undo no restore, so nothing is kept. */
+  readonly stageReplaced = notSimulated;
+  readonly removeReplaced = notSimulated;
   readonly #copies: NodeCopies;
   readonly #staged: Map<string, Staged>;
   readonly #between: () => Promise<void>;

@@ -10,6 +10,7 @@ import {
   type BackupResult,
   type BackupSnapshot,
   type ForgetSnapshotsJob,
+  type RestoreVolumeJob,
 } from '../../../proto/gen/backups.ts';
 import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
 import type { Repository } from './port.ts';
@@ -27,6 +28,7 @@ import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
 import { VolumeRestore } from './volume-restore.ts';
 
 const engineRetryMs = 2000;
+const sweepMs = 300_000;
 
 export interface BackupServerParts extends VolumeBackupParts, ImageJobParts {
   readonly log: Log;
@@ -51,6 +53,18 @@ export class BackupServer implements StreamHandler {
   /** Ends the pauses of an earlier daemon, and cleans up after its restores. */
   async cleanUp(signal: AbortSignal): Promise<void> {
     await this.#withEngine(() => this.#parts.containers.resumeLeftovers(signal), signal);
+    await this.#removeLeftovers(signal);
+  }
+
+  /** Removes the staged files of restores and imports whose end the node has missed, until `signal` aborts. */
+  async sweep(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#parts.clock.sleep(sweepMs, signal);
+      await this.#removeLeftovers(signal);
+    }
+  }
+
+  async #removeLeftovers(signal: AbortSignal): Promise<void> {
     await this.#withEngine(() => this.#restore.removeLeftovers(signal), signal);
     await this.#withEngine(() => this.#archives.removeLeftovers(signal), signal);
   }
@@ -96,7 +110,7 @@ export class BackupServer implements StreamHandler {
       case 'forget':
         return await this.#forget(repository, job.value, signal);
       case 'stage':
-        return resultOf(await this.#restore.stage(repository, job.value, signal));
+        return await this.#stage(repository, job.value, signal);
       case 'swap':
       case 'discard':
         await this.#restore[job.kind](job.value, signal);
@@ -136,6 +150,16 @@ export class BackupServer implements StreamHandler {
     if (name === '') return await apply({ signal: outer });
     const options = { activity: 'removing old snapshots', preempt: false };
     return await this.#parts.copies.hold(name, options, outer, apply);
+  }
+
+  async #stage(
+    repository: Repository,
+    job: RestoreVolumeJob,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    if (job.replacedId === '') return resultOf(await this.#restore.stage(repository, job, signal));
+    await this.#restore.stageReplaced(job, signal);
+    return newBackupResult();
   }
 }
 

@@ -67,6 +67,8 @@ export interface FileSource {
 export interface Repository {
   /** All snapshots, oldest first. Undefined only if the storage says that there is no repository. */
   snapshots(signal: AbortSignal): Promise<readonly StoredSnapshot[] | undefined>;
+  /** Reads the snapshot with this full id, which is faster than a listing. Undefined if that fails. */
+  snapshot?(id: string, signal: AbortSignal): Promise<StoredSnapshot | undefined>;
   create(signal: AbortSignal): Promise<void>;
   saveTree(source: TreeSource, signal: AbortSignal): Promise<SavedSnapshot>;
   saveFile(source: FileSource, signal: AbortSignal): Promise<SavedSnapshot>;
@@ -76,7 +78,7 @@ export interface Repository {
   remove(ids: readonly string[], signal: AbortSignal): Promise<void>;
   /** Applies `keep` to all snapshots with `tag` as one group, and removes unused data. Commas join tags that must all match. */
   applyPolicy(tag: string, keep: KeepPolicy, signal: AbortSignal): Promise<void>;
-  /** Writes the directory that `saveTree` stored into `target`, as its only entry. */
+  /** Writes the directory that `saveTree` stored into `target`, as its only entry. @throws ShoalError `corrupt` if the snapshot is damaged */
   restore(id: string, target: string, signal: AbortSignal): Promise<void>;
   dump(id: string, fileName: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
 }
@@ -93,6 +95,9 @@ export interface BackupContainers {
   output(containerId: string, command: string, signal: AbortSignal): AsyncIterable<Uint8Array>;
 }
 
+/** The `snapshotId` of files that come from no snapshot. */
+export const noSnapshot: string = '0'.repeat(64);
+
 /** A restore that has filled its directory. */
 export interface StagedRestore {
   readonly operationId: string;
@@ -107,20 +112,24 @@ export interface BackupFiles {
   staged(
     volume: HostVolume,
   ): Promise<(StagedRestore & { readonly isSwapped: boolean }) | undefined>;
-  /** Lets `fill` write the new content durably. A failure leaves nothing behind. Call `discard` first. */
+  /** Lets `fill` write the new content durably. A failure leaves nothing behind. Call `discard` first. With `replacesPartial`, the old content is not kept. */
   stage(
     volume: HostVolume,
-    restore: StagedRestore,
+    restore: StagedRestore & { readonly replacesPartial?: boolean },
     fill: (target: string) => Promise<void>,
   ): Promise<void>;
-  /** Makes the staged content the volume's. The old content remains until `settle`. */
+  /** Stages one of `volume.replaced`, which stays where it is until the swap. Call `discard` first. */
+  stageReplaced(volume: HostVolume, operationId: string, id: string): Promise<void>;
+  /** Deletes one of `volume.replaced`. */
+  removeReplaced(volume: HostVolume, id: string): Promise<void>;
+  /** Makes the staged content the volume's. */
   swap(volume: HostVolume): Promise<void>;
   /** True from the beginning of a swap until `settle`. */
   isUnsettled(volume: HostVolume): Promise<boolean>;
-  /** Undoes half a swap, or removes the old content after a whole one. */
+  /** Undoes half a swap, or after a whole one adds the old content to `volume.replaced`, unless it is empty. */
   settle(volume: HostVolume): Promise<void>;
   /** True if a restore was interrupted at a step that has left files behind. */
   hasLeftovers(volume: HostVolume): Promise<boolean>;
-  /** Settles, and removes whatever a restore has left beside the volume. */
+  /** Settles, and removes whatever a restore has left beside the volume, except `volume.replaced`. */
   discard(volume: HostVolume): Promise<void>;
 }

@@ -11,12 +11,11 @@ import { CopyState } from '../../../proto/gen/objects.ts';
 import type { ExportNote } from '../../../proto/http/volume-archives.ts';
 import { usedBy, type LocalCopies } from '../local-copies.ts';
 import { isHostPath } from '../users.ts';
-import type { BackupPorts } from './port.ts';
+import { noSnapshot, type BackupPorts } from './port.ts';
 import { requireEmpty } from './volume-restore.ts';
 
 /** Marks an engine volume that an import has created, so that it goes again if the import breaks off. */
 const createdLabel = 'shoal.created-by-import';
-const noSnapshot = '0'.repeat(64);
 
 interface VolumeArchivesParts extends Pick<BackupPorts, 'files' | 'archives'> {
   readonly copies: LocalCopies;
@@ -92,7 +91,8 @@ export class VolumeArchives {
     const { copies } = this.#parts;
     const options = { activity: 'cleaning up after an import', preempt: false };
     for (const { name } of (await copies.host.list(signal)).filter(isUnfilled))
-      await copies.hold(name, options, signal, () => this.#removeIfAbandoned(name, signal));
+      if (copies.activityOf(name) === undefined)
+        await copies.hold(name, options, signal, () => this.#removeIfAbandoned(name, signal));
   }
 
   async #prepare(
@@ -142,6 +142,6 @@ export class VolumeArchives {
   }
 }
 
-function isUnfilled({ labels, record, isEmpty }: HostVolume): boolean {
-  return createdLabel in labels && record === undefined && isEmpty;
+function isUnfilled({ labels, record, isEmpty, replaced }: HostVolume): boolean {
+  return createdLabel in labels && record === undefined && isEmpty && replaced === undefined;
 }

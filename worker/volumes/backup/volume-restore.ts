@@ -1,16 +1,21 @@
+import type { Clock } from '../../../common/ports/clock.ts';
 import type { HostVolume } from '../../../common/ports/volume-host.ts';
-import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot, RestoreVolumeJob } from '../../../proto/gen/backups.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { isLiveAt, usedBy, type CopyRepair, type LocalCopies } from '../local-copies.ts';
 import { isHostPath } from '../users.ts';
 import type { BackupFiles, Repository, StoredSnapshot } from './port.ts';
-import { asTagValue, describeSnapshot, factOf, findSnapshot } from './snapshots.ts';
+import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './snapshots.ts';
+import { RestoreSpace } from './restore-space.ts';
+
+/** A staged tree that no swap has claimed for this long belongs to an operation whose end the node has missed. */
+const abandonedMs = 1_800_000;
 
 export interface VolumeRestoreParts {
   readonly copies: LocalCopies;
   readonly files: BackupFiles;
+  readonly clock: Clock;
 }
 
 /** Settles a swap that a crash has interrupted, before a task starts on the volume. */
@@ -24,9 +29,13 @@ export function swapRepair(files: BackupFiles): CopyRepair {
 /** The steps of a restore. Each can be repeated, and takes over from the job of an earlier leader. */
 export class VolumeRestore {
   readonly #parts: VolumeRestoreParts;
+  readonly #space: RestoreSpace;
+  /** When `removeLeftovers` first saw each staged tree, by operation. */
+  #stagedSince: ReadonlyMap<string, number> = new Map();
 
   constructor(parts: VolumeRestoreParts) {
     this.#parts = parts;
+    this.#space = new RestoreSpace(parts.copies.host);
   }
 
   async stage(
@@ -45,16 +54,39 @@ export class VolumeRestore {
       if (foreign !== undefined) throw usedBy(job.name, foreign);
       const staged = existing && (await files.staged(existing));
       if (staged?.operationId === job.operationId)
-        return describeSnapshot(await findSnapshot(repository, staged.snapshotId, signal));
-      const snapshot = await findSnapshot(repository, job.snapshot, signal);
+        return describeSnapshot(await readSnapshot(repository, staged.snapshotId, signal));
+      const snapshot = await readSnapshot(repository, job.snapshot, signal);
       if (existing !== undefined) await files.discard(existing);
       await this.#checkFits(snapshot, signal);
+      using _ = await this.#space.reserve(describeSnapshot(snapshot).sizeBytes, signal);
       const volume = existing ?? (await this.#create(job, signal));
-      const restore = { operationId: job.operationId, snapshotId: snapshot.id };
+      // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.
+      const replacesPartial =
+        job.recover && staged === undefined && volume.record?.state === CopyState.copyIncoming;
+      const restore = { operationId: job.operationId, snapshotId: snapshot.id, replacesPartial };
       await files.stage(volume, restore, (target) =>
         repository.restore(snapshot.id, target, signal),
       );
       return describeSnapshot(snapshot);
+    });
+  }
+
+  /** Like `stage`, for the content that an earlier restore has replaced. */
+  async stageReplaced(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+    const { copies, files } = this.#parts;
+    const { name, operationId, replacedId } = job;
+    await this.#target(job, outer);
+    await copies.hold(name, { activity: 'restoring', preempt: true }, outer, async ({ signal }) => {
+      const volume = await this.#target(job, signal);
+      if (volume && (await files.staged(volume))?.operationId === operationId) return;
+      if (volume?.replaced?.some(({ id }) => id === replacedId) !== true)
+        throw refusal(
+          `the replaced content ${replacedId} of volume ${name} is no longer on the node`,
+        );
+      const foreign = await copies.foreignUser(name, signal);
+      if (foreign !== undefined) throw usedBy(name, foreign);
+      await files.discard(volume);
+      await files.stageReplaced(volume, operationId, replacedId);
     });
   }
 
@@ -91,17 +123,27 @@ export class VolumeRestore {
     });
   }
 
-  /** Frees the space that the restores of an earlier daemon have left in use. A complete staged tree stays for its swap. */
+  /** Frees the space that interrupted restores and imports have left in use. A complete staged tree waits for its swap for `abandonedMs`. */
   async removeLeftovers(signal: AbortSignal): Promise<void> {
-    const { copies, files } = this.#parts;
+    const { copies, files, clock } = this.#parts;
     const options = { activity: 'cleaning up after a restore', preempt: false };
+    const since = new Map<string, number>();
+    const isAbandoned = async (volume: HostVolume): Promise<boolean> => {
+      const staged = await files.staged(volume);
+      if (staged?.isSwapped !== false) return false;
+      const sinceMs = this.#stagedSince.get(staged.operationId) ?? clock.nowMs();
+      since.set(staged.operationId, sinceMs);
+      return clock.nowMs() - sinceMs >= abandonedMs;
+    };
     for (const volume of await copies.host.list(signal)) {
       if (isHostPath(volume.name) || volume.isHidden === true) continue;
-      if (!(await files.hasLeftovers(volume))) continue;
+      if (!(await isAbandoned(volume)) && !(await files.hasLeftovers(volume))) continue;
       await copies.hold(volume.name, options, signal, async () => {
-        await ((await files.staged(volume)) ? files.settle(volume) : files.discard(volume));
+        const stays = (await files.staged(volume)) !== undefined && !(await isAbandoned(volume));
+        await (stays ? files.settle(volume) : files.discard(volume));
       });
     }
+    this.#stagedSince = since;
   }
 
   /** Returns the node's copy, if it has one. Throws for a host path and for an outdated request. */
@@ -155,21 +197,16 @@ export class VolumeRestore {
   }
 
   async #checkFits(snapshot: StoredSnapshot, signal: AbortSignal): Promise<void> {
-    const { id, fileName, sizeBytes } = describeSnapshot(snapshot);
+    const { id, fileName } = describeSnapshot(snapshot);
     const short = id.slice(0, 8);
     if (fileName !== '')
       throw refusal(
         `snapshot ${short} holds the output of a backup command, not the volume's files: get it with restic dump ${short} ${fileName}, and load it into the service`,
       );
-    const { freeBytes, idMapping } = await this.#parts.copies.host.storage(signal);
+    const { idMapping } = await this.#parts.copies.host.storage(signal);
     if (factOf(snapshot, 'ids') !== asTagValue(idMapping))
       throw refusal(
         `snapshot ${short} comes from an engine with another userns-remap setting, so its files would have the wrong owners`,
-      );
-    if (sizeBytes > freeBytes)
-      throw new ShoalError(
-        'diskFull',
-        `the snapshot needs ${humanBytes(sizeBytes)} beside the volume's current content, and the node has ${humanBytes(freeBytes)} free`,
       );
   }
 
@@ -198,6 +235,18 @@ export async function requireEmpty(
       'conflict',
       `volume ${name} already has data: "shoal volume import --overwrite" replaces it`,
     );
+}
+
+/** Each start of restic takes half a second, so the full id that a manager sends is not looked up in a listing. */
+async function readSnapshot(
+  repository: Repository,
+  wanted: string,
+  signal: AbortSignal,
+): Promise<StoredSnapshot> {
+  const found = /^[\da-f]{64}$/.test(wanted)
+    ? await repository.snapshot?.(wanted, signal)
+    : undefined;
+  return found?.tags.includes(validTag) ? found : await findSnapshot(repository, wanted, signal);
 }
 
 function refusal(message: string): ShoalError {

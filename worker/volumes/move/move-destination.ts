@@ -86,9 +86,10 @@ async function claimedCopy(end: MoveEnd): Promise<HostVolume> {
   throw new ShoalError('failedPrecondition', message);
 }
 
-/** The engine refuses to remove a volume that a container names, even a stopped one. */
+/** The engine refuses to remove a volume that a container names, even a stopped one. What a restore has replaced must stay until a prune. */
 async function removeIfUnused({ copies: { host } }: MoveParts, end: MoveEnd): Promise<void> {
   const { name } = end.request;
+  if ((await host.find(name, end.hold.signal))?.replaced !== undefined) return;
   const users = await host.users(end.hold.signal);
   if (!users.some((user) => mounts(user, name))) await host.remove(name, end.hold.signal);
 }

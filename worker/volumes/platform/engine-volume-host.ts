@@ -37,6 +37,7 @@ import {
 } from './record-file.ts';
 import { readContents } from './volume-contents.ts';
 import { forgetDirectory, isNotedDirectory, noteDirectory } from './path-identity.ts';
+import { replacedIds, replacedPath } from './replaced-trees.ts';
 
 const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 /** The errors of a daemon that is not root, or whose engine runs on another host. */
@@ -272,7 +273,10 @@ async function describe(volume: EngineVolume): Promise<HostVolume> {
   }
   const read = async (): Promise<HostVolume> => {
     const copy = await readCopy(name, mountpoint, recordBeside(mountpoint));
-    return { ...copy, labels, isHidden: !(await isWritable(dirname(mountpoint))) };
+    const ids = (await unless(outOfReach, replacedIds(mountpoint))) ?? [];
+    const replaced = ids.map((id) => ({ id, directory: replacedPath(mountpoint, id) }));
+    const isHidden = !(await isWritable(dirname(mountpoint)));
+    return { ...copy, labels, isHidden, ...(ids.length > 0 && { replaced }) };
   };
   return await explained(`read volume ${name}`, read());
 }

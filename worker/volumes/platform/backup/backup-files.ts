@@ -5,17 +5,29 @@ import { promisify } from 'node:util';
 import { member } from '../../../../common/platform/engine/parse.ts';
 import type { HostVolume } from '../../../../common/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import type { BackupFiles, StagedRestore } from '../../backup/port.ts';
+import { nextReplacedId } from '../../../../common/pure/replaced-content.ts';
+import { noSnapshot, type BackupFiles, type StagedRestore } from '../../backup/port.ts';
 import { explained, unless } from '../file-errors.ts';
 import { syncDirectory } from '../record-file.ts';
+import { hasNoEntry } from '../engine-volume-host.ts';
+import { replacedIds, replacedPath } from '../replaced-trees.ts';
 
 const run = promisify(execFile);
 const renewAttempts = 3;
 
+type PathName =
+  | 'work'
+  | 'filling'
+  | 'fresh'
+  | 'undo'
+  | 'partial'
+  | 'note'
+  | 'old'
+  | 'trash'
+  | 'pruned';
+
 /** The paths of a restore, all on the volume's file system. `docker volume rm` removes them with the volume. */
-function pathsOf({
-  directory,
-}: HostVolume): Readonly<Record<'work' | 'filling' | 'fresh' | 'note' | 'old' | 'trash', string>> {
+function pathsOf({ directory }: HostVolume): Readonly<Record<PathName, string>> {
   const work = join(dirname(directory), 'shoal-restore');
   return {
     work,
@@ -23,12 +35,18 @@ function pathsOf({
     filling: join(work, 'filling'),
     /** The complete new content, until the swap. */
     fresh: join(work, 'new'),
+    /** Holds the id of the replaced content that takes the place of `fresh`. */
+    undo: join(work, 'undo'),
+    /** Exists if the former content is a partial copy, which is not worth keeping. */
+    partial: join(work, 'partial'),
     /** Names the operation and the snapshot, once `fresh` is durable. */
     note: join(work, 'staged'),
     /** The volume's former content. With `fresh` still there, the swap is half done. */
     old: join(work, 'old'),
-    /** The former content while it is being removed. */
+    /** Content that is being removed. */
     trash: join(work, 'trash'),
+    /** Replaced content that a prune is removing. It needs no new directory, for which a full disk has no space. */
+    pruned: join(dirname(directory), 'shoal-pruned'),
   };
 }
 
@@ -58,16 +76,16 @@ export class HostBackupFiles implements BackupFiles {
   async staged(
     volume: HostVolume,
   ): Promise<(StagedRestore & { readonly isSwapped: boolean }) | undefined> {
-    const { note, fresh } = pathsOf(volume);
+    const { note } = pathsOf(volume);
     const text = await readFile(note, 'utf8').catch(() => '');
     const [, snapshotId, operationId] = /^([0-9a-f]{64}) (.*)\n$/s.exec(text) ?? [];
     if (snapshotId === undefined || operationId === undefined) return undefined;
-    return { operationId, snapshotId, isSwapped: !(await exists(fresh)) };
+    return { operationId, snapshotId, isSwapped: !(await exists(await sourceOf(volume))) };
   }
 
   async stage(
     volume: HostVolume,
-    restore: StagedRestore,
+    restore: Parameters<BackupFiles['stage']>[1],
     fill: (target: string) => Promise<void>,
   ): Promise<void> {
     try {
@@ -78,8 +96,30 @@ export class HostBackupFiles implements BackupFiles {
     }
   }
 
+  async stageReplaced(volume: HostVolume, operationId: string, id: string): Promise<void> {
+    const write = async (): Promise<void> => {
+      const { work, undo } = pathsOf(volume);
+      await makeWorkDirectory(volume);
+      await writeFile(undo, id, { flush: true });
+      await syncDirectory(work);
+      await syncDirectory(dirname(work));
+      await writeNote(volume, { operationId, snapshotId: noSnapshot });
+    };
+    await explained('prepare the swap', write());
+  }
+
+  async removeReplaced(volume: HostVolume, id: string): Promise<void> {
+    // An undo whose content is gone would pass for swapped.
+    if ((await undoneId(volume)) === id) await this.discard(volume);
+    // A partly removed tree must not pass for a whole one.
+    await emptyTrash(volume);
+    const path = replacedPath(volume.directory, id);
+    await explained(`remove ${path}`, renameDurably(path, pathsOf(volume).pruned));
+    await emptyTrash(volume);
+  }
+
   async swap(volume: HostVolume): Promise<void> {
-    const { fresh, old } = pathsOf(volume);
+    const [{ old }, fresh] = [pathsOf(volume), await sourceOf(volume)];
     await explained('set the old content aside', renameDurably(volume.directory, old));
     await explained('put the new content in place', renameDurably(fresh, volume.directory));
   }
@@ -89,22 +129,23 @@ export class HostBackupFiles implements BackupFiles {
   }
 
   async settle(volume: HostVolume): Promise<void> {
-    const { fresh, old, trash } = pathsOf(volume);
+    const { old } = pathsOf(volume);
     if (await exists(old)) {
-      if (await exists(fresh)) {
+      if (await exists(await sourceOf(volume))) {
         // This replaces an empty directory that the engine may have created meanwhile, and no other.
         const action = `bring back the content that an interrupted restore left in ${old}`;
         return await explained(action, renameDurably(old, volume.directory));
       }
       await explained('flush the swap', syncDirectory(dirname(volume.directory)));
-      await explained('remove the old content', renameDurably(old, trash));
+      await explained('keep the old content', keepOld(volume));
     }
     // The restore has succeeded even if this fails, and the next call tries again.
-    if (await exists(trash)) await removeTree(trash).catch(() => undefined);
+    await emptyTrash(volume).catch(() => undefined);
   }
 
   async hasLeftovers(volume: HostVolume): Promise<boolean> {
-    const { work, note, old, trash } = pathsOf(volume);
+    const { work, note, old, trash, pruned } = pathsOf(volume);
+    if (await exists(pruned)) return true;
     if (!(await exists(work))) return false;
     return !(await exists(note)) || (await exists(old)) || (await exists(trash));
   }
@@ -121,25 +162,62 @@ export class HostBackupFiles implements BackupFiles {
   }
 }
 
-async function fillDurably(
-  volume: HostVolume,
-  { operationId, snapshotId }: StagedRestore,
-  fill: (target: string) => Promise<void>,
-): Promise<void> {
-  const { work, filling, fresh, note } = pathsOf(volume);
-  await mkdir(filling, { recursive: true, mode: 0o700 });
+/** Empty unless an undo is staged. */
+async function undoneId(volume: HostVolume): Promise<string> {
+  const { undo } = pathsOf(volume);
+  return (await explained(`read ${undo}`, unless(['ENOENT'], readFile(undo, 'utf8')))) ?? '';
+}
+
+/** The directory that the swap puts in place. It is gone afterwards. */
+async function sourceOf(volume: HostVolume): Promise<string> {
+  const id = await undoneId(volume);
+  return id === '' ? pathsOf(volume).fresh : replacedPath(volume.directory, id);
+}
+
+async function keepOld(volume: HostVolume): Promise<void> {
+  const { old, partial, trash } = pathsOf(volume);
+  if ((await exists(partial)) || (await hasNoEntry(old))) return await renameDurably(old, trash);
+  const earlier = [...(await replacedIds(volume.directory)), await undoneId(volume)];
+  await renameDurably(old, replacedPath(volume.directory, nextReplacedId(earlier, Date.now())));
+}
+
+async function emptyTrash(volume: HostVolume): Promise<void> {
+  const { trash, pruned } = pathsOf(volume);
+  for (const path of [trash, pruned]) if (await exists(path)) await removeTree(path);
+}
+
+async function makeWorkDirectory(volume: HostVolume): Promise<void> {
+  const { work } = pathsOf(volume);
+  await mkdir(work, { recursive: true, mode: 0o700 });
   const [data, beside] = [await lstat(volume.directory), await lstat(work)];
   if (!data.isDirectory() || data.dev !== beside.dev)
     throw new ShoalError(
       'failedPrecondition',
       `${volume.directory} is a link or a mount point, which a restore cannot replace`,
     );
+}
+
+async function fillDurably(
+  ...[volume, restore, fill]: Parameters<BackupFiles['stage']>
+): Promise<void> {
+  const { work, filling, fresh, partial } = pathsOf(volume);
+  await makeWorkDirectory(volume);
+  await mkdir(filling, { recursive: true, mode: 0o700 });
+  if (restore.replacesPartial === true) await writeFile(partial, '');
   await fill(filling);
   const [top, other] = await readdir(filling, { withFileTypes: true });
   if (top?.isDirectory() !== true || other !== undefined)
     throw new ShoalError('corrupt', 'the snapshot does not hold exactly one directory');
   await rename(join(filling, top.name), fresh);
   await run('sync', ['-f', work]).catch(failedProgram('flush the restored files'));
+  await writeNote(volume, restore);
+}
+
+async function writeNote(
+  volume: HostVolume,
+  { operationId, snapshotId }: StagedRestore,
+): Promise<void> {
+  const { work, note } = pathsOf(volume);
   await writeFile(note, `${snapshotId} ${operationId}\n`, { flush: true });
   await syncDirectory(work);
 }

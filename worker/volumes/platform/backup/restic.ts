@@ -13,7 +13,7 @@ import type {
   TreeSource,
 } from '../../backup/port.ts';
 import { explained } from '../file-errors.ts';
-import { detailOf, isMissingRepository, resticError } from './restic-errors.ts';
+import { detailOf, isMissingRepository } from './restic-errors.ts';
 import type { ResticProcess } from './restic-process.ts';
 import {
   parseLine,
@@ -22,6 +22,7 @@ import {
   type Outcome,
   type ResticOptions,
 } from './restic-runner.ts';
+import { restoreSnapshot } from './restic-restore.ts';
 
 /** A restic repository. Reading takes no lock and writes nothing, so that no lock can hold up a restore. */
 export class Restic implements Repository {
@@ -102,12 +103,17 @@ export class Restic implements Repository {
     );
   }
 
+  async snapshot(id: string, signal: AbortSignal): Promise<StoredSnapshot | undefined> {
+    const { stdout } = await this.#runner.runBriefly(
+      ['snapshots', '--json', '--no-lock', id],
+      signal,
+    );
+    const list = stdout.split('\n').map(parseLine).find(Array.isArray);
+    return list?.map(readSnapshot).find((one) => one.id === id);
+  }
+
   async restore(id: string, target: string, signal: AbortSignal): Promise<void> {
-    const help = await this.#runner.run(['restore', '--help'], signal);
-    const sparse = help.stdout.includes('--sparse') ? ['--sparse'] : [];
-    const args = ['restore', id, '--no-lock', '--quiet', '--target', target, ...sparse];
-    const outcome = this.#runner.succeeded(await this.#runner.run(args, signal));
-    if (outcome.stderr.includes('ignoring error')) throw resticError(outcome, this.#runner.access);
+    await restoreSnapshot(this.#runner, { id, target }, signal);
   }
 
   async *dump(id: string, fileName: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {

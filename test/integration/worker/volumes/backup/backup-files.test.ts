@@ -6,6 +6,12 @@ import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import type { HostVolume } from '../../../../../common/ports/volume-host.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { HostBackupFiles } from '../../../../../worker/volumes/platform/backup/backup-files.ts';
+import {
+  replacedIds,
+  replacedPath,
+} from '../../../../../worker/volumes/platform/replaced-trees.ts';
+import { VolumeRestore } from '../../../../../worker/volumes/backup/volume-restore.ts';
+import { LocalCopies } from '../../../../../worker/volumes/local-copies.ts';
 
 const files = new HostBackupFiles();
 const restore = { operationId: 'op', snapshotId: 'a'.repeat(64) };
@@ -28,6 +34,12 @@ async function fill(target: string): Promise<void> {
 }
 
 const content = (): Promise<string> => readFile(join(volume.directory, 'file'), 'utf8');
+const kept = async (): Promise<string[]> => {
+  const ids = await replacedIds(volume.directory);
+  return await Promise.all(
+    ids.map((id) => readFile(join(replacedPath(volume.directory, id), 'file'), 'utf8')),
+  );
+};
 const crashBetweenRenames = (): Promise<void> =>
   rename(volume.directory, join(root, 'shoal-restore/old'));
 
@@ -67,7 +79,7 @@ describe("a restore's files", () => {
     expect(await readFile(join(root, 'shoal-restore/old/file'), 'utf8')).toBe('old');
   });
 
-  it('complete a swap that lacks only the removal of the old content', async () => {
+  it('complete a swap that has not yet given the old content its id', async () => {
     await files.stage(volume, restore, fill);
     await files.swap(volume);
     expect(existsSync(join(root, 'shoal-restore/old/file'))).toBe(true);
@@ -76,6 +88,69 @@ describe("a restore's files", () => {
     expect(await files.isUnsettled(volume)).toBe(false);
     expect(await files.staged(volume)).toEqual({ ...restore, isSwapped: true });
     await files.discard(volume);
+    expect(await kept()).toEqual(['old']);
+    expect(await readdir(root)).toHaveLength(2);
+  });
+});
+
+describe('replaced content', () => {
+  async function replace(fields = {}): Promise<string> {
+    await files.stage(volume, { ...restore, ...fields }, fill);
+    await files.swap(volume);
+    await files.discard(volume);
+    return (await replacedIds(volume.directory)).at(-1);
+  }
+
+  it('outlasts a second restore, and an undo keeps what it replaces', async () => {
+    const original = await replace();
+    await writeFile(join(volume.directory, 'file'), 'written');
+    await replace();
+    await files.stageReplaced(volume, 'undo', original);
+    await files.swap(volume);
+    await files.settle(volume);
+    expect([await content(), await kept()]).toEqual(['old', ['written', 'new']]);
+    expect(await files.staged(volume)).toMatchObject({ operationId: 'undo', isSwapped: true });
+  });
+
+  it('does not take the id of the content that an undo has brought back', async () => {
+    await files.stageReplaced(volume, 'undo', await replace());
+    await files.swap(volume);
+    await files.settle(volume);
+    expect(await files.staged(volume)).toMatchObject({ isSwapped: true });
+  });
+
+  it.each([false, true])('outlasts an undo that is given up (halfway: %s)', async (isHalfway) => {
+    await files.stageReplaced(volume, 'undo', await replace());
+    if (isHalfway) await crashBetweenRenames();
+    await files.discard(volume);
+    expect([await content(), await kept()]).toEqual(['new', ['old']]);
+  });
+
+  it('that is pruned takes a staged undo with it', async () => {
+    const id = await replace();
+    await files.stageReplaced(volume, 'undo', id);
+    await files.removeReplaced(volume, id);
+    expect([await content(), await readdir(root)]).toEqual(['new', ['_data']]);
+  });
+
+  it('is neither a partial copy nor an empty directory', async () => {
+    await replace({ replacesPartial: true });
+    await rm(join(volume.directory, 'file'));
+    await replace();
     expect(await readdir(root)).toEqual(['_data']);
   });
+});
+
+it('the node removes a staged tree that no swap has claimed for 30 minutes', async () => {
+  let nowMs = 0;
+  const host = { list: async () => [volume] };
+  const copies = new LocalCopies({ nodeId: 'node', host, changed: () => undefined });
+  const restores = new VolumeRestore({ copies, files, clock: { nowMs: () => nowMs } });
+  await files.stage(volume, restore, fill);
+  const entries = [];
+  for (nowMs of [0, 1_799_000, 1_800_000]) {
+    await restores.removeLeftovers(new AbortController().signal);
+    entries.push((await readdir(root)).length);
+  }
+  expect([entries, await content()]).toEqual([[2, 2, 1], 'old']);
 });

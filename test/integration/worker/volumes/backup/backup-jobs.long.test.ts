@@ -420,7 +420,15 @@ describe('a restore', { timeout: 120_000 }, () => {
     expect(await contentOf(volume)).toBe('first');
     expect(await describeTree(volume)).toEqual(await describeTree(original));
     await node().restore('discard', job, signal);
-    expect(await readdir(dirname(volume.directory))).toEqual(['_data', 'shoal.json']);
+    const [{ id: replacedId }] = (await host.find('restored', signal)).replaced;
+    expect(await readdir(dirname(volume.directory))).toEqual([
+      '_data',
+      `shoal-replaced-${replacedId}`,
+      'shoal.json',
+    ]);
+    for (const step of ['stage', 'swap', 'stage', 'swap'] as const)
+      await node().restore(step, { ...other, replacedId }, signal);
+    expect(await contentOf(volume)).toBe('second');
   });
 
   it('refuses a host path, an old generation, a foreign container, a wrong id and a full disk', async () => {
@@ -498,6 +506,7 @@ describe('a restore', { timeout: 120_000 }, () => {
     await mark(volume, CopyState.copySealed, 1);
     await node().restore('swap', job, signal);
     expect(await contentOf(volume)).toBe('first');
+    expect((await host.find('stale', signal))?.replaced).toHaveLength(1);
     expect((await host.find('stale', signal))?.record?.state).toBe(CopyState.copyIncoming);
   });
 });

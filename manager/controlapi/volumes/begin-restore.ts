@@ -1,0 +1,117 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
+import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
+import type { RestoreRequest, RestoreResponse } from '../../../proto/http/volume-backups.ts';
+import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
+import { readVolume } from '../../homes/changes.ts';
+import { nodeName } from '../../homes/copies.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
+import { shrinkWarning } from '../../volumes/backup/shrunk-snapshot.ts';
+import { submitChange } from '../submit.ts';
+import { snapshotView } from './backup-views.ts';
+import { refused } from './checks.ts';
+import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
+import type { VolumeParts } from './survey.ts';
+
+/** How long the listing of a dry run serves the request that follows it. */
+const listingKeepMs = 60_000;
+const spaceQueryMs = 3000;
+
+interface RestoreStarterParts extends VolumeParts {
+  readonly ownNodeId: () => string;
+  readonly list: (
+    node: NodeRow,
+    name: string,
+    signal: AbortSignal,
+  ) => Promise<readonly BackupSnapshot[]>;
+}
+
+/** Checks the request for a volume's restore, and begins its operation. */
+export class RestoreStarter {
+  readonly #parts: RestoreStarterParts;
+  #listed: { key: string; atMs: number; snapshots: readonly BackupSnapshot[] } | undefined;
+
+  constructor(parts: RestoreStarterParts) {
+    this.#parts = parts;
+  }
+
+  async begin(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {
+    const { proposer, ownNodeId, newSetId, wallMs } = this.#parts;
+    const { Name: name, Snapshot: ref, To: to, Stack = '' } = request;
+    if (!/^[\w.-]{0,128}$/.test(Stack))
+      throw new ShoalError('invalidArgument', 'invalid stack name');
+    await proposer.barrier(context.signal);
+    const target = { name, to, ownNodeId: ownNodeId() };
+    const { node, consequences } = planRestore(proposer.view, target);
+    const snapshots = await this.#snapshots(node, request, context.signal);
+    const snapshot = findSnapshot(snapshots, { name, ref, content: 'files' });
+    await this.#checkSpace(node, name, snapshot, context.signal);
+    const id = request.DryRun ? '' : newSetId();
+    if (!request.DryRun) {
+      await submitChange(this.#parts, context, (view) => {
+        const plan = planRestore(view, { ...target, to: node.id });
+        const startedAtMs = Math.max(view.clusterMs, Math.floor(wallMs()));
+        const stack = hasFeature(view, 'restoreUndo') ? Stack : '';
+        return {
+          reason: reasonWith('volume restore', `${name} from snapshot ${snapshot.id.slice(0, 8)}`),
+          reads: readVolume(view, name),
+          claims: [],
+          ops: restoreOps(view, plan, { id, snapshot: snapshot.id, startedAtMs, stack }),
+          result: undefined,
+        };
+      });
+    }
+    const warning = shrinkWarning(name, snapshots, snapshot);
+    return {
+      Name: name,
+      Node: nodeName(node),
+      Snapshot: snapshotView(snapshot),
+      Consequences:
+        warning === undefined ? consequences : [...consequences, `WARNING: ${warning}.`],
+      KeepsReplaced: keepsReplaced(proposer.view, name, node),
+      OperationID: id,
+    };
+  }
+
+  /** The destination lists, which shows that it can read the repository before anything changes. */
+  async #snapshots(
+    node: NodeRow,
+    { Name, Snapshot, DryRun }: RestoreRequest,
+    signal: AbortSignal,
+  ): Promise<readonly BackupSnapshot[]> {
+    const [key, atMs, last] = [`${node.id}/${Name}`, this.#parts.wallMs(), this.#listed];
+    this.#listed = undefined;
+    const isRecent = last?.key === key && Math.abs(atMs - last.atMs) < listingKeepMs;
+    if (isRecent && !DryRun && last.snapshots.some(({ id }) => id === Snapshot))
+      return last.snapshots;
+    const snapshots = await this.#parts.list(node, Name, signal);
+    if (DryRun) this.#listed = { key, atMs, snapshots };
+    return snapshots;
+  }
+
+  /** Refuses before the user is asked. The node checks again before it writes, so no response is no error. */
+  async #checkSpace(
+    node: NodeRow,
+    name: string,
+    { id, sizeBytes }: BackupSnapshot,
+    signal: AbortSignal,
+  ): Promise<void> {
+    let freeBytes;
+    try {
+      const client = nodeVolumesClient(this.#parts.channelTo(node.id));
+      const request = newInspectVolumesRequest({ names: [name] });
+      ({ freeBytes } = await client.inspectVolumes(request, { signal, deadlineMs: spaceQueryMs }));
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      return;
+    }
+    if (sizeBytes > freeBytes)
+      throw refused(
+        `snapshot ${id.slice(0, 8)} of ${name} needs ${humanBytes(sizeBytes)} beside the volume's current content, and node ${nodeName(node)} has ${humanBytes(freeBytes)} free: free some disk space, for example with "shoal volume prune"`,
+      );
+  }
+}

@@ -1,0 +1,113 @@
+// The two ways back from a restore: cancelling it while it runs, and undoing it afterwards.
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { VolumeOperationKind } from '../../../proto/gen/objects.ts';
+import type {
+  CancelledRestore,
+  UndoRequest,
+  UndoResponse,
+} from '../../../proto/http/volume-restores.ts';
+import type { ClusterVolume } from '../../../proto/http/volumes.ts';
+import { activeOperation, failOperation, readVolume, stopsTasks } from '../../homes/changes.ts';
+import { homeNode, nodeName } from '../../homes/copies.ts';
+import { volumeRow } from '../../homes/users.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
+import { submitAnyway, submitChange } from '../submit.ts';
+import { checkAnswered, checkUnchanged, refused } from './checks.ts';
+import { canUndo, checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
+import { surveyVolume, type VolumeParts } from './survey.ts';
+
+/** Implements `VolumeApi.undoRestore`. */
+export async function undoRestore(
+  parts: VolumeParts,
+  context: RequestContext,
+  { Name: name, ID: wanted, DryRun: isDryRun }: UndoRequest,
+): Promise<UndoResponse> {
+  checkVolumeName(name);
+  const survey = await surveyVolume(parts, { name, measure: isDryRun }, context.signal);
+  const { Home, Copies } = survey.volume;
+  if (Home === undefined)
+    throw refused(
+      `volume ${name} has no home: choose a copy with "shoal volume adopt ${name} NODE"`,
+    );
+  const target = { name, to: '', ownNodeId: '' };
+  const { node, consequences } = planRestore(parts.proposer.view, target);
+  if (!canUndo(parts.proposer.view, node))
+    throw refused(
+      `undoing a restore needs Shoal 0.4.0 on every manager and on node ${nodeName(node)}, and an older node keeps nothing`,
+    );
+  checkAnswered(survey, Home);
+  const kept = Copies.find(({ State }) => State === 'home')?.Replaced ?? [];
+  // The latest restore may have run on an earlier home.
+  const latest = Copies.flatMap(({ Replaced = [] }) => Replaced.map(({ ID }) => ID))
+    .toSorted()
+    .at(-1);
+  const chosen = wanted || latest;
+  const Content = kept.find(({ ID }) => ID === chosen);
+  if (Content === undefined) throw notAtHome(survey.volume, chosen);
+  const id = isDryRun ? '' : parts.newSetId();
+  if (!isDryRun)
+    await submitChange(parts, context, (view) => {
+      checkUnchanged(view, survey);
+      const fields = { id, snapshot: '', replacedId: Content.ID, startedAtMs: nowMs(parts) };
+      return {
+        reason: reasonWith('volume restore', `${name} from its replaced content ${Content.ID}`),
+        reads: readVolume(view, name),
+        claims: [],
+        ops: restoreOps(view, planRestore(view, target), fields),
+        result: undefined,
+      };
+    });
+  const Others = kept.filter((one) => one !== Content);
+  return { Node: Home.Node, Content, Others, Consequences: consequences, OperationID: id };
+}
+
+function notAtHome({ Name, Copies }: ClusterVolume, id: string | undefined): ShoalError {
+  if (id === undefined)
+    return refused(
+      `volume ${Name} has no restore to undo: no available node keeps content that one has replaced`,
+    );
+  const holder = Copies.find(({ Replaced }) => Replaced?.some(({ ID }) => ID === id));
+  if (holder === undefined)
+    return new ShoalError(
+      'notFound',
+      `volume ${Name} has no replaced content ${id}: see "shoal volume inspect ${Name}"`,
+    );
+  return refused(
+    `the replaced content ${id} of volume ${Name} has stayed on ${holder.Node}: first run "shoal volume move ${Name} ${holder.Node}"`,
+  );
+}
+
+/** Implements `VolumeApi.cancelRestore`. Once the tasks stop, the node may have swapped the content at any moment. */
+export function cancelRestore(
+  parts: VolumeParts,
+  context: RequestContext,
+  name: string,
+): Promise<CancelledRestore> {
+  return submitAnyway(parts, context, (view) => {
+    const row = volumeRow(view, name);
+    if (row === undefined || activeOperation(row)?.kind !== VolumeOperationKind.operationRestore)
+      throw refused(`volume ${name} is not being restored`);
+    if (stopsTasks(row)) {
+      const home = homeNode(view, row);
+      const undo =
+        home && canUndo(view, home)
+          ? `: when it has ended, run "shoal volume restore ${name} --undo"`
+          : '';
+      throw refused(
+        `the restore of volume ${name} is already swapping the content, and cannot be cancelled${undo}`,
+      );
+    }
+    return {
+      reason: reasonWith('volume restore cancelled', name),
+      reads: readVolume(view, name),
+      claims: [],
+      ops: failOperation(row, 'it was cancelled', nowMs(parts)),
+      result: { HasHome: row.home.nodeId !== '' },
+    };
+  });
+}
+
+function nowMs({ proposer, wallMs }: VolumeParts): number {
+  return Math.max(proposer.view.clusterMs, Math.floor(wallMs()));
+}
