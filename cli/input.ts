@@ -58,12 +58,23 @@ export function readVariable(
 
 /** Implements `CommandContext.readLine`. */
 export async function readLine(signal: AbortSignal): Promise<string> {
+  if (process.stdin.isTTY) return await readTypedLine(signal);
   let bytes = Buffer.alloc(0);
   for await (const chunk of open('-', signal)) {
     bytes = Buffer.concat([bytes, chunk]);
     if (chunk.includes('\n') || bytes.length > lineBytesMax) break;
   }
   return decoded(() => decodeText(bytes), 'cannot read standard input: ').split('\n', 1)[0] ?? '';
+}
+
+/** Leaves standard input open, for a command that asks a second question. */
+async function readTypedLine(signal: AbortSignal): Promise<string> {
+  using lines = process
+    .getBuiltinModule('node:readline')
+    .createInterface({ input: process.stdin, terminal: false, signal });
+  for await (const line of lines) return decoded(() => decodeValue('the input', line));
+  signal.throwIfAborted();
+  return '';
 }
 
 /** Implements `CommandContext.readSecret`. */

@@ -27,6 +27,8 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
     addReleaseOptions(addComposeOptions(deploy))
       .option('--prune', "remove the stack's services that the project no longer has")
       .option('--pull', "look every image's tag up again")
+      .option('--restore', 'first restore the volumes that would start empty from their snapshots')
+      .option('--no-restore', 'start such volumes empty, without looking for snapshots')
       .action(async (stack: string | undefined, flags: DeployFlags) => {
         const { runDeploy } = await import('./commands/stack/deploy.ts');
         const { composeHost } = await import('./compose-host.ts');

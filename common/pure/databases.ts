@@ -50,6 +50,20 @@ export function databaseOfImage(image: string): string | undefined {
   return databaseNamed(image.replace(/@.*/s, '').replaceAll(/.*\/|:.*/gs, ''));
 }
 
+/** The paths that the official images of databases declare as a `VOLUME`. */
+const usualVolumes: Readonly<Record<string, readonly string[]>> = {
+  PostgreSQL: ['/var/lib/postgresql/data', '/var/lib/postgresql'],
+  MySQL: ['/var/lib/mysql'],
+  MongoDB: ['/data/db', '/data/configdb'],
+  RabbitMQ: ['/var/lib/rabbitmq'],
+  Redis: ['/data'],
+};
+
+/** The paths that an image of this name is likely to declare as a `VOLUME`. */
+export function usualVolumesOfImage(image: string): readonly string[] {
+  return usualVolumes[databaseOfImage(image) ?? ''] ?? [];
+}
+
 /** Names the database to which one of these files belongs. */
 export function databaseOfFiles(paths: readonly string[]): string | undefined {
   const names = paths.map((path) => path.slice(path.lastIndexOf('/') + 1));

@@ -72,10 +72,25 @@ export interface StackPlan {
     readonly Name: string;
   }[];
   readonly HostPaths?: readonly PlannedPath[] | undefined;
+  /** The volumes that would start without data, whose snapshots the client looks up. Absent if the cluster has no backup repository. */
+  readonly EmptyVolumes?: readonly EmptyVolume[] | undefined;
+  /** True if the caller's role allows restoring them. */
+  readonly MayRestore?: boolean | undefined;
   readonly Questions: readonly { readonly ID: string; readonly Text: string }[];
   /** A release is refused unless this is empty. */
   readonly Errors: readonly PlanNote[];
   readonly Warnings: readonly PlanNote[];
+}
+
+export interface EmptyVolume {
+  /** The volume's name, or a host path. */
+  readonly Name: string;
+  /** The node to restore it on. Absent if none suits its service. */
+  readonly NodeID?: string | undefined;
+  /** True if a restore has failed, so that its services wait instead of starting empty. */
+  readonly Held: boolean;
+  /** The restore that is filling it. */
+  readonly OperationID?: string | undefined;
 }
 
 export interface PlanNote {

@@ -96,6 +96,8 @@ export interface VolumeSnapshot {
   readonly Size: number;
   /** `files` is the volume's content, and `command` the output of `shoal.backup.command`. */
   readonly Content: 'files' | 'command';
+  /** In a list, set on the newest snapshot if that is far smaller than the one before. */
+  readonly Warning?: string | undefined;
 }
 
 export interface RestoreRequest {

@@ -1,4 +1,4 @@
-import type { DeployRequest, StackPlan } from '../../../proto/http/stacks.ts';
+import type { DeployRequest, Stack, StackPlan } from '../../../proto/http/stacks.ts';
 import type { ComposeOptions } from '../../compose/load/discover.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
@@ -13,11 +13,12 @@ import { callRoute } from '../shoal-api.ts';
 import { followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
 import { importLargeData, planLargeData } from './large-data.ts';
-import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
+import { acceptPlan, timeoutSeconds } from './plan.ts';
 import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
+import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
 
-export interface DeployFlags extends ComposeOptions, ReleaseFlags {
+export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly prune?: boolean;
   readonly pull?: boolean;
 }
@@ -43,7 +44,8 @@ export async function runDeploy(
   const TimeoutSeconds = timeoutSeconds(flags);
   const project = loadProject(context, { ...flags, projectName }, host);
   const { name } = project.model;
-  const prepared = prepareProject(project, disk, await rememberedClasses(context, name, signal));
+  const { PathClasses, Volumes } = await remembered(context, name, signal);
+  const prepared = prepareProject(project, disk, PathClasses);
   const { request, paths, recipes } = prepared;
   const body: DeployRequest = {
     ...request,
@@ -68,15 +70,58 @@ export async function runDeploy(
     signal,
   );
   const plan = await images.withHints(planned, signal);
-  printPlan(context, plan, prepared, flags);
-  const imports = await planLargeData(context, { plan, paths, archives }, signal);
-  const Answers = await acceptPlan(
+  const offer = new SnapshotOffer(context, { plan, paths, flags });
+  printPlan(
     context,
-    { plan, flags, locate, more: paths.flatMap(pathQuestions) },
+    plan,
+    { ...prepared, notes: [...prepared.notes, ...(await offer.find(signal))] },
+    flags,
+  );
+  const Answers = await acceptAndUpload(
+    context,
+    { plan, paths, flags, locate, archives, images, offer },
     signal,
   );
   if (Answers === undefined) return;
-  // The cluster keeps an unused tree only for a while, so the slow uploads go first.
+  const accepted = {
+    name,
+    body: { ...body, Answers, Basis: plan.Basis, HostPaths: plan.HostPaths },
+  };
+  const started = await callRoute(context, 'POST /shoal/stacks/:name/releases', accepted, signal);
+  await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
+  await offer.afterRelease(Volumes, signal);
+}
+
+interface PlannedDeploy
+  extends Pick<DeployArgs, 'flags' | 'archives'>, Pick<PreparedProject, 'paths'> {
+  readonly plan: StackPlan;
+  readonly locate: (service: string) => string;
+  readonly images: ProjectImages;
+  readonly offer: SnapshotOffer;
+}
+
+/** Asks the plan's questions, and puts the data, images and files in place. Returns what `acceptPlan` does. */
+async function acceptAndUpload(
+  context: CommandContext,
+  { plan, paths: all, flags, locate, archives, images, offer }: PlannedDeploy,
+  signal: AbortSignal,
+): Promise<readonly string[] | undefined> {
+  const restored = await offer.choose(signal);
+  const paths = all.filter(
+    ({ pathClass, volume = '' }) => pathClass === 'config' || !restored.has(volume),
+  );
+  const Questions = plan.Questions.filter(
+    ({ ID }) => !restored.values().some((name) => ID === `vanished/${name}`),
+  );
+  const imports = await planLargeData(context, { plan, paths, archives }, signal);
+  const answers = await acceptPlan(
+    context,
+    { plan: { ...plan, Questions }, flags, locate, more: paths.flatMap(pathQuestions) },
+    signal,
+  );
+  if (answers === undefined) return undefined;
+  // The cluster keeps an unused tree only for a while, so the slow transfers go first.
+  await offer.restore(signal);
   await importLargeData(context, imports, signal);
   await images.push(signal);
   await uploadTrees(
@@ -85,22 +130,22 @@ export async function runDeploy(
     ({ path }) => context.err(`uploading ${printable(path)}\n`),
     signal,
   );
-  const accepted = {
-    name,
-    body: { ...body, Answers, Basis: plan.Basis, HostPaths: plan.HostPaths },
-  };
-  const started = await callRoute(context, 'POST /shoal/stacks/:name/releases', accepted, signal);
-  await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
+  return answers;
 }
 
-async function rememberedClasses(
+async function remembered(
   context: CommandContext,
   name: string,
   signal: AbortSignal,
-): Promise<Readonly<Record<string, string>>> {
+): Promise<Pick<Stack, 'PathClasses' | 'Volumes'>> {
   try {
-    const { PathClasses } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
-    return await withLostData(context, name, PathClasses, signal);
+    const { PathClasses, Volumes } = await callRoute(
+      context,
+      'GET /shoal/stacks/:name',
+      { name },
+      signal,
+    );
+    return { PathClasses: await withLostData(context, name, PathClasses, signal), Volumes };
   } catch (error) {
     if (!isNotFound(error)) throw error;
     // Every released version answers so for a route that it lacks.
@@ -108,7 +153,7 @@ async function rememberedClasses(
       throw new CliError(
         'this manager cannot deploy Compose projects: upgrade it to 0.3.0 or later',
       );
-    return {};
+    return { PathClasses: {}, Volumes: [] };
   }
 }
 

@@ -39,6 +39,7 @@ import {
 import { checkPlannedWriters } from './plan-writers.ts';
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 import { askAboutNames } from './plan-names.ts';
+import { emptyVolumes } from './plan-empty-volumes.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -164,6 +165,8 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     VolumeNodes: volumeNodes([...outcomes.values()]),
     Creates: draft.creates,
     HostPaths,
+    EmptyVolumes: emptyVolumes(context, members, outcomes, HostPaths),
+    MayRestore: context.admission.role === 'admin',
     Questions: draft.questions,
     Errors: draft.errors,
     Warnings: draft.warnings,

@@ -36,6 +36,7 @@ import {
   type NodeJobParts,
 } from '../../volumes/backup/node-jobs.ts';
 import { clusterRepository } from '../../volumes/backup/repositories.ts';
+import { shrinkWarning } from '../../volumes/backup/shrunk-snapshot.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitChange, type SubmitParts } from '../submit.ts';
@@ -151,7 +152,11 @@ export class BackupControl implements VolumeBackupApi {
   async snapshots({ signal }: RequestContext, given: string): Promise<readonly VolumeSnapshot[]> {
     await this.#parts.proposer.barrier(signal);
     const name = cleanPath(given);
-    return (await this.#list(this.#readerOf(name), name, signal)).map(snapshotView);
+    const all = await this.#list(this.#readerOf(name), name, signal);
+    return all.map((one) => ({
+      ...snapshotView(one),
+      Warning: one === all.at(-1) ? shrinkWarning(name, all, one) : undefined,
+    }));
   }
 
   restore(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse> {

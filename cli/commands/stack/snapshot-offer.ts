@@ -1,0 +1,229 @@
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { EmptyVolume, StackPlan } from '../../../proto/http/stacks.ts';
+import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
+import type { ProjectPath } from '../../compose/paths/project-paths.ts';
+import { printable } from '../../render/text.ts';
+import { shortSnapshot, timeWithAge } from '../../render/volume-backups.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { callRoute } from '../shoal-api.ts';
+import { followRestore } from '../volume-restore.ts';
+import { getVolume } from '../volumes.ts';
+import { findSnapshots } from './find-snapshots.ts';
+import type { ReleaseFlags } from './plan.ts';
+
+export interface OfferFlags extends ReleaseFlags {
+  /** Undefined if the user has given neither `--restore` nor `--no-restore`. */
+  readonly restore?: boolean;
+}
+
+interface Deploy {
+  readonly plan: StackPlan;
+  readonly paths: readonly ProjectPath[];
+  readonly flags: OfferFlags;
+}
+
+interface Candidate extends EmptyVolume {
+  /** When it started empty, if it has. Later snapshots hold the new content. */
+  readonly sinceMs?: number | undefined;
+}
+
+/** A volume without data, and its newest snapshot. */
+interface Offer extends EmptyVolume {
+  readonly snapshot: VolumeSnapshot;
+}
+
+/** Offers the snapshots of the volumes that one deploy would start without data, and restores them. */
+export class SnapshotOffer {
+  readonly #context: CommandContext;
+  readonly #deploy: Deploy;
+  readonly #empty: readonly EmptyVolume[];
+  #offers: readonly Offer[] = [];
+  #chosen: readonly Offer[] = [];
+
+  constructor(context: CommandContext, deploy: Deploy) {
+    this.#context = context;
+    this.#deploy = deploy;
+    this.#empty = deploy.plan.Errors.length > 0 ? [] : (deploy.plan.EmptyVolumes ?? []);
+  }
+
+  /** Asks the repository, and returns the lines for the plan. */
+  async find(signal: AbortSignal): Promise<readonly string[]> {
+    const { flags } = this.#deploy;
+    const idle = this.#empty.filter(({ OperationID }) => OperationID === undefined);
+    this.#offers = flags.restore === false ? [] : await this.#lookUp(idle, signal);
+    return this.#offers.flatMap((offer) => {
+      const fate =
+        flags.restore === true && isRestorable(offer)
+          ? 'is restored from'
+          : `would ${this.#start(offer)}, although the backup repository has`;
+      return [`${offer.Name} ${fate} ${this.#describe(offer)}`, offer.snapshot.Warning ?? []]
+        .flat()
+        .map((line) => printable(line));
+    });
+  }
+
+  /**
+   * Takes the user's answer. Without one, as in a script, the volumes start empty with a warning.
+   * @returns the volumes that will have a snapshot's data
+   */
+  async choose(signal: AbortSignal): Promise<ReadonlySet<string>> {
+    const { plan, flags } = this.#deploy;
+    const possible = this.#offers.filter(isRestorable);
+    if (possible.length > 0 && flags.restore === true && plan.MayRestore !== true)
+      throw new CliError('--restore needs the admin role\nnothing was changed');
+    if (possible.length > 0 && (flags.restore ?? (await this.#ask(possible, signal))))
+      this.#chosen = possible;
+    const running = this.#empty.filter(({ OperationID }) => OperationID !== undefined);
+    return new Set([...running, ...this.#chosen].map(({ Name }) => Name));
+  }
+
+  /** Returns once the chosen volumes have their data, also those whose restore an interrupted deploy has begun. */
+  async restore(signal: AbortSignal): Promise<void> {
+    for (const { Name: name, OperationID: operationId } of this.#empty)
+      if (operationId !== undefined)
+        await followRestore(this.#context, { name, operationId }, signal);
+    for (const offer of this.#offers)
+      if (this.#chosen.includes(offer)) await this.#restore(offer, signal);
+      else this.#warn(offer, `will ${this.#start(offer)}`);
+  }
+
+  /**
+   * Covers the volumes that only an image declares, which are not known before the release has pulled it.
+   * @param known the stack's volumes before the release
+   */
+  async afterRelease(known: readonly string[], signal: AbortSignal): Promise<void> {
+    const { plan, flags } = this.#deploy;
+    if (plan.EmptyVolumes === undefined || plan.Unchanged) return;
+    if (flags.restore === false || flags.detach === true) return;
+    try {
+      for (const offer of await this.#lookUp(await this.#newImageVolumes(known, signal), signal)) {
+        this.#warn(offer, 'has started EMPTY');
+        if (flags.restore === true && isRestorable(offer)) await this.#restore(offer, signal);
+      }
+    } catch (error) {
+      if (!(error instanceof CliError) || flags.restore === true) throw error;
+      this.#say(`WARNING: cannot look for snapshots of the images' volumes: ${error.message}`);
+    }
+  }
+
+  async #newImageVolumes(
+    known: readonly string[],
+    signal: AbortSignal,
+  ): Promise<readonly Candidate[]> {
+    const stack = { name: this.#deploy.plan.Stack };
+    const { Volumes, Services } = await callRoute(
+      this.#context,
+      'GET /shoal/stacks/:name',
+      stack,
+      signal,
+    );
+    const seen = new Set([...known, ...this.#empty.map(({ Name }) => Name)]);
+    const added: Candidate[] = [];
+    for (const name of Volumes.filter((one) => !seen.has(one))) {
+      if (!Services.some(({ ServiceName }) => name.startsWith(`${ServiceName}.`))) continue;
+      const { Home } = await getVolume(this.#context, { name, measure: false }, signal);
+      // A volume that was adopted or restored has a later generation.
+      if (Home?.Generation === 1)
+        added.push({
+          Name: name,
+          NodeID: Home.NodeID,
+          Held: false,
+          sinceMs: parseRfc3339(Home.Since),
+        });
+    }
+    return added;
+  }
+
+  async #lookUp(volumes: readonly Candidate[], signal: AbortSignal): Promise<readonly Offer[]> {
+    const isPatient = this.#deploy.flags.restore === true;
+    const names = volumes.map(({ Name }) => Name);
+    const { byVolume, failure } = await findSnapshots(this.#context, { names, isPatient }, signal);
+    if (failure !== undefined && isPatient) throw new CliError(printable(`--restore: ${failure}`));
+    if (failure !== undefined) this.#say(`WARNING: ${failure}: see "shoal volume snapshots NAME"`);
+    return volumes.flatMap((volume) => offerOf(volume, byVolume.get(volume.Name) ?? []) ?? []);
+  }
+
+  async #ask(offers: readonly Offer[], signal: AbortSignal): Promise<boolean> {
+    const { plan, flags } = this.#deploy;
+    const { terminal, err, readLine } = this.#context;
+    const names = offers.map(({ Name }) => Name).join(', ');
+    if (plan.MayRestore !== true) return false;
+    if (flags.plan === true)
+      this.#say(`? Restore ${names} first? Answer with --restore or --no-restore.`);
+    if (flags.plan === true || flags.yes === true || !terminal.isInteractive()) return false;
+    err(`Restore ${printable(names)} before the services start? [y/n] `);
+    const answer = (await readLine(signal)).trim().toLowerCase();
+    if (!/^(?:y|yes|n|no)$/.test(answer)) throw new CliError('nothing was changed: answer y or n');
+    return answer.startsWith('y');
+  }
+
+  async #restore(
+    { Name: name, NodeID: To = '', snapshot }: Offer,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const body = {
+      Name: name,
+      To,
+      Snapshot: snapshot.ID,
+      Stack: this.#deploy.plan.Stack,
+      DryRun: false,
+    };
+    const { OperationID, Node } = await callRoute(
+      this.#context,
+      'POST /shoal/volumes/restore',
+      { body },
+      signal,
+    );
+    await followRestore(this.#context, { name, operationId: OperationID }, signal);
+    this.#say(`Restored volume ${name} on ${Node} from snapshot ${shortSnapshot(snapshot.ID)}.`);
+  }
+
+  #warn(offer: Offer, fate: string): void {
+    const who = this.#deploy.plan.MayRestore === true ? '' : ' as an admin';
+    this.#say(
+      `WARNING: ${offer.Name} ${fate}, although the backup repository has ${this.#describe(offer)}.`,
+    );
+    this.#say(
+      `  To get that data${who}, ${remedy(offer)}. Name the snapshot, because later backups hold the new content.`,
+    );
+  }
+
+  #start({ Name, Held }: Offer): string {
+    if (Held) return 'keep its services waiting for data';
+    const seed = this.#deploy.paths.find(
+      ({ volume, pathClass }) => volume === Name && pathClass !== 'empty',
+    );
+    return seed === undefined ? 'start EMPTY' : `start with only the files of ${seed.path}`;
+  }
+
+  #describe({ snapshot: { ID, Size, Time, Content } }: Offer): string {
+    const what = Content === 'files' ? 'snapshot' : 'the dump';
+    return `${what} ${shortSnapshot(ID)} (${humanBytes(Size)}) from ${timeWithAge(Time, this.#context.clock.wallMs())}`;
+  }
+
+  #say(line: string): void {
+    this.#context.err(`${printable(line)}\n`);
+  }
+}
+
+function offerOf(volume: Candidate, all: readonly VolumeSnapshot[]): Offer | undefined {
+  const snapshot = all.findLast(
+    ({ Time }) => (parseRfc3339(Time) ?? 0) < (volume.sinceMs ?? Infinity),
+  );
+  return snapshot && { ...volume, snapshot };
+}
+
+/** A dump needs the running service, and Shoal never overwrites a host path. */
+function isRestorable({ Name, snapshot }: Offer): boolean {
+  return snapshot.Content === 'files' && !Name.startsWith('/');
+}
+
+function remedy({ Name, Held, snapshot }: Offer): string {
+  const id = shortSnapshot(snapshot.ID);
+  if (snapshot.Content === 'command')
+    return `load the output of "shoal volume dump ${Name} ${id}" into the service`;
+  if (Name.startsWith('/')) return `run "restic restore ${id}" on its node`;
+  if (Held) return `run "shoal volume recover ${Name} --to NODE --from backup --snapshot ${id}"`;
+  return `run "shoal volume restore ${Name} ${id}"`;
+}

@@ -1,0 +1,100 @@
+import { expect, test } from 'vitest';
+
+import { SnapshotOffer } from '../../../../cli/commands/stack/snapshot-offer.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+
+const { signal } = new AbortController();
+const snapshot = {
+  ID: '4f1c09ab'.repeat(8),
+  Time: '2026-01-01T07:00:00Z',
+  Size: 2 ** 20,
+  Content: 'files',
+};
+const volume = { Name: 'pg', NodeID: 'n2', Held: false };
+
+/** Takes the steps of a deploy. `typed` is the answer on a terminal, and `after` has the volumes that the release adds. */
+async function deploy({ flags = {}, typed, plan, found = [snapshot], hangs = false, after = [] }) {
+  const clock = new VirtualClock({ wallStartMs: Date.parse('2026-01-01T12:00:01Z') });
+  const seen = { text: '', lookups: 0, restores: [] };
+  const call = async ({ path, body }, inner) => {
+    if (path.endsWith('/snapshots')) {
+      seen.lookups += 1;
+      return hangs ? await clock.sleep(600_000, inner) : found;
+    }
+    if (path.endsWith('/shop')) return { Volumes: after, Services: [{ ServiceName: 'db' }] };
+    if (path.endsWith('/restore')) seen.restores.push(`${body.Name}@${body.To}`);
+    const Home = { Generation: 1, NodeID: 'n1', Since: '2026-01-01T12:00:00Z' };
+    return { OperationID: 'op', Node: 'n2', Home, Operation: { ID: 'op', State: 'done' } };
+  };
+  const terminal = { isInteractive: () => typed !== undefined };
+  const err = (text) => (seen.text += text);
+  const offer = new SnapshotOffer(
+    { api: { call }, clock, terminal, err, readLine: async () => typed },
+    {
+      plan: { Stack: 'shop', Errors: [], EmptyVolumes: [volume], MayRestore: true, ...plan },
+      paths: [],
+      flags,
+    },
+  );
+  const steps = async () => {
+    err((await offer.find(signal)).join('\n'));
+    await offer.choose(signal);
+    await offer.restore(signal);
+    await offer.afterRelease([], signal);
+  };
+  const ended = steps().catch(String);
+  await clock.advance(100_000);
+  return { error: await ended, ...seen };
+}
+
+test.each([{ typed: 'y' }, { flags: { restore: true } }])('restores with %j', async (given) => {
+  const { restores, text } = await deploy(given);
+  expect(restores).toEqual(['pg@n2']);
+  expect(text).toContain('snapshot 4f1c09ab (1MiB) from 2026-01-01T07:00:00Z (5 hours ago)');
+});
+
+test.each([
+  [{}, '"shoal volume restore pg 4f1c09ab"'],
+  [{ typed: 'n' }, 'WARNING: pg will start EMPTY'],
+  [{ typed: 'y', flags: { yes: true } }, 'WARNING: pg will start EMPTY'],
+  [{ typed: 'y', plan: { MayRestore: false } }, 'as an admin'],
+  [{ typed: 'y', found: [{ ...snapshot, Content: 'command' }] }, '"shoal volume dump pg 4f1c09ab"'],
+  [{ typed: 'y', plan: { EmptyVolumes: [{ Name: '/srv/pg' }] } }, '"restic restore 4f1c09ab"'],
+])('continues with a warning: case %#', async (given, warning) => {
+  expect(await deploy(given)).toMatchObject({
+    error: undefined,
+    restores: [],
+    text: expect.stringContaining(warning),
+  });
+});
+
+test.each([
+  [{ typed: '' }, 'answer y or n'],
+  [{ flags: { restore: true }, plan: { MayRestore: false } }, 'needs the admin role'],
+  [{ flags: { restore: true }, hangs: true }, 'cannot tell whether'],
+])('stops with %j', async (given, message) => {
+  expect((await deploy(given)).error).toContain(message);
+});
+
+test.each([{ flags: { restore: false } }, { plan: { EmptyVolumes: [] } }])(
+  'does not ask the repository with %j',
+  async (given) => {
+    expect(await deploy(given)).toMatchObject({ error: undefined, lookups: 0, text: '' });
+  },
+);
+
+test('waits only once for a location that does not respond', async () => {
+  const EmptyVolumes = ['a', 'b', 'c'].map((Name) => ({ Name }));
+  const text = expect.stringContaining('a, b, c (no response within 8 s)');
+  expect(await deploy({ hangs: true, plan: { EmptyVolumes } })).toMatchObject({
+    error: undefined,
+    lookups: 2,
+    text,
+  });
+});
+
+test("names the earlier snapshot of an image's volume that only the release reveals", async () => {
+  const found = [snapshot, { ...snapshot, ID: 'new', Time: '2026-01-01T12:00:01Z' }];
+  const { text } = await deploy({ plan: { EmptyVolumes: [] }, after: ['db.1_data'], found });
+  expect(text).toContain('"shoal volume restore db.1_data 4f1c09ab"');
+});
