@@ -77,6 +77,7 @@ function addRepositoryVerbs(group: Command, run: RunBody): void {
       '--password-file <file>',
       'read the master password from a file, or from standard input for -; by default the stored one is kept, or one is generated',
     )
+    .option('--take-over', 'write to the location of another cluster, whose backups then stop')
     .option('--replace-password', 'allow a master password that differs from the stored one')
     .option('-e, --env <name=value>', 'a variable for restic, such as AWS_ACCESS_KEY_ID', collect)
     .option('--env-file <file>', 'read such variables from a file', collect)

@@ -50,6 +50,7 @@ import { TreeKeeper } from './controlapi/trees/tree-keeper.ts';
 import { treeStream } from '../common/pure/tree-mounts.ts';
 import { seedsHandlers } from '../proto/rpc/trees.ts';
 import { volumeHandlers } from './rpc/volume-handlers.ts';
+import { LocationGuard } from './volumes/backup/location-guard.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -78,6 +79,7 @@ export class Components {
   readonly membership: Membership;
   readonly #consistencyCheck: ConsistencyCheck;
   readonly certificates: RouteCertificates | undefined;
+  readonly locationGuard: LocationGuard;
   readonly volumes: ClusterVolumes;
   readonly trees: TreeKeeper | undefined;
   readonly unlockKey: UnlockKeySync | undefined;
@@ -111,7 +113,8 @@ export class Components {
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls, handlers });
     this.streams = streams.serve.bind(streams);
     this.certificates = this.#newRouteCertificates(calls);
-    this.volumes = this.#newVolumes(calls, streams);
+    this.locationGuard = this.#newLocationGuard(streams);
+    this.volumes = this.#newVolumes(calls, this.locationGuard);
     this.handlers = [
       ...(this.certificates?.handlers ?? []),
       ...nodeCallsHandlers(calls),
@@ -134,7 +137,8 @@ export class Components {
       proposer: this.proposer,
       logs: this.logs,
       calls,
-      streams,
+      streams: this.locationGuard,
+      locationGuard: this.locationGuard,
       ca: { signer: parts.signer, entropy: parts.entropy, clock },
       takeBackup: (signal) => this.#takeBackup(signal),
       timeline: () => this.store.timeline(),
@@ -288,7 +292,13 @@ export class Components {
     });
   }
 
-  #newVolumes(calls: CallBroker, streams: StreamBroker): ClusterVolumes {
+  #newLocationGuard(streams: StreamBroker): LocationGuard {
+    const { proposer, newSetId } = this;
+    const sha256 = (bytes: Uint8Array): Uint8Array => this.#parts.signer.sha256(bytes);
+    return new LocationGuard({ ...this.#parts, proposer, newSetId, streams, sha256 });
+  }
+
+  #newVolumes(calls: CallBroker, streams: LocationGuard): ClusterVolumes {
     return new ClusterVolumes({
       ...this.#parts,
       proposer: this.proposer,

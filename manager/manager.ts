@@ -302,6 +302,7 @@ export class Manager implements AsyncDisposable {
       async (inner) => await this.#components.certificates?.lead(term, inner),
     );
     group.spawn('volumes', (inner) => this.#components.volumes.lead(term, inner));
+    group.spawn('location', (inner) => this.#components.locationGuard.claimAfterRestore(inner));
     group.spawn('notifications', (inner) => this.#components.notify(term, inner));
     await group.settle();
   }

@@ -10,6 +10,7 @@ import { readEnvFiles } from './spec/env-file.ts';
 
 export interface RepositoryFlags {
   readonly passwordFile?: string;
+  readonly takeOver?: boolean;
   readonly replacePassword?: boolean;
   readonly env?: readonly string[];
   readonly envFile?: readonly string[];
@@ -35,6 +36,7 @@ export async function runRepositorySet(
     Location: location,
     Password:
       passwordFile === undefined ? undefined : await readPassword(context, passwordFile, signal),
+    TakeOver: flags.takeOver,
     ReplacePassword: flags.replacePassword,
     Environment: await readEnvironment(context, flags, signal),
     ClusterSchedule: clusterSchedule?.trim() === 'none' ? '' : clusterSchedule,
@@ -44,6 +46,11 @@ export async function runRepositorySet(
   const response = await callRoute(context, 'POST /shoal/volumes/repository', { body }, signal);
   const { Location, GeneratedPassword, Warnings, Default } = response;
   for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);
+  if (response.ReadOnly !== undefined) {
+    context.err(`WARNING: ${printable(response.ReadOnly)}\n`);
+    context.out(`The backups at ${printable(Location)} can be read and restored.\n`);
+    return;
+  }
   const done = `Backups go to ${printable(Location)}.\n${Default ? renderDefaultSchedule(Default) : ''}`;
   if (GeneratedPassword === undefined) {
     context.out(done);

@@ -36,3 +36,16 @@ export function checkPort(port: number): number {
 export function hostPort(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
+
+/** @throws ShoalError `invalidArgument` if a node of a rehearsal has an address of the original cluster */
+export function refuseOriginalAddress(
+  original: readonly string[] | undefined,
+  own: readonly (string | undefined)[],
+): void {
+  const taken = original?.find((address) => own.includes(address));
+  if (taken === undefined) return;
+  throw new ShoalError(
+    'invalidArgument',
+    `${taken} is the address of a node of the original cluster, so a rehearsal cannot use it: take a machine with another address`,
+  );
+}

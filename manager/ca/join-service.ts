@@ -22,6 +22,7 @@ import { newNode, newNodeLifecycle, newNodeStatus, NodeState } from '../../proto
 import type { NodeLifecycle } from '../../proto/gen/objects.ts';
 import { newNodeSpec, NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
 import type { ProposerPort, SetRequest } from '../proposer/port.ts';
+import { clusterRestore } from '../store/cluster-restore.ts';
 import { canManage, newestLevel, tooOldToManage } from '../store/levels.ts';
 import { createOp, homeOf, putOp, readOf } from '../store/ops.ts';
 import { raftIdSpace } from '../store/raft-ids.ts';
@@ -29,7 +30,7 @@ import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { signNode } from './authority.ts';
 import { requireCanFollow, trustOf, validityFor, type IssuingState } from './issuing.ts';
-import { checkAddress, checkPort, hostPort } from './join-address.ts';
+import { refuseOriginalAddress, checkAddress, checkPort, hostPort } from './join-address.ts';
 import { hasSecretOf } from './join-token.ts';
 import { checkReach } from './near-address.ts';
 import { nodeKeySpace, notNodeKey, requireNodeKey } from './node-key.ts';
@@ -99,6 +100,7 @@ export class JoinService {
     requireCanFollow(this.#cluster(), request.levelMax);
     const host = checkAddress(request.address === '' ? (peer.host ?? '') : request.address);
     checkReach(host, peer.host);
+    refuseOriginalAddress(clusterRestore(this.#view)?.originalAddresses, [host, peer.host]);
     const managerAddress = role === NodeRole.manager ? hostPort(host, checkPort(request.port)) : '';
     const key = encodeBase64(this.#parts.signer.sha256(request.publicKey));
     const row = await this.#admit({ request, role, host, managerAddress, key }, signal);
@@ -274,6 +276,7 @@ export class JoinService {
    */
   async #place({ address, port }: MoveRequest, nodeId: NodeId, signal: AbortSignal): Promise<void> {
     const host = checkAddress(address);
+    refuseOriginalAddress(clusterRestore(this.#view)?.originalAddresses, [host]);
     const managerAddress = hostPort(host, checkPort(port));
     await this.#change(nodeId, signal, (row) => placeChange(row, host, managerAddress));
   }

@@ -43,6 +43,7 @@ import type { LogBroker } from '../logbroker/log-broker.ts';
 import type { LogTarget } from '../logbroker/log-reader.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreView } from '../store/view.ts';
+import type { LocationGuard } from '../volumes/backup/location-guard.ts';
 import { awaitDemotion, type StoreChanges } from './nodes/await-demotion.ts';
 import { prepareRoot, withCaUpdate, type CaParts } from './cluster/ca-update.ts';
 import { NotifierControl } from './cluster/notifier-control.ts';
@@ -108,6 +109,7 @@ export interface ControlApiParts
   readonly calls?: Pick<CallBroker, 'channelTo'>;
   /** Opens byte streams to nodes. If absent, `openStream` throws. */
   readonly streams?: StreamOpener;
+  readonly locationGuard?: LocationGuard;
   readonly ca: CaParts;
   readonly calendar: Calendar;
   /** Absent if this manager has no key file. */

@@ -6,6 +6,7 @@ import { ShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
+import { isRehearsal } from '../store/cluster-restore.ts';
 import { Backlog } from './backlog.ts';
 import { gapMessage, type PlacedMessage } from './message.ts';
 import { publishedEvents, publishedGaps, waitingEvents } from './metrics.ts';
@@ -89,6 +90,8 @@ export class EventPublisher implements Disposable {
    */
   async run(signal: AbortSignal): Promise<void> {
     const { broker, clock, isFounder } = this.#parts;
+    // A rehearsal records and publishes nothing.
+    if (isRehearsal(this.#parts.store.view)) return this.#resources.dispose();
     this.#inherited = isFounder ? beginning : this.#backlog.end;
     for (;;) {
       try {

@@ -2,6 +2,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
+import { isRehearsal } from '../store/cluster-restore.ts';
 import { acmeSettingsOf } from './acme-settings.ts';
 import { attemptCertificate, type AttemptParts } from './attempt.ts';
 import { hostId, internalIssuer, storedHosts } from './records.ts';
@@ -106,9 +107,10 @@ export class CertificateIssuer {
         records.update(hostId(host), { unusedSinceMs: 0 }, 'certificate in use again', signal),
       );
     }
+    const isOrder = goal.issuer !== internalIssuer;
     return {
-      dueMs: nextAttemptMs(state, goal),
-      isOrder: goal.issuer !== internalIssuer,
+      dueMs: isOrder && isRehearsal(this.#parts.view()) ? Infinity : nextAttemptMs(state, goal),
+      isOrder,
       run: (signal) => attemptCertificate(this.#parts, { host, ...goal }, signal),
     };
   }

@@ -4,6 +4,7 @@ import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { newQueuedNotification, Table } from '../../proto/gen/objects.ts';
 import type { Problem } from '../../proto/http/problems.ts';
+import { isRehearsal } from '../store/cluster-restore.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { NotifierRow } from '../store/tables/notifiers.ts';
 import type { StoreView } from '../store/view.ts';
@@ -50,8 +51,9 @@ export class Notifications {
     this.#startMs = parts.clock.nowMs();
   }
 
-  /** Runs until `signal` aborts. */
+  /** Runs until `signal` aborts. A rehearsal sends nothing. */
   async run(signal: AbortSignal): Promise<void> {
+    if (isRehearsal(this.#parts.proposer.view)) return;
     const wake = (events?: readonly StoreEvent[]): void => {
       if (events?.every(({ table }) => table !== Table.notifiers) === true) return;
       this.#changed.notify();

@@ -4,9 +4,11 @@ import { Table, type BackupState } from '../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import { backupSettingsOf } from '../homes/backup-labels.ts';
 import { backupRepository, backupSources, type BackupSource } from '../homes/backups.ts';
+import { ownedByOther, takeOverRemedy } from '../homes/location-owner.ts';
 import { isBound, needsHome } from '../homes/mounts.ts';
 import { describeVolume, policyLabel } from '../homes/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../homes/users.ts';
+import { isRehearsal } from '../store/cluster-restore.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
@@ -19,6 +21,9 @@ type Finding = Pick<VolumeProblem, 'Kind' | 'Message'>;
 
 /** Failed and overdue backups, and schedules that cannot work. `nowMs` is wall-clock time. */
 export function backupProblems(view: StoreView, nowMs: number): readonly VolumeProblem[] {
+  if (isRehearsal(view)) return [];
+  const owner = backupRepository(view)?.spec.otherOwner ?? '';
+  if (owner !== '') return [withOtherOwner(owner)];
   const sources = backupSources(view);
   const repository = backupRepository(view);
   const ofVolumes = view.rows(Table.volumes).flatMap(({ id, backups }) => {
@@ -55,6 +60,11 @@ function findingsOf(state: BackupState | undefined, what: string, nowMs: number)
     findings.push({ Kind: 'backup-overdue', Message });
   }
   return findings;
+}
+
+function withOtherOwner(owner: string): VolumeProblem {
+  const Message = ownedByOther(owner);
+  return { Kind: 'backup-failed', Volume: '', Services: [], Message, Remedy: takeOverRemedy };
 }
 
 function withoutRepository(name: string): Finding & Pick<VolumeProblem, 'Remedy'> {

@@ -3,6 +3,7 @@ import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { NodeState } from '../../proto/gen/objects.ts';
 import type { RouteCertificate } from '../../proto/http/routes.ts';
 import { nodeName } from '../homes/copies.ts';
+import { isRehearsal } from '../store/cluster-restore.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 
@@ -31,6 +32,8 @@ function ofRoute(
 ): Finding | undefined {
   const { Host, Source, State, ExpiresAt = '', FailedAt = '', Error } = certificate;
   const isSecret = Source.startsWith('secret:');
+  // A rehearsal orders no certificate.
+  if (Source === 'auto' && isRehearsal(view)) return undefined;
   const about = {
     kind: 'route-certificate',
     subject: { Type: 'domain', ID: Host, Name: Host },

@@ -1,8 +1,10 @@
 import { Table } from '../../proto/gen/objects.ts';
+import { isRehearsal } from '../store/cluster-restore.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** Notifiers whose deliveries fail. */
 export function notifierFindings({ view }: ProblemSources): readonly Finding[] {
+  if (isRehearsal(view)) return [];
   return view
     .rows(Table.notifiers)
     .filter(({ state }) => state.error !== '')

@@ -3874,6 +3874,10 @@ export interface BackupRepositorySpec {
   readonly defaultKeep: string;
   /** When `location` replaced another one, or 0. Earlier backups are not there. */
   readonly locationSinceMs: number;
+  /** When `--take-over` gave the location to this cluster, or 0. Like the next field, it needs the feature `clusterRestores`. */
+  readonly takenOverAtMs: number;
+  /** Describes the cluster that has the location instead. This cluster only reads there until it is empty again. */
+  readonly otherOwner: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3888,6 +3892,8 @@ export function newBackupRepositorySpec(fields: Partial<BackupRepositorySpec> = 
     defaultSchedule: fields.defaultSchedule ?? '',
     defaultKeep: fields.defaultKeep ?? '',
     locationSinceMs: fields.locationSinceMs ?? 0,
+    takenOverAtMs: fields.takenOverAtMs ?? 0,
+    otherOwner: fields.otherOwner ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3912,10 +3918,12 @@ export function writeBackupRepositorySpec(writer: Writer, value: BackupRepositor
   if (value.defaultSchedule !== '') writer.string(1602, value.defaultSchedule);
   if (value.defaultKeep !== '') writer.string(1610, value.defaultKeep);
   if (value.locationSinceMs !== 0) writer.uint64(1616, value.locationSinceMs, 'BackupRepositorySpec.locationSinceMs');
+  if (value.takenOverAtMs !== 0) writer.uint64(1840, value.takenOverAtMs, 'BackupRepositorySpec.takenOverAtMs');
+  if (value.otherOwner !== '') writer.string(1850, value.otherOwner);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupRepositorySpecFields: readonly number[] = [1, 2, 3, 4, 200, 201, 202];
+const backupRepositorySpecFields: readonly number[] = [1, 2, 3, 4, 200, 201, 202, 230, 231];
 
 export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
   const value: Draft<BackupRepositorySpec> = {
@@ -3926,6 +3934,8 @@ export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
     defaultSchedule: '',
     defaultKeep: '',
     locationSinceMs: 0,
+    takenOverAtMs: 0,
+    otherOwner: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3951,6 +3961,12 @@ export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
         break;
       case 1616:
         value.locationSinceMs = reader.uint64('locationSinceMs');
+        break;
+      case 1840:
+        value.takenOverAtMs = reader.uint64('takenOverAtMs');
+        break;
+      case 1850:
+        value.otherOwner = reader.string('otherOwner');
         break;
       default:
         unknown = reader.skip(tag, backupRepositorySpecFields, unknown);
@@ -3981,6 +3997,8 @@ export interface ClusterRestore {
   readonly error: string;
   /** The file trees and images that did not come back, each with its remedy. */
   readonly gaps: readonly string[];
+  /** In a rehearsal, the addresses of the original's nodes, which no node may have. */
+  readonly originalAddresses: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4000,6 +4018,7 @@ export function newClusterRestore(fields: Partial<ClusterRestore> = {}): Cluster
     volumes: fields.volumes ?? noItems,
     error: fields.error ?? '',
     gaps: fields.gaps ?? noItems,
+    originalAddresses: fields.originalAddresses ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4037,10 +4056,11 @@ export function writeClusterRestore(writer: Writer, value: ClusterRestore): void
   }
   if (value.error !== '') writer.string(90, value.error);
   for (const item of value.gaps) writer.string(98, item);
+  for (const item of value.originalAddresses) writer.string(1842, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const clusterRestoreFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12];
+const clusterRestoreFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 230];
 
 export function readClusterRestore(reader: Reader): ClusterRestore {
   const value: Draft<ClusterRestore> = {
@@ -4056,6 +4076,7 @@ export function readClusterRestore(reader: Reader): ClusterRestore {
     volumes: noItems,
     error: '',
     gaps: noItems,
+    originalAddresses: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -4102,6 +4123,9 @@ export function readClusterRestore(reader: Reader): ClusterRestore {
         break;
       case 98:
         value.gaps = reader.added('gaps', value.gaps, reader.string('gaps'));
+        break;
+      case 1842:
+        value.originalAddresses = reader.added('originalAddresses', value.originalAddresses, reader.string('originalAddresses'));
         break;
       default:
         unknown = reader.skip(tag, clusterRestoreFields, unknown);

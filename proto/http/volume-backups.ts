@@ -17,6 +17,8 @@ export interface SetRepositoryRequest {
   readonly Password?: string | undefined;
   /** Allows a `Password` that differs from the stored one. */
   readonly ReplacePassword?: boolean | undefined;
+  /** Takes the location from another cluster, which then stops writing there. */
+  readonly TakeOver?: boolean | undefined;
   /** The stored one is kept only for the same location. */
   readonly Environment?: Readonly<Record<string, string>> | undefined;
   /** A cron pattern in UTC, or empty for none. */
@@ -29,6 +31,8 @@ export interface SetRepositoryRequest {
 
 export interface SetRepositoryResponse {
   readonly Location: string;
+  /** Why the cluster only reads the location, with the remedy. Absent if it also writes there. */
+  readonly ReadOnly?: string | undefined;
   /** Present only in the response to the request that generated it. */
   readonly GeneratedPassword?: string | undefined;
   readonly Warnings: readonly string[];

@@ -18,6 +18,7 @@ import {
   type NotifierRequest,
 } from '../../../proto/http/notifiers.ts';
 import { currentRow, stateWrite } from '../../notify/state.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
 import { createOp, deleteOp, readOf } from '../../store/ops.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -112,6 +113,11 @@ export class NotifierControl implements NotifierApi {
     const test = newNotifierTest({ id: `msg_${newSetId()}` });
     const tested = await submitChange(this.#parts, context, (view) => {
       const row = findNotifier(view, name);
+      if (isRehearsal(view))
+        throw new ShoalError(
+          'failedPrecondition',
+          'this cluster is a rehearsal, so it calls no notifier',
+        );
       return {
         ...stateWrite(row, `notifier ${name} is tested`, { test }),
         claims: [],

@@ -19,6 +19,7 @@ import type {
 } from '../../../proto/http/volume-backups.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../../homes/backups.ts';
 import { homeNode, isReporting } from '../../homes/copies.ts';
+import { whyReadOnly } from '../../homes/location-owner.ts';
 import { cleanPath, describeVolume } from '../../homes/policy.ts';
 import { formatRetention } from '../../homes/retention.ts';
 import { volumeRow } from '../../homes/users.ts';
@@ -28,6 +29,7 @@ import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { backupRepositoryId } from '../../store/tables/backup-repositories.ts';
 import type { StoreView } from '../../store/view.ts';
+import type { LocationGuard } from '../../volumes/backup/location-guard.ts';
 import type { NodeBackupClient } from '../../volumes/backup/node-client.ts';
 import {
   jobNodeOf,
@@ -42,6 +44,7 @@ import { findNode } from '../nodes/node.ts';
 import { submitChange, type SubmitParts } from '../submit.ts';
 import { backupStatus, snapshotView } from './backup-views.ts';
 import { defaultScheduleView, lowerToDefault } from './default-schedule.ts';
+import { withOwner } from './location-ownership.ts';
 import { repositorySpec, repositoryWarnings, shownLocation } from './repository-spec.ts';
 import { findSnapshot } from './restore-plan.ts';
 import { RestoreStarter } from './begin-restore.ts';
@@ -51,6 +54,7 @@ const passwordBytes = 24;
 
 interface BackupControlParts extends SubmitParts {
   readonly ca: CaParts;
+  readonly locationGuard?: LocationGuard;
   readonly calendar: Calendar;
   readonly wallMs: () => number;
   /** This manager's node. Without it, the leader's node runs the jobs that belong to no home. */
@@ -103,9 +107,12 @@ export class BackupControl implements VolumeBackupApi {
     const row = backupRepository(this.#view);
     const generated = encodeBase64(ca.entropy.bytes(passwordBytes)).replaceAll(/[+/]/g, 'x');
     const given = { stored: row?.spec, generated, calendar, nowMs: this.#nowMs };
-    const spec = repositorySpec(request, { ...given, level: this.#view.level });
+    const wanted = repositorySpec(request, { ...given, level: this.#view.level });
     const isGenerated = row === undefined && request.Password === undefined;
-    await this.#check(spec, isGenerated, context.signal);
+    const check = (create: boolean): Promise<boolean> =>
+      this.#check(wanted, { isGenerated, create }, context.signal);
+    const owning = { view: this.#view, nodeId: this.#ownNodeId, guard: this.#parts.locationGuard };
+    const spec = await withOwner({ ...owning, check }, wanted, request, context.signal);
     const facet = { ...homeOf.backupRepositorySpec, key: backupRepositoryId };
     const value = newBackupRepository({ id: backupRepositoryId, spec });
     const op = row
@@ -121,6 +128,7 @@ export class BackupControl implements VolumeBackupApi {
     });
     return {
       Location: shownLocation(spec.location),
+      ReadOnly: whyReadOnly(this.#view),
       GeneratedPassword: isGenerated ? generated : undefined,
       Warnings: [...repositoryWarnings(spec, row?.spec), ...lowered],
       Default: defaultScheduleView(this.#view),
@@ -140,6 +148,8 @@ export class BackupControl implements VolumeBackupApi {
     const name = cleanPath(given);
     return submitChange(this.#parts, context, (view) => {
       requireStorage(view);
+      const readOnly = whyReadOnly(view);
+      if (readOnly !== undefined) throw new ShoalError('failedPrecondition', readOnly);
       const stored = volumeRow(view, name) && storedBackups(view, name);
       if (stored === undefined) throw noHome(name);
       const state = { ...stored.state, requested: stored.state.requested + 1 };
@@ -204,13 +214,13 @@ export class BackupControl implements VolumeBackupApi {
   /** Opens or creates the cluster's own repository. It shows whether the master password is that of the location. */
   async #check(
     spec: BackupRepositorySpec,
-    isGenerated: boolean,
+    { isGenerated, create }: { readonly isGenerated: boolean; readonly create: boolean },
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const node = jobNodeOf(findNode(this.#view, this.#ownNodeId));
     const jobs = new NodeJobs(this.#jobParts, node, clusterRepository(spec, this.#jobParts.sha256));
     try {
-      await this.#query(jobs, (client, inner) => client.check({ create: true }, inner), signal);
+      return await this.#query(jobs, (client, inner) => client.check({ create }, inner), signal);
     } catch (error) {
       if (!isShoalError(error, 'permissionDenied')) throw error;
       const cause = isGenerated ? 'the location already holds backups' : error.message;

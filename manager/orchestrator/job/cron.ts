@@ -10,6 +10,7 @@ import type { StoreView } from '../../store/view.ts';
 import { readServiceSpec } from '../slot/drafts.ts';
 import { parseKey, serviceKey } from '../slot/keys.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
 import { putJob, readJob, withNewRun, withRunsReplaced } from './runs.ts';
 
 /** A run that is this late was missed, because no manager was the leader at its time. */
@@ -48,7 +49,7 @@ export class CronDecider implements Decider {
     const scope = parseKey(key);
     const service = scope && view.service(scope.serviceId);
     const cron = service && cronOf(service.current.spec);
-    if (service?.job === undefined || cron === undefined) return noDecision;
+    if (service?.job === undefined || cron === undefined || isRehearsal(view)) return noDecision;
     const { job } = service;
     // A new leader's cluster time lags behind until a change set is applied.
     const timeMs = Math.max(now.clusterMs, now.wallMs ?? 0);

@@ -36,8 +36,14 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         property: 'spec',
         versionProperty: 'specVersion',
         empty: newBackupRepositorySpec,
-        levelOf: ({ defaultSchedule, defaultKeep, locationSinceMs }: BackupRepositorySpec) =>
+        levelOf: ({
+          defaultSchedule,
+          defaultKeep,
+          locationSinceMs,
+          ...spec
+        }: BackupRepositorySpec) =>
           levelNeeded({
+            clusterRestores: spec.takenOverAtMs > 0 || spec.otherOwner !== '',
             risks: defaultSchedule !== '' || defaultKeep !== '' || locationSinceMs > 0,
           }),
       },

@@ -23,6 +23,7 @@ import {
 import { activeOperation } from '../../homes/changes.ts';
 import { formatRetention } from '../../homes/retention.ts';
 import { volumeRow } from '../../homes/users.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
 import { reasonWith } from '../../timeline/reasons.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -83,6 +84,7 @@ export class BackupScheduler {
 
   /** Runs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
+    if (isRehearsal(this.#view)) return;
     const wake = (events?: readonly StoreEvent[]): void => {
       if (events?.some(({ table }) => watched.has(table)) ?? true) this.#changed.notify();
     };

@@ -40,6 +40,11 @@ export function treesRepository(storage: BackupStorage, sha256: Sha256): ResticR
   return repositoryIn('trees', storage, sha256);
 }
 
+/** The repository of the claims that say which cluster may write to the location. */
+export function ownerRepository(storage: BackupStorage, sha256: Sha256): ResticRepository {
+  return repositoryIn('owner', storage, sha256);
+}
+
 /**
  * The password is what `printf %s FOLDER | openssl dgst -sha256 -hmac MASTER` prints. There is one
  * level of folders because restic's REST server allows only two, and one may be the user's.

@@ -51,6 +51,7 @@ function readRepository(fields: JsonFields<keyof SetRepositoryRequest>): SetRepo
   return {
     Location: optional('Location'),
     Password: optional('Password'),
+    TakeOver: fields.flag('TakeOver'),
     ReplacePassword: fields.flag('ReplacePassword'),
     Environment: fields.has('Environment')
       ? Object.fromEntries(fields.textMap('Environment'))

@@ -57,7 +57,14 @@ export function simRepository(parts: RepositoryParts, location: string): Reposit
       await work(signal);
       files.filled.set(target, find(id).writes);
     },
-    saveFile: notSimulated,
+    // Only the claim of the location is a file, and only its name is read.
+    saveFile: async ({ tag, content }, signal) => {
+      let sizeBytes = 0;
+      for await (const { length } of content(signal)) sizeBytes += length;
+      const snapshot = { ...stamp(), originalId: '', tags: [tag], writes: [] };
+      all().push(snapshot);
+      return { id: snapshot.id, sizeBytes, gaps: '' };
+    },
     applyPolicy: notSimulated,
     dump: notSimulated,
   };

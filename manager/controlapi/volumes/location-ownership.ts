@@ -1,0 +1,53 @@
+// What `volume repository set` does about a location that another cluster uses.
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { BackupRepositorySpec } from '../../../proto/gen/objects.ts';
+import type { SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
+import { backupRepository } from '../../homes/backups.ts';
+import { otherOwner, ownClaim } from '../../homes/location-owner.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { LocationGuard } from '../../volumes/backup/location-guard.ts';
+
+interface OwnershipParts {
+  readonly view: StoreView;
+  readonly nodeId: string;
+  readonly guard: LocationGuard | undefined;
+  /** Tests the location and its password, and returns whether a cluster has used it. */
+  readonly check: (create: boolean) => Promise<boolean>;
+}
+
+/**
+ * Tests the location, and returns `spec` with its owner. Another cluster's location is accepted for reading.
+ * @throws ShoalError `failedPrecondition` if the request schedules backups to such a location
+ */
+export async function withOwner(
+  parts: OwnershipParts,
+  spec: BackupRepositorySpec,
+  request: SetRepositoryRequest,
+  signal: AbortSignal,
+): Promise<BackupRepositorySpec> {
+  const { view, guard, check } = parts;
+  if (guard === undefined || !hasFeature(view, 'clusterRestores')) {
+    await check(true);
+    return spec;
+  }
+  const wasUsed = await check(false);
+  if (!wasUsed) await check(true);
+  if (request.TakeOver === true)
+    return { ...spec, otherOwner: '', takenOverAtMs: await guard.takeOver(spec, signal) };
+  if (!wasUsed || isRehearsal(view)) return spec;
+  const stored = backupRepository(view)?.spec;
+  const takenOverAtMs = stored?.location === spec.location ? stored.takenOverAtMs : 0;
+  const held = await guard.holder(spec, parts.nodeId, signal);
+  // Release 0.3.0 stores no claim. Backups that the stored password opens have the stored owner, also after they were moved.
+  const unnamed =
+    stored?.masterPassword === spec.masterPassword ? stored.otherOwner : 'another cluster';
+  const owner = held === undefined ? unnamed : otherOwner(ownClaim(view, takenOverAtMs), held);
+  if (owner !== '' && (request.ClusterSchedule || request.Schedule))
+    throw new ShoalError(
+      'failedPrecondition',
+      `the location belongs to ${owner}, and two clusters would mix up their backups: choose another location, add --take-over if that cluster is gone, or leave out the schedule to only read its backups`,
+    );
+  return { ...spec, takenOverAtMs, otherOwner: owner };
+}
