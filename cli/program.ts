@@ -19,6 +19,7 @@ import { addJobVerbs } from './job-verbs.ts';
 import { addNetworkVerbs } from './network-verbs.ts';
 import { addNodeVerbs } from './node-verbs.ts';
 import { addNotifyVerbs } from './notify-verbs.ts';
+import { addRiskVerbs } from './risk-verbs.ts';
 import type { CommandInfo } from './render/command-info.ts';
 import { addRouteVerbs } from './route-verbs.ts';
 import { addServiceVerbs } from './service-verbs.ts';
@@ -65,7 +66,7 @@ Run "shoal daemon --help" for the options of the node itself.
 const helpGroups: Readonly<Record<string, string>> = {
   'Swarm:':
     'daemon init join join-token unlock unlock-key ca leave backup restore import node cluster',
-  'Diagnosis:': 'status doctor ps top explain timeline notify',
+  'Diagnosis:': 'status risk doctor ps top explain timeline notify',
   'Services:': 'deploy stack service compose job exec port-forward rebalance',
   'Resources:': 'network volume route secret config',
   'Images:': 'push image registry',
@@ -112,6 +113,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addTaskVerbs(program, run);
   addExplainVerbs(program, run);
   addNotifyVerbs(program, { run, lazy });
+  addRiskVerbs(program, { run, lazy });
   addExecVerb(program, run);
   addNodeVerbs(program, { run, lazy });
   addClusterVerbs(program, { run, lazy });

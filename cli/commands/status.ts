@@ -1,8 +1,10 @@
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { problemId, problemKinds, type Problem } from '../../proto/http/problems.ts';
+import type { Risk } from '../../proto/http/risks.ts';
 import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import type { Json } from '../render/json-fields.ts';
 import { renderStatus } from '../render/status.ts';
+import { printable } from '../render/text.ts';
 import { readInfo, readNode, readService, readTask, type InfoView } from '../render/views.ts';
 import { CliError, type CommandContext, DaemonError } from './context.ts';
 import { askList, isNotFound, printJson } from './resources.ts';
@@ -29,7 +31,7 @@ const tooOld = 'this daemon is too old to list the problems of the swarm: upgrad
 
 /**
  * `status`: prints a summary of this node, its swarm, the services and the manager's list of
- * problems. With `--json` it prints the API's responses.
+ * problems and risks. With `--json` it prints the API's responses.
  *
  * If the swarm cannot be queried, as when it has no leader, the node's status and the problems are
  * still printed.
@@ -43,12 +45,13 @@ export async function runStatus(
   const answer = await context.api.call({ method: 'GET', path: '/info' }, signal);
   const info = readInfo(answer);
   const isAsked = info.swarmState === 'active' && info.isManager;
-  const [lists, listed] = isAsked
+  const [lists, listed, risks] = isAsked
     ? await Promise.all([
         orRefusal(askSwarm(context, flags, signal)),
         orRefusal(unlessOld(callRoute(context, 'GET /shoal/problems', {}, signal))),
+        askRisks(context, signal),
       ])
-    : [noLists, undefined];
+    : [noLists, undefined, undefined];
   const { nodes, services, tasks, volumeProblems } = lists instanceof DaemonError ? noLists : lists;
   const refusal = [lists, listed].find((one) => one instanceof DaemonError);
   const known = listed instanceof DaemonError ? undefined : listed;
@@ -62,6 +65,7 @@ export async function runStatus(
       Tasks: tasks,
       VolumeProblems: volumeProblems,
       Problems: problems,
+      Risks: risks,
     });
   } else {
     const views = {
@@ -70,7 +74,7 @@ export async function runStatus(
       tasks: tasks.map(readTask),
     };
     const isKnown = known !== undefined && refusal === undefined;
-    context.out(renderStatus({ info, ...views, problems, volumeProblems, nowMs, isKnown }));
+    context.out(renderStatus({ info, ...views, problems, risks, volumeProblems, nowMs, isKnown }));
   }
   if (refusal !== undefined) throw refusal;
   const isOld = isAsked && known === undefined;
@@ -125,6 +129,17 @@ async function askSwarm(
   const filters = json || service.length > filterServicesMax ? {} : { service };
   const tasks = await askList(context, '/tasks', filters, signal);
   return { nodes, services, tasks, volumeProblems };
+}
+
+/** Undefined if the daemon cannot list them, which changes no exit code. */
+async function askRisks(
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<readonly Risk[] | undefined> {
+  const answer = await orRefusal(unlessOld(callRoute(context, 'GET /shoal/risks', {}, signal)));
+  if (!(answer instanceof DaemonError)) return answer;
+  context.err(`cannot list the risks: ${printable(answer.message)}\n`);
+  return undefined;
 }
 
 /** Returns undefined if the daemon is of an older release and lacks the route. */

@@ -5,6 +5,7 @@ import { renderRepository } from '../render/volume-backups.ts';
 import { type CommandContext, usageError } from './context.ts';
 import { readText } from './read-text.ts';
 import { printJson } from './resources.ts';
+import { needsUpgrade } from './risks.ts';
 import { callRoute } from './shoal-api.ts';
 import { readEnvFiles } from './spec/env-file.ts';
 
@@ -43,6 +44,9 @@ export async function runRepositorySet(
     Schedule: schedule?.trim() === 'none' ? '' : schedule,
     Keep: keep,
   };
+  // A daemon of 0.3.0 would ignore the newer fields. It lacks this route, so the call fails instead.
+  if (location === undefined || (schedule ?? keep) !== undefined)
+    await callRoute(context, 'GET /shoal/risks', {}, signal).catch(needsUpgrade);
   const response = await callRoute(context, 'POST /shoal/volumes/repository', { body }, signal);
   const { Location, GeneratedPassword, Warnings, Default } = response;
   for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);

@@ -1,8 +1,10 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { Problem } from '../../proto/http/problems.ts';
+import type { Risk } from '../../proto/http/risks.ts';
 import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import { humanAgo } from './age.ts';
 import { managerText, sortNodes } from './node-list.ts';
+import { renderRisks } from './risks.ts';
 import { portsText, replicasText, sortServices } from './service-list.ts';
 import { renderTable } from './table.ts';
 import { familiarImage, printable } from './text.ts';
@@ -23,6 +25,7 @@ export interface StatusView {
   /** At least the tasks of the services whose update is unfinished. */
   readonly tasks: readonly TaskView[];
   readonly problems: readonly Problem[];
+  readonly risks: readonly Risk[] | undefined;
   /** They have the sizes of the copies that a user has to choose from. */
   readonly volumeProblems: readonly VolumeProblem[];
   /** Whether a manager listed the problems, so that an empty list really means that there are none. */
@@ -37,6 +40,7 @@ export function renderStatus(status: StatusView): string {
     renderFacts(status),
     status.services.length === 0 ? '' : renderServices(status),
     renderProblems(status),
+    renderRisks(status.risks ?? []),
   ];
   return sections.filter((section) => section !== '').join('\n');
 }

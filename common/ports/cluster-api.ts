@@ -24,6 +24,7 @@ import type { TimelineReport } from '../../proto/http/timeline.ts';
 import type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
 import type { NotifierApi } from './notifier-api.ts';
 import type { ProblemApi } from './problem-api.ts';
+import type { RiskApi } from './risk-api.ts';
 import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from './rpc.ts';
 import type { SecretApis } from './secret-api.ts';
@@ -244,6 +245,7 @@ export interface ClusterApi {
   readonly moves: MoveApi;
   readonly containers: TaskContainerApi;
   readonly problems: ProblemApi;
+  readonly risks: RiskApi;
   readonly routes: RouteApi;
   readonly stacks: StackApi;
   readonly trees: TreeApi;

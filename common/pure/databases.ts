@@ -47,7 +47,37 @@ export function databaseAtPath(
 
 /** Names the database of an image such as `redis:7`. */
 export function databaseOfImage(image: string): string | undefined {
-  return databaseNamed(image.replace(/@.*/s, '').replaceAll(/.*\/|:.*/gs, ''));
+  return databaseNamed(imageWord(image));
+}
+
+/** The images whose data directory is not `/var/lib/NAME`. */
+const imageDirectories: readonly (readonly [image: RegExp, directory: string])[] = [
+  [/^postgres:(?:1[89]|[2-9]\d|[a-z])/, '/var/lib/postgresql'],
+  [/^(?:postgres|pgsql)/, '/var/lib/postgresql/data'],
+  [/^mariadb/, '/var/lib/mysql'],
+  [/^mongo/, '/data/db'],
+  [/^(?:redis|valkey|neo4j)/, '/data'],
+  [/^elasticsearch/, '/usr/share/elasticsearch/data'],
+  [/^opensearch/, '/usr/share/opensearch/data'],
+  [/^influxdb:(?!1)/, '/var/lib/influxdb2'],
+  [/^couchdb/, '/opt/couchdb/data'],
+  [/^mssql/, '/var/opt/mssql'],
+  [/^kafka/, '/var/lib/kafka/data'],
+  [/^prometheus/, '/prometheus'],
+];
+
+/** Where the image of a known database usually needs its volume. */
+export function usualDirectory(image: string, environment: readonly string[]): string {
+  const given = environment.findLast((entry) => entry.startsWith('PGDATA=/'));
+  if (given !== undefined) return containerPathOf(given.slice('PGDATA='.length));
+  const word = imageWord(image);
+  if (/(?:^|\/)bitnami\w*\//.test(image)) return `/bitnami/${word}`;
+  const tagged = `${image.replace(/@.*/s, '').replace(/.*\//s, '')}:latest`;
+  return imageDirectories.find(([name]) => name.test(tagged))?.[1] ?? `/var/lib/${word}`;
+}
+
+function imageWord(image: string): string {
+  return image.replace(/@.*/s, '').replaceAll(/.*\/|:.*/gs, '');
 }
 
 /** The paths that the official images of databases declare as a `VOLUME`. */

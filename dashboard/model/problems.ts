@@ -1,8 +1,9 @@
 import type { Problem } from '../../proto/http/problems.ts';
+import type { Risk } from '../../proto/http/risks.ts';
 import { hrefOf, namedHref, stackHref } from './route.ts';
 
 /** The page of a problem's subject. Networks have none, so the list of services stands in. */
-export function problemHref({ Kind, Subject: { Type, ID } }: Problem): string {
+export function problemHref({ Kind, Subject: { Type, ID } }: Problem | Risk): string {
   if (Type === 'service') return hrefOf(Kind === 'job-failed' ? 'jobs' : 'services', ID);
   if (Type === 'volume') return namedHref('volumes', ID);
   if (Type === 'domain') return namedHref('routes', ID);

@@ -1,4 +1,5 @@
 import { useHosts } from '../api/use-hosts.ts';
+import { useRoute } from '../api/use-live.ts';
 import { UnmeasuredHosts } from '../components/missing-nodes.tsx';
 import { amountsOf, type Hosts, resources } from '../model/host-use.ts';
 import type { VNode } from 'preact';
@@ -6,8 +7,10 @@ import type { VNode } from 'preact';
 import { Badge } from '../components/badge.tsx';
 import { Card } from '../components/card.tsx';
 import { Icon } from '../components/icon.tsx';
+import { LoadError } from '../components/list-card.tsx';
 import { NodeTable } from '../components/node-table.tsx';
 import { Page } from '../components/page.tsx';
+import { RisksCard } from '../components/risks-card.tsx';
 import { Stat, UseStat } from '../components/stat.tsx';
 import { TimeAgo } from '../components/time-ago.tsx';
 import { TimelineCard } from '../components/timeline-card.tsx';
@@ -18,6 +21,9 @@ import { isJob, problemHealth, runningText, serviceHealth } from '../model/healt
 import { problemHref } from '../model/problems.ts';
 import { hrefOf } from '../model/route.ts';
 
+/** A backup ends a risk without an event. */
+const risksPollMs = 15_000;
+
 interface Props {
   readonly cluster: Cluster;
 }
@@ -25,6 +31,8 @@ interface Props {
 export function OverviewPage({ cluster }: Props): VNode {
   const { nodes, services } = cluster;
   const hosts = useHosts();
+  const { data: risks, error } = useRoute('GET /shoal/risks', {}, '', risksPollMs);
+  const openRisks = risks?.filter(({ Accepted }) => Accepted === undefined).length;
   const stacks = new Set(services.map(({ Stack }) => Stack).filter((name) => name !== ''));
   const subtitle = [
     count(nodes.length, 'node'),
@@ -33,7 +41,9 @@ export function OverviewPage({ cluster }: Props): VNode {
   ];
   return (
     <Page title="Overview" subtitle={subtitle.join(' · ')}>
-      <Problems cluster={cluster} />
+      <Problems cluster={cluster} openRisks={openRisks} />
+      <LoadError error={error} />
+      <RisksCard risks={risks ?? []} />
       <Totals cluster={cluster} hosts={hosts} />
       <UnmeasuredHosts hosts={hosts} />
       <div class="columns">
@@ -53,14 +63,18 @@ export function OverviewPage({ cluster }: Props): VNode {
   );
 }
 
-function Problems({ cluster: { problems } }: Props): VNode {
+function Problems({
+  cluster: { problems },
+  openRisks,
+}: Props & { readonly openRisks: number | undefined }): VNode {
   const [shown, more] = useFirst(problems, 6);
   if (problems.length === 0)
     return (
-      <p class="notice good">
-        <Icon name="check" />
+      <p class={openRisks ? 'notice warn' : 'notice good'}>
+        {!openRisks && <Icon name="check" />}
         <span>
-          <strong>No problems.</strong> Nothing needs attention.
+          <strong>No problems.</strong> {openRisks === 0 && 'Nothing needs attention.'}
+          {openRisks ? `But the cluster has ${count(openRisks, 'open risk')}.` : ''}
         </span>
       </p>
     );

@@ -48,6 +48,7 @@ import { awaitDemotion, type StoreChanges } from './nodes/await-demotion.ts';
 import { prepareRoot, withCaUpdate, type CaParts } from './cluster/ca-update.ts';
 import { NotifierControl } from './cluster/notifier-control.ts';
 import { ProblemControl, type DaemonFacts } from './cluster/problem-control.ts';
+import { RiskControl } from './cluster/risk-control.ts';
 import { requireCluster, updateClusterChange } from './cluster/cluster.ts';
 import {
   allNetworks,
@@ -145,6 +146,7 @@ export class ControlApi implements ClusterApi {
   readonly moves: MoveControl;
   readonly containers: TaskContainers;
   readonly problems: ProblemControl;
+  readonly risks: RiskControl;
   readonly routes: RouteControl;
   readonly stacks: StackControl;
   readonly trees: TreeControl;
@@ -168,6 +170,7 @@ export class ControlApi implements ClusterApi {
     this.containers = new TaskContainers(parts);
     this.moves = new MoveControl(parts);
     this.problems = new ProblemControl(parts);
+    this.risks = new RiskControl(parts);
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.history = new HistoryControl(parts, this);
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));

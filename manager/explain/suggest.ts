@@ -1,3 +1,4 @@
+import { shellQuote } from '../../common/pure/shell-quote.ts';
 import type { SuggestedChange } from '../../proto/http/explanation.ts';
 import { demandOf } from '../scheduler/place-group.ts';
 import type { NodeRow } from '../store/rows.ts';
@@ -90,7 +91,9 @@ function commandsOf({ trial: { view, node, spec }, remedies }: Fix): readonly st
     ofNode.length === 0 ? [] : ['shoal', 'node', 'update', ...ofNode, nodeRef(view, node)],
     ofSpec.length === 0 ? [] : ['shoal', 'service', 'update', ...ofSpec, spec.name],
   ];
-  return commands.filter((words) => words.length > 0).map((words) => words.map(quote).join(' '));
+  return commands
+    .filter((words) => words.length > 0)
+    .map((words) => words.map(shellQuote).join(' '));
 }
 
 /** The node's name, or its id if a command could not use the name. */
@@ -98,9 +101,4 @@ function nodeRef(view: StoreView, node: NodeRow): string {
   const name = nodeName(node);
   const isShared = view.nodes().some((other) => other.id !== node.id && nodeName(other) === name);
   return isShared || name.startsWith('-') ? node.id : name;
-}
-
-/** Quotes a word for a POSIX shell. */
-function quote(word: string): string {
-  return /^[\w.,:=/@-]+$/.test(word) ? word : `'${word.replaceAll("'", String.raw`'\''`)}'`;
 }

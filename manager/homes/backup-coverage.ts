@@ -11,6 +11,7 @@ import { optsOut, type BackupMode } from './backup-labels.ts';
 import { backupRepository, backupSources, withSchedule } from './backups.ts';
 import { homeNode } from './copies.ts';
 import { isBound } from './mounts.ts';
+import { storageService } from './own-storage.ts';
 import { isHostPath } from './policy.ts';
 import { isDisposableVolume } from './slots.ts';
 import { servicesWithMounts, slotUsesOf } from './users.ts';
@@ -62,6 +63,7 @@ export function backupCoverage(view: StoreView): readonly Coverage[] {
   const volumes = view.rows(Table.volumes);
   if (volumes.length === 0) return [];
   const sources = backupSources(view);
+  const storage = storageService(view);
   const byDefault = backupRepository(view)?.spec.defaultSchedule ?? '';
   const uses = servicesWithMounts(view)
     .flatMap((service) => slotUsesOf(view, service))
@@ -71,7 +73,9 @@ export function backupCoverage(view: StoreView): readonly Coverage[] {
   return volumes.map((volume) => {
     const { schedule: own = '', mode = 'pause' } = sources.get(volume.id)?.[0] ?? {};
     const users = byVolume.get(volume.id) ?? [];
-    const exclusion = exclusionOf(view, volume, users);
+    // A backup would pause the server to which it uploads.
+    const isStorage = users.some(({ service, isReadOnly }) => service === storage && !isReadOnly);
+    const exclusion = isStorage ? 'repository' : exclusionOf(view, volume, users);
     const schedule = own || (exclusion === undefined ? byDefault : '');
     const services = [...new Set(users.map(({ service }) => service))];
     return { volume, schedule, isOwn: own !== '', exclusion, mode, services };

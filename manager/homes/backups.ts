@@ -157,6 +157,7 @@ export interface Taken {
   readonly snapshot: string;
   readonly sizeBytes: number;
   readonly pause?: BackupPause | undefined;
+  readonly storageHost?: string;
   /** What went wrong afterwards. */
   readonly warning?: string;
 }
@@ -183,7 +184,7 @@ export function afterAttempt(
   const ended = { ...state, served, error: error.toWellFormed() };
   if (hasFailed) return { ...ended, failedAtMs: endedAtMs, failures: state.failures + 1 };
   const dueAtMs = nextDueMs(calendar, state.schedule, endedAtMs);
-  const { snapshot, sizeBytes, pause } = result;
-  const success = { snapshot, sizeBytes, pause, atMs: endedAtMs };
+  const { snapshot, sizeBytes, pause, storageHost = '' } = result;
+  const success = { snapshot, sizeBytes, pause, storageHost, atMs: endedAtMs };
   return { ...ended, dueAtMs, success, failedAtMs: 0, failures: 0 };
 }

@@ -11,6 +11,7 @@ import { hasFeature } from '../store/levels.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
+import { endAcceptances } from './acceptances.ts';
 import { beginSeries } from './backups.ts';
 import { activeOperation, putHome, readVolume } from './changes.ts';
 import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
@@ -19,7 +20,7 @@ import { isBound } from './mounts.ts';
 import { slotsBoundTo, slotsUsing } from './users.ts';
 
 /** Host paths that a reboot may clear. */
-const temporaryPath = /^\/(?:tmp|dev\/shm)(?:\/|$)/;
+export const temporaryPath: RegExp = /^\/(?:tmp|dev\/shm)(?:\/|$)/;
 const notVanished = { vanishedAtMs: 0, vanishedUnused: false };
 
 /** True from the node's report on, before the row records it. */
@@ -71,7 +72,8 @@ export function dataChange(
   return { action: hadData ? 'volume has data' : 'volume has no data', home: { ...home, hadData } };
 }
 
-function holdsData(copy: VolumeCopy | undefined): boolean {
+/** True for a copy whose loss would matter. */
+export function holdsData(copy: VolumeCopy | undefined): boolean {
   if (copy === undefined || copy.empty || copy.isOnlyShipped) return false;
   return copy.database !== '' || !temporaryPath.test(copy.name);
 }
@@ -106,9 +108,10 @@ export function giveUpData(
   { id, home }: VolumeRow,
 ): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
   const series = beginSeries(view, id, view.clusterMs);
+  const risks = endAcceptances(view, id);
   const next = { ...home, ...notVanished, hadData: false, generation: home.generation + 1 };
   return {
-    reads: [...readVolume(view, id), ...series.reads],
-    ops: [putHome(id, next), ...series.ops],
+    reads: [...readVolume(view, id), ...series.reads, ...risks.reads],
+    ops: [putHome(id, next), ...series.ops, ...risks.ops],
   };
 }

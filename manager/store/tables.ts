@@ -1,6 +1,7 @@
 import type { CreateObject } from '../../proto/gen/changeset.ts';
 import { Facet, Table } from '../../proto/gen/objects.ts';
 import type { BaseRow, FacetDescription, TableDescription } from './table-description.ts';
+import { acceptedRisks } from './tables/accepted-risks.ts';
 import { apiTokens } from './tables/api-tokens.ts';
 import { attachments } from './tables/attachments.ts';
 import { authorities } from './tables/authorities.ts';
@@ -42,6 +43,7 @@ interface Registry {
   readonly fileTrees: typeof fileTrees;
   readonly notifiers: typeof notifiers;
   readonly slots: typeof slots;
+  readonly acceptedRisks: typeof acceptedRisks;
   readonly services: typeof services;
   readonly tasks: typeof tasks;
 }
@@ -66,6 +68,7 @@ const registry: Registry = {
   fileTrees,
   notifiers,
   slots,
+  acceptedRisks,
   services,
   tasks,
 };

@@ -106,6 +106,8 @@ const byPattern: readonly (readonly [RegExp, string])[] = [
   [/^node status: (.*)/s, 'node {nodes} is {1}'],
   [/^node update(: .*)?$/s, 'node {nodes} was updated{1}'],
   [new RegExp(`^(?:secret|config) update: ${unchanged}$`), ''],
+  [/^risk accept: (.*)/s, 'the risk {1} was accepted'],
+  [/^risk unaccept: (.*)/s, 'the risk {1} is no longer accepted'],
   [/^secret update: (.*)/s, 'secret {secrets} was updated: {1}'],
   [/^config update: (.*)/s, 'config {configs} was updated: {1}'],
   // Older releases do not record whether the labels changed.

@@ -1238,6 +1238,11 @@ export interface BackupResult {
   readonly pausedMs: number;
   /** For `import_volume`: the name of the only entry at the archive's top, if that is a directory. */
   readonly onlyDirectory: string;
+  /**
+   * For `back_up` and `store_file`: the machine that holds the repository. It is `localhost` for a local directory, the server's
+   * address or name, or the type in parentheses of a remote mount without a single server. Empty if unknown.
+   */
+  readonly storageHost: string;
   /** As in `BackupPause`. */
   readonly pauseMethod: PauseMethod;
   readonly pauseReason: string;
@@ -1253,6 +1258,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     warmSnapshotId: fields.warmSnapshotId ?? '',
     pausedMs: fields.pausedMs ?? 0,
     onlyDirectory: fields.onlyDirectory ?? '',
+    storageHost: fields.storageHost ?? '',
     pauseMethod: fields.pauseMethod ?? PauseMethod.pauseUpload,
     pauseReason: fields.pauseReason ?? '',
   };
@@ -1281,12 +1287,13 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.warmSnapshotId !== '') writer.string(26, value.warmSnapshotId);
   if (value.pausedMs !== 0) writer.uint64(32, value.pausedMs, 'BackupResult.pausedMs');
   if (value.onlyDirectory !== '') writer.string(1282, value.onlyDirectory);
+  if (value.storageHost !== '') writer.string(1602, value.storageHost);
   if (value.pauseMethod !== PauseMethod.pauseUpload) writer.int32(1920, value.pauseMethod, 'BackupResult.pauseMethod');
   if (value.pauseReason !== '') writer.string(1930, value.pauseReason);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 240, 241];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 200, 240, 241];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -1295,6 +1302,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     warmSnapshotId: '',
     pausedMs: 0,
     onlyDirectory: '',
+    storageHost: '',
     pauseMethod: PauseMethod.pauseUpload,
     pauseReason: '',
   };
@@ -1319,6 +1327,9 @@ export function readBackupResult(reader: Reader): BackupResult {
         break;
       case 1282:
         value.onlyDirectory = reader.string('onlyDirectory');
+        break;
+      case 1602:
+        value.storageHost = reader.string('storageHost');
         break;
       case 1920:
         value.pauseMethod = reader.int32('pauseMethod') as PauseMethod;

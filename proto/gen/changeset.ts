@@ -1,5 +1,6 @@
 // Generated from proto/changeset.proto by `npm run generate`: change that, not this.
 import {
+  type AcceptedRisk,
   type ApiToken,
   type Attachment,
   type Authority,
@@ -25,6 +26,7 @@ import {
   type NotifierState,
   type PushedImage,
   type PushedImageSpec,
+  readAcceptedRisk,
   readApiToken,
   readAttachment,
   readAuthority,
@@ -53,6 +55,7 @@ import {
   readRegistryLoginSpec,
   readReleasePart,
   readReleaseStep,
+  readRiskAcceptance,
   readSecret,
   readService,
   readServiceEndpoint,
@@ -79,6 +82,7 @@ import {
   type RegistryLoginSpec,
   type ReleasePart,
   type ReleaseStep,
+  type RiskAcceptance,
   type Secret,
   type Service,
   type ServiceEndpoint,
@@ -102,6 +106,7 @@ import {
   type Volume,
   type VolumeHome,
   type VolumeOperation,
+  writeAcceptedRisk,
   writeApiToken,
   writeAttachment,
   writeAuthority,
@@ -130,6 +135,7 @@ import {
   writeRegistryLoginSpec,
   writeReleasePart,
   writeReleaseStep,
+  writeRiskAcceptance,
   writeSecret,
   writeService,
   writeServiceEndpoint,
@@ -587,7 +593,8 @@ export type CreateObject =
   | { readonly kind: 'releasePart'; readonly value: ReleasePart }
   | { readonly kind: 'fileTree'; readonly value: FileTree }
   | { readonly kind: 'notifier'; readonly value: Notifier }
-  | { readonly kind: 'slot'; readonly value: StoredSlot };
+  | { readonly kind: 'slot'; readonly value: StoredSlot }
+  | { readonly kind: 'acceptedRisk'; readonly value: AcceptedRisk };
 
 export interface Create {
   readonly object: CreateObject | undefined;
@@ -737,13 +744,19 @@ export function writeCreate(writer: Writer, value: Create): void {
       writer.finish(mark);
       break;
     }
+    case 'acceptedRisk': {
+      const mark = writer.begin(1602);
+      writeAcceptedRisk(writer, value.object.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120];
+const createFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 12, 16, 17, 18, 19, 20, 21, 22, 110, 120, 200];
 
 export function readCreate(reader: Reader): Create {
   const value: Draft<Create> = {
@@ -873,6 +886,12 @@ export function readCreate(reader: Reader): Create {
         reader.leave(outerEnd);
         break;
       }
+      case 1602: {
+        const outerEnd = reader.enter('acceptedRisk');
+        value.object = { kind: 'acceptedRisk', value: readAcceptedRisk(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, createFields, unknown);
     }
@@ -980,6 +999,7 @@ export type PutValue =
   | { readonly kind: 'serviceScale'; readonly value: ServiceScale }
   | { readonly kind: 'notifierState'; readonly value: NotifierState }
   | { readonly kind: 'slotIdentity'; readonly value: SlotIdentity }
+  | { readonly kind: 'riskAcceptance'; readonly value: RiskAcceptance }
   | { readonly kind: 'clusterRestore'; readonly value: ClusterRestore };
 
 /** Replaces one facet whole; a put without a value deletes the facet. */
@@ -1254,6 +1274,12 @@ export function writePut(writer: Writer, value: Put): void {
       writer.finish(mark);
       break;
     }
+    case 'riskAcceptance': {
+      const mark = writer.begin(1602);
+      writeRiskAcceptance(writer, value.value.value);
+      writer.finish(mark);
+      break;
+    }
     case 'clusterRestore': {
       const mark = writer.begin(1682);
       writeClusterRestore(writer, value.value.value);
@@ -1266,7 +1292,7 @@ export function writePut(writer: Writer, value: Put): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 210];
+const putFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 28, 34, 40, 45, 46, 47, 48, 55, 56, 57, 70, 71, 72, 73, 80, 95, 110, 120, 200, 210];
 
 export function readPut(reader: Reader): Put {
   const value: Draft<Put> = {
@@ -1519,6 +1545,12 @@ export function readPut(reader: Reader): Put {
       case 962: {
         const outerEnd = reader.enter('slotIdentity');
         value.value = { kind: 'slotIdentity', value: readSlotIdentity(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1602: {
+        const outerEnd = reader.enter('riskAcceptance');
+        value.value = { kind: 'riskAcceptance', value: readRiskAcceptance(reader) };
         reader.leave(outerEnd);
         break;
       }

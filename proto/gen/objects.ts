@@ -57,6 +57,7 @@ export const Table = {
   fileTrees: 22,
   notifiers: 110,
   slots: 120,
+  acceptedRisks: 200,
 } as const;
 export type Table = (typeof Table)[keyof typeof Table];
 
@@ -105,6 +106,8 @@ export function tableName(table: number): string {
       return 'notifiers';
     case 120:
       return 'slots';
+    case 200:
+      return 'acceptedRisks';
     default:
       return String(table);
   }
@@ -3612,6 +3615,8 @@ export interface BackupSuccess {
   /** Cluster time at which the backup ended. */
   readonly atMs: number;
   readonly sizeBytes: number;
+  /** See `BackupResult.storage_host`. Needs the feature `risks`. */
+  readonly storageHost: string;
   /** Absent if the backup paused no container. Needs the feature `backupCare`. */
   readonly pause: BackupPause | undefined;
   /** Unknown fields, preserved as encoded bytes. */
@@ -3624,6 +3629,7 @@ export function newBackupSuccess(fields: Partial<BackupSuccess> = {}): BackupSuc
     snapshot: fields.snapshot ?? '',
     atMs: fields.atMs ?? 0,
     sizeBytes: fields.sizeBytes ?? 0,
+    storageHost: fields.storageHost ?? '',
     pause: fields.pause,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -3645,6 +3651,7 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   if (value.snapshot !== '') writer.string(10, value.snapshot);
   if (value.atMs !== 0) writer.uint64(16, value.atMs, 'BackupSuccess.atMs');
   if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'BackupSuccess.sizeBytes');
+  if (value.storageHost !== '') writer.string(1602, value.storageHost);
   if (value.pause !== undefined) {
     const mark = writer.begin(1922);
     writeBackupPause(writer, value.pause);
@@ -3653,13 +3660,14 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSuccessFields: readonly number[] = [1, 2, 3, 240];
+const backupSuccessFields: readonly number[] = [1, 2, 3, 200, 240];
 
 export function readBackupSuccess(reader: Reader): BackupSuccess {
   const value: Draft<BackupSuccess> = {
     snapshot: '',
     atMs: 0,
     sizeBytes: 0,
+    storageHost: '',
     pause: undefined,
   };
   let unknown: number[] | undefined;
@@ -3674,6 +3682,9 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
         break;
       case 24:
         value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 1602:
+        value.storageHost = reader.string('storageHost');
         break;
       case 1922: {
         const outerEnd = reader.enter('pause');
@@ -4295,6 +4306,141 @@ export function readRestoredVolume(reader: Reader): RestoredVolume {
         break;
       default:
         unknown = reader.skip(tag, restoredVolumeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A risk that `shoal status` hides. The id is the risk's. */
+export interface AcceptedRisk {
+  readonly id: string;
+  readonly createdAtMs: number;
+  readonly spec: RiskAcceptance | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A AcceptedRisk of `fields`, with defaults for the rest. */
+export function newAcceptedRisk(fields: Partial<AcceptedRisk> = {}): AcceptedRisk {
+  const value: AcceptedRisk = {
+    id: fields.id ?? '',
+    createdAtMs: fields.createdAtMs ?? 0,
+    spec: fields.spec,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeAcceptedRisk(value: AcceptedRisk): Uint8Array {
+  const writer = new Writer();
+  writeAcceptedRisk(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeAcceptedRisk(bytes: Uint8Array): AcceptedRisk {
+  return readAcceptedRisk(new Reader(bytes, 'AcceptedRisk'));
+}
+
+export function writeAcceptedRisk(writer: Writer, value: AcceptedRisk): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.createdAtMs !== 0) writer.uint64(16, value.createdAtMs, 'AcceptedRisk.createdAtMs');
+  if (value.spec !== undefined) {
+    const mark = writer.begin(26);
+    writeRiskAcceptance(writer, value.spec);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const acceptedRiskFields: readonly number[] = [1, 2, 3];
+
+export function readAcceptedRisk(reader: Reader): AcceptedRisk {
+  const value: Draft<AcceptedRisk> = {
+    id: '',
+    createdAtMs: 0,
+    spec: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.createdAtMs = reader.uint64('createdAtMs');
+        break;
+      case 26: {
+        const outerEnd = reader.enter('spec');
+        value.spec = readRiskAcceptance(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, acceptedRiskFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RiskAcceptance {
+  /** Distinguishes the risk's subject from a later one with the same name. */
+  readonly instance: string;
+  /** The user who accepted the risk. */
+  readonly actor: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RiskAcceptance of `fields`, with defaults for the rest. */
+export function newRiskAcceptance(fields: Partial<RiskAcceptance> = {}): RiskAcceptance {
+  const value: RiskAcceptance = {
+    instance: fields.instance ?? '',
+    actor: fields.actor ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRiskAcceptance(value: RiskAcceptance): Uint8Array {
+  const writer = new Writer();
+  writeRiskAcceptance(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRiskAcceptance(bytes: Uint8Array): RiskAcceptance {
+  return readRiskAcceptance(new Reader(bytes, 'RiskAcceptance'));
+}
+
+export function writeRiskAcceptance(writer: Writer, value: RiskAcceptance): void {
+  if (value.instance !== '') writer.string(10, value.instance);
+  if (value.actor !== '') writer.string(18, value.actor);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const riskAcceptanceFields: readonly number[] = [1, 2];
+
+export function readRiskAcceptance(reader: Reader): RiskAcceptance {
+  const value: Draft<RiskAcceptance> = {
+    instance: '',
+    actor: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.instance = reader.string('instance');
+        break;
+      case 18:
+        value.actor = reader.string('actor');
+        break;
+      default:
+        unknown = reader.skip(tag, riskAcceptanceFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -13,6 +13,7 @@ import type { LogSearch } from './log-search.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
 import type { NewNotifier, NotifierInfo, NotifierRequest } from './notifiers.ts';
 import type { Problem } from './problems.ts';
+import type { Risk, RiskIds } from './risks.ts';
 import type * as routes from './routes.ts';
 import type { SecretUsage } from './secret-usage.ts';
 import type { ServiceChanges } from './service-changes.ts';
@@ -63,6 +64,12 @@ export const shoalRoutes = {
   'GET /shoal/summary': reader as Route<ClusterSummary>,
   /** What is wrong in the cluster, most urgent first. It needs no leader. */
   'GET /shoal/problems': reader as Route<readonly Problem[]>,
+  /** What the loss of a machine would cost, accepted risks included. It needs no leader. */
+  'GET /shoal/risks': reader as Route<readonly Risk[]>,
+  /** Accepts risks, which hides them from `shoal status` and the dashboard. */
+  'POST /shoal/risks/accept': admin as Post<RiskIds, RiskIds>,
+  /** Ends the acceptance of risks. */
+  'POST /shoal/risks/unaccept': admin as Post<RiskIds, RiskIds>,
   /** Runs the checks of `shoal doctor`. The status is 200 whatever they find. */
   'GET /shoal/doctor': operator as Route<DoctorReport>,
   /** Why a service has not converged. */

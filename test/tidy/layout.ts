@@ -45,7 +45,14 @@ const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocato
 const model = ['manager/store', 'manager/specs', 'manager/homes', 'manager/traffic'];
 const reports = ['manager/explain', 'manager/timeline', 'manager/releases'];
 const aboveReports = ['manager/relocation', 'manager/problems'];
-const managerPure = [...model, 'manager/liveness', ...deciders, ...reports, ...aboveReports];
+const managerPure = [
+  ...model,
+  'manager/liveness',
+  ...deciders,
+  ...reports,
+  ...aboveReports,
+  'manager/risks',
+];
 const aboveApi = ['manager/bootstrap', 'manager/rpc', 'manager/metrics'];
 const managerRow = [
   'manager/loop',
@@ -151,6 +158,7 @@ function manager(): Folder[] {
     ...aboveReports.map((path) =>
       folder('pure', path, [...shapes, ...model, ...deciders, ...reports]),
     ),
+    folder('pure', 'manager/risks', [...shapes, ...model, 'manager/problems']),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
     folder('shell', 'manager/https', [...shared, ...managerPure, ...managerRow]),

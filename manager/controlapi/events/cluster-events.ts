@@ -88,6 +88,7 @@ function describe(
     case Table.fileTrees:
     case Table.notifiers:
     case Table.slots:
+    case Table.acceptedRisks:
       return undefined;
   }
 }

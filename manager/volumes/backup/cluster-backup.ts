@@ -1,6 +1,7 @@
 import type { Log } from '../../../common/ports/log.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { Taken } from '../../homes/backups.ts';
+import { reportedHost } from '../../homes/own-storage.ts';
 import { contentsInUse } from '../../releases/contents.ts';
 import { failureOf, ownNodeRetryMs, storeContents, type ContentParts } from './content-backup.ts';
 import { NodeJobs, requireStorage } from './node-jobs.ts';
@@ -41,7 +42,11 @@ export async function backUpCluster(
   );
   const [snapshot] = stored.snapshots;
   if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');
-  const taken = { snapshot: snapshot.id, sizeBytes: snapshot.sizeBytes };
+  const taken = {
+    snapshot: snapshot.id,
+    sizeBytes: snapshot.sizeBytes,
+    storageHost: reportedHost(view, stored),
+  };
   const unpruned = await failureOf(
     jobs.run((client) => client.forget('', { ...keep, series }, signal), signal),
     signal,

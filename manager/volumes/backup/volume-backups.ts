@@ -15,6 +15,7 @@ import {
   type Taken,
 } from '../../homes/backups.ts';
 import { activeOperation, beginOperation, readVolume } from '../../homes/changes.ts';
+import { reportedHost } from '../../homes/own-storage.ts';
 import { tasksMounting, volumeRow } from '../../homes/users.ts';
 import { reasonWith } from '../../timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -54,7 +55,12 @@ export class VolumeBackups {
     const [snapshot] = result.snapshots;
     if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');
     const pause = pauseOf(this.#view, result);
-    const taken = { snapshot: snapshot.id, sizeBytes: snapshot.sizeBytes, pause };
+    const taken = {
+      snapshot: snapshot.id,
+      sizeBytes: snapshot.sizeBytes,
+      storageHost: reportedHost(this.#view, result),
+      pause,
+    };
     try {
       await this.#forget(volume.id, signal);
       return taken;

@@ -141,6 +141,46 @@ describe('status', () => {
     expect(await shoal('status', '--check')).toMatchObject({ code: 0, out });
   });
 
+  test('lists a few risks of each kind below the problems, and passes --check', async () => {
+    const risk = (Kind, at) => ({
+      ID: `${Kind}:v${at}`,
+      Kind,
+      Cause: `v${at}`,
+      Remedy: `fix ${Kind}`,
+    });
+    const json = [
+      ...Array.from({ length: 50 }, (_, at) => risk('a', at)),
+      risk('b', 1),
+      { ...risk('b', 2), Accepted: { By: 'ada', At: '2026-01-01T00:00:00Z' } },
+    ];
+    answerLists().answer('GET /shoal/problems', { json: [] }).answer('GET /shoal/risks', { json });
+    const { code, out } = await shoal('status', '--check');
+    expect([code, ...out.slice(out.indexOf('No problems')).trim().split('\n')]).toEqual([
+      0,
+      'No problems.',
+      '',
+      'Risks:',
+      '  v0 [a:v0]',
+      '  v1 [a:v1]',
+      '  v2 [a:v2]',
+      '    fix a',
+      '  v1 [b:v1]',
+      '    fix b',
+      '  … and 47 more of the kind a: see "shoal risk ls"',
+      expect.stringContaining('51 risks need attention'),
+      '1 accepted risk is hidden: see "shoal risk ls".',
+    ]);
+    expect((await shoal('risk', 'ls')).out).toMatch(/a:v49[^]*accepted by ada on 2026-01-01/);
+    daemon.answer('GET /shoal/risks', { status: 500, json: { message: 'busy' } });
+    const err = expect.stringContaining('cannot list the risks');
+    expect(await shoal('status', '--check')).toMatchObject({ code: 0, err });
+  });
+
+  test('a default schedule is not sent to a daemon that would ignore it', async () => {
+    const outcome = await shoal('volume', 'repository', 'set', '/b', '--schedule', '@daily');
+    expect(outcome).toMatchObject({ code: 1, err: expect.stringContaining('older release') });
+  });
+
   test('shows the services of an older daemon, and does not call them fine', async () => {
     answerLists();
     const shown = {

@@ -74,6 +74,24 @@ test('the overview lists problems, and a service says why its task is pending', 
   await card('Why tasks are not running').getByText('not enough memory').waitFor();
 });
 
+test('only an admin accepts a risk, and can show it again', async () => {
+  await follow(page, 'Overview');
+  await card('Risks').getByText('has no backup').waitFor();
+  expect(await card('Risks').getByRole('button').count()).toBe(0);
+  await using own = await dashboard.browser.open(`https://${address}/ui/`);
+  await submitToken(own, await newToken('admin', 'grace'));
+  const press = async (name) => {
+    await own.getByRole('button', { name, exact: true }).click();
+    await own.getByRole('dialog').getByRole('button', { name }).click();
+  };
+  await press('Accept');
+  await own.getByRole('button', { name: 'Show 1 accepted' }).click();
+  await own.getByText(/accepted by .*grace/).waitFor();
+  expect(await axeViolations(own)).toEqual([]);
+  await press('Unaccept');
+  await own.getByRole('button', { name: 'Accept', exact: true }).waitFor();
+});
+
 test('markup in stack names, labels, errors and log lines stays text', async () => {
   await follow(page, 'Services');
   await page.getByRole('heading', { name: `Stack ${markup}` }).waitFor();

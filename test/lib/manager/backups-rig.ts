@@ -37,6 +37,8 @@ export class BackupsRig extends HomesRig {
   hooks = {};
   /** What a node reports of a backup's pause. */
   pause = {};
+  /** What the nodes add to the result of a backup. */
+  reported = {};
   /** By location. */
   readonly repositories = new Map();
   readonly streams = { openStream: async (target, signal) => this.#open(target, signal) };
@@ -193,6 +195,6 @@ export class BackupsRig extends HomesRig {
       fileName: value.pass === BackupPass.passCommand ? 'dump' : '',
     });
     stored.snapshots.push(snapshot);
-    return { snapshots: [snapshot], ...this.pause };
+    return { ...this.reported, snapshots: [snapshot], ...this.pause };
   }
 }

@@ -74,7 +74,10 @@ export class BackupServer implements StreamHandler {
     if (access === undefined || job === undefined)
       throw new ShoalError('notImplemented', 'the node does not know this kind of backup job');
     const result = await this.#run(this.#parts.repository(access), job, stream);
-    if (result !== undefined) await stream.write(encodeBackupResult(result));
+    if (result === undefined) return;
+    const hasStored = ['backUp', 'storeFile'].includes(job.kind) && result.snapshots.length > 0;
+    const storageHost = hasStored ? await this.#parts.storageHostOf(access.location) : '';
+    await stream.write(encodeBackupResult({ ...result, storageHost }));
   }
 
   /** Repeats `work` until the engine responds. */

@@ -5,6 +5,8 @@ import type { KeepPolicy, ResticRepository } from '../../../proto/gen/backups.ts
 export interface BackupPorts {
   /** Nothing is contacted until a method of the result is called. */
   readonly repository: (access: ResticRepository) => Repository;
+  /** See `BackupResult.storageHost`. It never throws. */
+  readonly storageHostOf: (location: string) => Promise<string>;
   readonly containers: BackupContainers;
   readonly files: BackupFiles;
   readonly archives: Archives;

@@ -4,6 +4,7 @@ import type { BackupPorts } from '../../backup/port.ts';
 import { EngineBackupContainers } from './backup-containers.ts';
 import { HostBackupFiles } from './backup-files.ts';
 import { Restic } from './restic.ts';
+import { storageHostOf } from './storage-host.ts';
 import { TarArchives } from './tar-archives.ts';
 
 /** The real ports of backups. `directory` is created when first needed, and holds no secret. */
@@ -11,6 +12,7 @@ export function hostBackupPorts(engine: EngineConnection, directory: string): Ba
   const markerDirectory = join(directory, 'paused');
   return {
     repository: (access) => new Restic(access, { cacheDirectory: join(directory, 'cache') }),
+    storageHostOf,
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),
     archives: new TarArchives(),

@@ -1,0 +1,62 @@
+import type { ProblemSubject } from './problems.ts';
+
+/**
+ * The kinds of risks, in the order of lists. A risk is no failure yet: it is what a failure would cost.
+ * docs/reference/risks.md is generated from `when`, and from `until`, which says when an acceptance ends.
+ */
+export const riskKinds = {
+  'database-no-volume': {
+    when: 'A service runs the image of a known database, and no volume holds its data directory. A tmpfs or a disposable path counts as intended.',
+    until: 'the service is removed',
+  },
+  'volume-no-backup': {
+    when: 'A volume or host path has data, but no schedule, no snapshot of that data at the present location, or a backup that is a day late. Or its snapshots hold only the dump of a database in another volume.',
+    until: 'the volume is removed',
+  },
+  'volume-no-home': {
+    when: 'A service writes to a `per-node` volume, a local device or a host path without a home. Shoal cannot back these up.',
+    until: 'the service is removed',
+  },
+  'repository-in-cluster': {
+    when: "The backup location is a directory that is no remote mount, or its server is the loopback address, a node or one of the cluster's routes.",
+    until: 'the location changes',
+  },
+  'cluster-no-backup': {
+    when: "The cluster's state has no schedule, no snapshot at the present location, or a backup that is a day late.",
+    until: 'you undo it',
+  },
+  'few-managers': {
+    when: 'A cluster of three or more nodes has one or two managers.',
+    until: 'the number of managers changes',
+  },
+  'long-pause': {
+    when: "A volume's last backup paused its containers for 5 seconds or more.",
+    until: 'the volume is removed',
+  },
+} as const;
+
+export type RiskKind = keyof typeof riskKinds;
+
+/** One entry of `GET /shoal/risks`. */
+export interface Risk {
+  /** `KIND:NAME`, or only the kind for the cluster. It does not change while the risk lasts. */
+  readonly ID: string;
+  /** Later releases add kinds. */
+  readonly Kind: RiskKind;
+  readonly Subject: ProblemSubject;
+  /** What would be lost, and why. It names the subject. */
+  readonly Cause: string;
+  /** What to do, with its commands. */
+  readonly Remedy: string;
+  /** Present if a user has accepted the risk. `At` is RFC 3339. */
+  readonly Accepted?: { readonly By: string; readonly At: string } | undefined;
+}
+
+export interface RiskIds {
+  /** In a request, a kind stands for all its present risks. */
+  readonly IDs: readonly string[];
+}
+
+export function riskId(kind: string, name: string): string {
+  return name === '' ? kind : `${kind}:${name}`;
+}
