@@ -157,6 +157,20 @@ run_on_current_nats() {
     vitest run --reporter=default --reporter=./test/reporter.ts test/integration/manager/events/publisher.test.ts
 }
 
+# Runs the tests of backups again, on the restic of conda-forge, together with those of its errors from the quick tier.
+run_on_current_restic() {
+  again=$(printf '%s\n' "$files" | grep -o 'test/integration/worker/volumes/backup/.*') || return 0
+  restic_root="$PWD/node_modules/.cache/restic"
+  if [ ! -x "$restic_root/bin/restic" ] && ! micromamba create -y -q -p "$restic_root" -c conda-forge 'restic>=0.18' >&2; then
+    left_out 'the tests on a current restic: micromamba could not install it'
+    return
+  fi
+  # Word splitting is meant: one argument a file.
+  # shellcheck disable=SC2086
+  run_part integration:current-restic env -u SHOAL_TEST_TIER PATH="$restic_root/bin:$PATH" \
+    vitest run --reporter=default --reporter=./test/reporter.ts $again test/integration/worker/volumes/backup/restic.test.ts
+}
+
 # run_current NAME TIER ARGUMENT...: runs vitest on the current engine and client.
 run_current() {
   name=$1
@@ -211,6 +225,7 @@ if [ -z "$lacking" ]; then
   for project in $engine_projects; do run_project "$project" "$@"; done
   [ "$tier" = quick ] || run_on_current_engine "$@"
   [ "$tier" = quick ] || run_on_current_nats
+  [ "$tier" = quick ] || run_on_current_restic
 else
   left_out "$engine_projects. $lacking"
 fi

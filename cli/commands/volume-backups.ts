@@ -26,10 +26,12 @@ export async function runVolumeBackup(
     const lines = new Map([[name, `${name}: backing up`]]);
     return { lines, result: status.Served >= Requested ? status : undefined };
   };
-  const { Failed, Last, Error: error } = await follow(context, observe, signal);
+  const { Failed, Last, NotPruned, Error: error } = await follow(context, observe, signal);
   if (Failed || Last === undefined)
     throw new CliError(printable(`the backup of ${name} failed: ${error}`));
   if (error !== '') context.err(`WARNING: ${printable(error)}\n`);
+  else if (NotPruned !== undefined)
+    context.err(`NOTE: old snapshots and unused data were not removed: ${printable(NotPruned)}\n`);
   const stored = `Stored snapshot ${shortSnapshot(Last.Snapshot)} of ${name}`;
   context.out(`${printable(stored)} (${humanBytes(Last.Size)}).\n`);
   if (Last.Pause !== undefined)

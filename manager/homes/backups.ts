@@ -8,6 +8,7 @@ import {
   Table,
   type BackupPause,
   type BackupState,
+  type SkippedHousekeeping,
 } from '../../proto/gen/objects.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow } from '../store/rows.ts';
@@ -158,6 +159,9 @@ export interface Taken {
   readonly sizeBytes: number;
   readonly pause?: BackupPause | undefined;
   readonly storageHost?: string;
+  /** It does not stand in for a scheduled backup that has become due meanwhile. */
+  readonly isManual?: boolean;
+  readonly skippedHousekeeping?: SkippedHousekeeping;
   /** What went wrong afterwards. */
   readonly warning?: string;
 }
@@ -183,8 +187,8 @@ export function afterAttempt(
   const error = (hasFailed ? result : (result.warning ?? '')).slice(0, limits.taskTextLength);
   const ended = { ...state, served, error: error.toWellFormed() };
   if (hasFailed) return { ...ended, failedAtMs: endedAtMs, failures: state.failures + 1 };
-  const dueAtMs = nextDueMs(calendar, state.schedule, endedAtMs);
-  const { snapshot, sizeBytes, pause, storageHost = '' } = result;
+  const dueAtMs = result.isManual ? state.dueAtMs : nextDueMs(calendar, state.schedule, endedAtMs);
+  const { snapshot, sizeBytes, pause, storageHost = '', skippedHousekeeping } = result;
   const success = { snapshot, sizeBytes, pause, storageHost, atMs: endedAtMs };
-  return { ...ended, dueAtMs, success, failedAtMs: 0, failures: 0 };
+  return { ...ended, dueAtMs, success, skippedHousekeeping, failedAtMs: 0, failures: 0 };
 }

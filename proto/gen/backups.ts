@@ -36,6 +36,7 @@ export type BackupJobJob =
   | { readonly kind: 'check'; readonly value: CheckRepositoryJob }
   | { readonly kind: 'backUp'; readonly value: BackUpVolumeJob }
   | { readonly kind: 'list'; readonly value: ListSnapshotsJob }
+  /** Only a leader of 0.3.0 sends it. A node of 0.3.0 would remove recent and manual snapshots. */
   | { readonly kind: 'forget'; readonly value: ForgetSnapshotsJob }
   /** Fills a new directory beside the volume. The tasks may run. */
   | { readonly kind: 'stage'; readonly value: RestoreVolumeJob }
@@ -52,6 +53,7 @@ export type BackupJobJob =
   | { readonly kind: 'importVolume'; readonly value: ImportVolumeJob }
   /** The node sends the frames of `POST /shoal/volumes/export` instead of a `BackupResult`. It uses no repository. */
   | { readonly kind: 'exportVolume'; readonly value: ExportVolumeJob }
+  | { readonly kind: 'housekeeping'; readonly value: HousekeepingJob }
   | { readonly kind: 'loadImage'; readonly value: LoadImageJob };
 
 export interface BackupJob {
@@ -162,6 +164,12 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'housekeeping': {
+      const mark = writer.begin(1442);
+      writeHousekeepingJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case 'loadImage': {
       const mark = writer.begin(1762);
       writeLoadImageJob(writer, value.job.value);
@@ -174,7 +182,7 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 220];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 180, 220];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -260,6 +268,12 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 1290: {
         const outerEnd = reader.enter('exportVolume');
         value.job = { kind: 'exportVolume', value: readExportVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1442: {
+        const outerEnd = reader.enter('housekeeping');
+        value.job = { kind: 'housekeeping', value: readHousekeepingJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -412,10 +426,12 @@ export interface BackUpVolumeJob {
   /** For `PASS_COMMAND`: the running task, and the text that `sh -c` runs in it. */
   readonly taskId: string;
   readonly command: string;
-  /** Becomes a tag of the snapshot, by which `ForgetSnapshotsJob` selects. */
+  /** Becomes a tag of the snapshot, by which `HousekeepingJob` selects. */
   readonly series: string;
   /** See `VolumeHome.had_data`. */
   readonly hadData: boolean;
+  /** A user has asked for the backup, and no scheduled one is due. */
+  readonly isManual: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -432,6 +448,7 @@ export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackU
     command: fields.command ?? '',
     series: fields.series ?? '',
     hadData: fields.hadData ?? false,
+    isManual: fields.isManual ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -458,10 +475,11 @@ export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): vo
   if (value.command !== '') writer.string(58, value.command);
   if (value.series !== '') writer.string(66, value.series);
   if (value.hadData) writer.bool(1120, value.hadData);
+  if (value.isManual) writer.bool(1440, value.isManual);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140];
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 180];
 
 export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
   const value: Draft<BackUpVolumeJob> = {
@@ -474,6 +492,7 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
     command: '',
     series: '',
     hadData: false,
+    isManual: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -505,6 +524,9 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
         break;
       case 1120:
         value.hadData = reader.bool('hadData');
+        break;
+      case 1440:
+        value.isManual = reader.bool('isManual');
         break;
       default:
         unknown = reader.skip(tag, backUpVolumeJobFields, unknown);
@@ -624,6 +646,89 @@ export function readForgetSnapshotsJob(reader: Reader): ForgetSnapshotsJob {
         break;
       default:
         unknown = reader.skip(tag, forgetSnapshotsJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Removes the snapshots that do not count or have expired, and from time to time the data that no snapshot needs. */
+export interface HousekeepingJob {
+  /** As in `ForgetSnapshotsJob`. Without `keep`, no snapshot expires. */
+  readonly name: string;
+  readonly keep: KeepPolicy | undefined;
+  readonly series: string;
+  /** The leader's wall time. No snapshot expires if the node's differs much. */
+  readonly nowMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A HousekeepingJob of `fields`, with defaults for the rest. */
+export function newHousekeepingJob(fields: Partial<HousekeepingJob> = {}): HousekeepingJob {
+  const value: HousekeepingJob = {
+    name: fields.name ?? '',
+    keep: fields.keep,
+    series: fields.series ?? '',
+    nowMs: fields.nowMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeHousekeepingJob(value: HousekeepingJob): Uint8Array {
+  const writer = new Writer();
+  writeHousekeepingJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeHousekeepingJob(bytes: Uint8Array): HousekeepingJob {
+  return readHousekeepingJob(new Reader(bytes, 'HousekeepingJob'));
+}
+
+export function writeHousekeepingJob(writer: Writer, value: HousekeepingJob): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.keep !== undefined) {
+    const mark = writer.begin(18);
+    writeKeepPolicy(writer, value.keep);
+    writer.finish(mark);
+  }
+  if (value.series !== '') writer.string(26, value.series);
+  if (value.nowMs !== 0) writer.uint64(32, value.nowMs, 'HousekeepingJob.nowMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const housekeepingJobFields: readonly number[] = [1, 2, 3, 4];
+
+export function readHousekeepingJob(reader: Reader): HousekeepingJob {
+  const value: Draft<HousekeepingJob> = {
+    name: '',
+    keep: undefined,
+    series: '',
+    nowMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('keep');
+        value.keep = readKeepPolicy(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26:
+        value.series = reader.string('series');
+        break;
+      case 32:
+        value.nowMs = reader.uint64('nowMs');
+        break;
+      default:
+        unknown = reader.skip(tag, housekeepingJobFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -1238,6 +1343,8 @@ export interface BackupResult {
   readonly pausedMs: number;
   /** For `import_volume`: the name of the only entry at the archive's top, if that is a directory. */
   readonly onlyDirectory: string;
+  /** For `housekeeping`: the storage refuses to delete. */
+  readonly isAppendOnly: boolean;
   /**
    * For `back_up` and `store_file`: the machine that holds the repository. It is `localhost` for a local directory, the server's
    * address or name, or the type in parentheses of a remote mount without a single server. Empty if unknown.
@@ -1258,6 +1365,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     warmSnapshotId: fields.warmSnapshotId ?? '',
     pausedMs: fields.pausedMs ?? 0,
     onlyDirectory: fields.onlyDirectory ?? '',
+    isAppendOnly: fields.isAppendOnly ?? false,
     storageHost: fields.storageHost ?? '',
     pauseMethod: fields.pauseMethod ?? PauseMethod.pauseUpload,
     pauseReason: fields.pauseReason ?? '',
@@ -1287,13 +1395,14 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.warmSnapshotId !== '') writer.string(26, value.warmSnapshotId);
   if (value.pausedMs !== 0) writer.uint64(32, value.pausedMs, 'BackupResult.pausedMs');
   if (value.onlyDirectory !== '') writer.string(1282, value.onlyDirectory);
+  if (value.isAppendOnly) writer.bool(1440, value.isAppendOnly);
   if (value.storageHost !== '') writer.string(1602, value.storageHost);
   if (value.pauseMethod !== PauseMethod.pauseUpload) writer.int32(1920, value.pauseMethod, 'BackupResult.pauseMethod');
   if (value.pauseReason !== '') writer.string(1930, value.pauseReason);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 200, 240, 241];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 180, 200, 240, 241];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -1302,6 +1411,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     warmSnapshotId: '',
     pausedMs: 0,
     onlyDirectory: '',
+    isAppendOnly: false,
     storageHost: '',
     pauseMethod: PauseMethod.pauseUpload,
     pauseReason: '',
@@ -1327,6 +1437,9 @@ export function readBackupResult(reader: Reader): BackupResult {
         break;
       case 1282:
         value.onlyDirectory = reader.string('onlyDirectory');
+        break;
+      case 1440:
+        value.isAppendOnly = reader.bool('isAppendOnly');
         break;
       case 1602:
         value.storageHost = reader.string('storageHost');
@@ -1356,6 +1469,8 @@ export interface BackupSnapshot {
   readonly sizeBytes: number;
   /** The name of the only file, such as a command's output. Empty for a volume's tree. */
   readonly fileName: string;
+  /** The id under which it counted while a lock kept restic from tagging it, or empty. */
+  readonly formerId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1368,6 +1483,7 @@ export function newBackupSnapshot(fields: Partial<BackupSnapshot> = {}): BackupS
     hostname: fields.hostname ?? '',
     sizeBytes: fields.sizeBytes ?? 0,
     fileName: fields.fileName ?? '',
+    formerId: fields.formerId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1390,10 +1506,11 @@ export function writeBackupSnapshot(writer: Writer, value: BackupSnapshot): void
   if (value.hostname !== '') writer.string(26, value.hostname);
   if (value.sizeBytes !== 0) writer.uint64(32, value.sizeBytes, 'BackupSnapshot.sizeBytes');
   if (value.fileName !== '') writer.string(42, value.fileName);
+  if (value.formerId !== '') writer.string(1442, value.formerId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSnapshotFields: readonly number[] = [1, 2, 3, 4, 5];
+const backupSnapshotFields: readonly number[] = [1, 2, 3, 4, 5, 180];
 
 export function readBackupSnapshot(reader: Reader): BackupSnapshot {
   const value: Draft<BackupSnapshot> = {
@@ -1402,6 +1519,7 @@ export function readBackupSnapshot(reader: Reader): BackupSnapshot {
     hostname: '',
     sizeBytes: 0,
     fileName: '',
+    formerId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1421,6 +1539,9 @@ export function readBackupSnapshot(reader: Reader): BackupSnapshot {
         break;
       case 42:
         value.fileName = reader.string('fileName');
+        break;
+      case 1442:
+        value.formerId = reader.string('formerId');
         break;
       default:
         unknown = reader.skip(tag, backupSnapshotFields, unknown);

@@ -3491,6 +3491,8 @@ export interface BackupState {
   readonly keep: string;
   /** When the volume's data was last replaced by something other than a snapshot. The retention never removes older snapshots. */
   readonly seriesMs: number;
+  /** Absent if the latest housekeeping has run. Needs the feature `backupCare`. */
+  readonly skippedHousekeeping: SkippedHousekeeping | undefined;
   /** The volume's last services had `shoal.backup.schedule=none`. */
   readonly isOptedOut: boolean;
   /** Unknown fields, preserved as encoded bytes. */
@@ -3510,6 +3512,7 @@ export function newBackupState(fields: Partial<BackupState> = {}): BackupState {
     failures: fields.failures ?? 0,
     keep: fields.keep ?? '',
     seriesMs: fields.seriesMs ?? 0,
+    skippedHousekeeping: fields.skippedHousekeeping,
     isOptedOut: fields.isOptedOut ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -3542,11 +3545,16 @@ export function writeBackupState(writer: Writer, value: BackupState): void {
   if (value.failures !== 0) writer.uint32(64, value.failures, 'BackupState.failures');
   if (value.keep !== '') writer.string(74, value.keep);
   if (value.seriesMs !== 0) writer.uint64(80, value.seriesMs, 'BackupState.seriesMs');
+  if (value.skippedHousekeeping !== undefined) {
+    const mark = writer.begin(1442);
+    writeSkippedHousekeeping(writer, value.skippedHousekeeping);
+    writer.finish(mark);
+  }
   if (value.isOptedOut) writer.bool(1600, value.isOptedOut);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 200];
+const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 180, 200];
 
 export function readBackupState(reader: Reader): BackupState {
   const value: Draft<BackupState> = {
@@ -3560,6 +3568,7 @@ export function readBackupState(reader: Reader): BackupState {
     failures: 0,
     keep: '',
     seriesMs: 0,
+    skippedHousekeeping: undefined,
     isOptedOut: false,
   };
   let unknown: number[] | undefined;
@@ -3599,11 +3608,78 @@ export function readBackupState(reader: Reader): BackupState {
       case 80:
         value.seriesMs = reader.uint64('seriesMs');
         break;
+      case 1442: {
+        const outerEnd = reader.enter('skippedHousekeeping');
+        value.skippedHousekeeping = readSkippedHousekeeping(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 1600:
         value.isOptedOut = reader.bool('isOptedOut');
         break;
       default:
         unknown = reader.skip(tag, backupStateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Why old snapshots and unused data are still in a repository. */
+export interface SkippedHousekeeping {
+  readonly reason: string;
+  /** Cluster time since which every attempt has failed. 0 for append-only storage. */
+  readonly sinceMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A SkippedHousekeeping of `fields`, with defaults for the rest. */
+export function newSkippedHousekeeping(fields: Partial<SkippedHousekeeping> = {}): SkippedHousekeeping {
+  const value: SkippedHousekeeping = {
+    reason: fields.reason ?? '',
+    sinceMs: fields.sinceMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeSkippedHousekeeping(value: SkippedHousekeeping): Uint8Array {
+  const writer = new Writer();
+  writeSkippedHousekeeping(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeSkippedHousekeeping(bytes: Uint8Array): SkippedHousekeeping {
+  return readSkippedHousekeeping(new Reader(bytes, 'SkippedHousekeeping'));
+}
+
+export function writeSkippedHousekeeping(writer: Writer, value: SkippedHousekeeping): void {
+  if (value.reason !== '') writer.string(10, value.reason);
+  if (value.sinceMs !== 0) writer.uint64(16, value.sinceMs, 'SkippedHousekeeping.sinceMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const skippedHousekeepingFields: readonly number[] = [1, 2];
+
+export function readSkippedHousekeeping(reader: Reader): SkippedHousekeeping {
+  const value: Draft<SkippedHousekeeping> = {
+    reason: '',
+    sinceMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.reason = reader.string('reason');
+        break;
+      case 16:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      default:
+        unknown = reader.skip(tag, skippedHousekeepingFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -77,6 +77,8 @@ export interface BackupStatus {
         readonly Pause?: BackupPauseInfo | undefined;
       }
     | undefined;
+  /** Why old snapshots and unused data were not removed after the latest backup. */
+  readonly NotPruned?: string | undefined;
   /** True if the latest attempt stored no snapshot. */
   readonly Failed: boolean;
   /** What went wrong in the latest attempt, or empty. */

@@ -19,6 +19,7 @@ export function backupStatus(state: BackupState = newBackupState({})): BackupSta
     },
     Failed: state.failures > 0,
     Error: state.error,
+    NotPruned: state.skippedHousekeeping?.reason,
   };
 }
 

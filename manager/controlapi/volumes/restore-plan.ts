@@ -1,4 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
@@ -197,7 +198,7 @@ export function findSnapshot(
   const fits = ({ fileName }: BackupSnapshot): boolean =>
     (fileName === '') === (content === 'files');
   const isLatest = ref === '' || ref === 'latest';
-  const named = snapshots.filter(({ id }) => isLatest || id.startsWith(ref.toLowerCase()));
+  const named = snapshots.filter((each) => isLatest || hasIdPrefix(each, ref.toLowerCase()));
   if (named.length === 0) {
     const which = isLatest ? '' : ` ${ref}`;
     throw new ShoalError('notFound', `the repository has no snapshot${which} of ${name}`);

@@ -1,9 +1,10 @@
 import type { Log } from '../../../common/ports/log.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import type { Taken } from '../../homes/backups.ts';
+import { clusterTarget, type Taken } from '../../homes/backups.ts';
 import { reportedHost } from '../../homes/own-storage.ts';
 import { contentsInUse } from '../../releases/contents.ts';
-import { failureOf, ownNodeRetryMs, storeContents, type ContentParts } from './content-backup.ts';
+import { ownNodeRetryMs, storeContents, type ContentParts } from './content-backup.ts';
+import { runHousekeeping } from './housekeeping.ts';
 import { NodeJobs, requireStorage } from './node-jobs.ts';
 import { clusterRepository } from './repositories.ts';
 
@@ -42,18 +43,18 @@ export async function backUpCluster(
   );
   const [snapshot] = stored.snapshots;
   if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');
+  const tidied = await runHousekeeping(
+    parts,
+    jobs,
+    { target: clusterTarget, keep, series },
+    signal,
+  );
   const taken = {
     snapshot: snapshot.id,
     sizeBytes: snapshot.sizeBytes,
     storageHost: reportedHost(view, stored),
+    ...tidied,
   };
-  const unpruned = await failureOf(
-    jobs.run((client) => client.forget('', { ...keep, series }, signal), signal),
-    signal,
-  );
-  // An append-only storage always refuses, and these snapshots are small.
-  if (unpruned !== '')
-    parts.log.at('warn', "cannot remove old snapshots of the cluster's state", { error: unpruned });
   if (first === undefined) return taken;
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;
   return { ...taken, warning: `the cluster's state is stored, but ${first}${more}` };

@@ -7,16 +7,14 @@ import {
   decodeBackupResult,
   encodeBackupJob,
   newBackUpVolumeJob,
-  newForgetSnapshotsJob,
-  newKeepPolicy,
   newRestoreVolumeJob,
   newStoreImageJob,
   type BackupJob,
   type BackupResult,
   type BackupSnapshot,
   type BackUpVolumeJob,
+  type HousekeepingJob,
   type ImportVolumeJob,
-  type KeepPolicy,
   type LoadImageJob,
   type ResticRepository,
   type RestoreVolumeJob,
@@ -57,14 +55,9 @@ export class NodeBackupClient {
     return (await this.#run({ kind: 'list', value: {} }, signal)).snapshots;
   }
 
-  /** Returns the snapshots that are left. `name` is the repository's volume, if it has one. */
-  async forget(
-    name: string,
-    { series = '', ...keep }: Partial<KeepPolicy> & { readonly series?: string },
-    signal: AbortSignal,
-  ): Promise<readonly BackupSnapshot[]> {
-    const value = newForgetSnapshotsJob({ name, series, keep: newKeepPolicy(keep) });
-    return (await this.#run({ kind: 'forget', value }, signal)).snapshots;
+  /** @throws ShoalError `notImplemented` from a node of 0.3.0, which removes nothing */
+  async housekeeping(job: HousekeepingJob, signal: AbortSignal): Promise<BackupResult> {
+    return await this.#run({ kind: 'housekeeping', value: job }, signal);
   }
 
   /** Runs one step of a restore: `stage`, then `swap` once the tasks have stopped, or `discard` after a failure. */

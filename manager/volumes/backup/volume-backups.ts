@@ -22,6 +22,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun } from '../operation.ts';
 import type { LeaderWriter, Write } from '../leader-writer.ts';
+import { runHousekeeping, type HousekeepingOutcome } from './housekeeping.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 import { isUp } from '../../store/task-state.ts';
 import { whichVanished } from '../../homes/vanished.ts';
@@ -49,9 +50,14 @@ export class VolumeBackups {
     this.#parts = parts;
   }
 
-  /** Takes a backup, or waits for the one with stopped tasks that an earlier leader began. Then applies the retention. */
+  /** Takes a backup, or waits for the one with stopped tasks that an earlier leader began. Then runs the housekeeping. */
   async take(volume: VolumeRow, signal: AbortSignal): Promise<Taken> {
-    const result = await this.#backUp(volume, signal);
+    const isManual = this.#isManual(volume);
+    const result = await this.#backUp(volume, signal).catch(async (error: unknown) => {
+      if (!signal.aborted && leavesGarbage(volume, error))
+        await this.#tidy(volume.id, { expires: false }, signal);
+      throw error;
+    });
     const [snapshot] = result.snapshots;
     if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');
     const pause = pauseOf(this.#view, result);
@@ -60,15 +66,9 @@ export class VolumeBackups {
       sizeBytes: snapshot.sizeBytes,
       storageHost: reportedHost(this.#view, result),
       pause,
+      isManual,
     };
-    try {
-      await this.#forget(volume.id, signal);
-      return taken;
-    } catch (error) {
-      if (signal.aborted || !isShoalError(error)) throw error;
-      const warning = `the snapshot is stored, but older ones were not removed: ${error.message}`;
-      return { ...taken, warning };
-    }
+    return { ...taken, ...(await this.#tidy(volume.id, { expires: true }, signal)) };
   }
 
   /** The runner of `operationBackup`: one pass while the tasks run, and one after they have stopped. */
@@ -116,7 +116,8 @@ export class VolumeBackups {
   ): Promise<BackupResult> {
     const { id: name, home } = volume;
     const { lineage, generation, hadData } = home;
-    const job = { name, lineage, generation, hadData, series: seriesOf(volume), ...fields };
+    const [series, isManual] = [seriesOf(volume), this.#isManual(volume)];
+    const job = { name, lineage, generation, hadData, series, isManual, ...fields };
     const jobs = NodeJobs.ofVolume(this.#parts, home, name);
     return jobs.run((client) => client.backUp(job, signal), signal, retryForMs);
   }
@@ -147,18 +148,36 @@ export class VolumeBackups {
     throw new ShoalError('cancelled', cause || 'another operation on the volume came first');
   }
 
-  async #forget(name: string, signal: AbortSignal): Promise<void> {
-    const volume = volumeRow(this.#view, name);
+  #isManual({ backups }: VolumeRow): boolean {
+    const dueAtMs = backups?.dueAtMs ?? 0;
+    return dueAtMs === 0 || dueAtMs > this.#parts.writer.nowMs;
+  }
+
+  async #tidy(
+    target: string,
+    { expires }: { readonly expires: boolean },
+    signal: AbortSignal,
+  ): Promise<HousekeepingOutcome> {
+    const volume = volumeRow(this.#view, target);
     // A restore may need a snapshot that the retention would remove.
-    if (volume === undefined || activeOperation(volume) !== undefined) return;
-    const keep = retentionInForce(this.#view, volume);
-    if (keep === 'all') return;
-    const jobs = NodeJobs.ofVolume(this.#parts, volume.home, name);
-    await jobs.run(
-      (client) => client.forget(name, { ...keep, series: seriesOf(volume) }, signal),
+    if (volume === undefined || activeOperation(volume) !== undefined) return {};
+    const retention = expires ? retentionInForce(this.#view, volume) : 'all';
+    const keep = retention === 'all' ? undefined : retention;
+    const jobs = NodeJobs.ofVolume(this.#parts, volume.home, target);
+    return await runHousekeeping(
+      this.#parts,
+      jobs,
+      { target, keep, series: seriesOf(volume) },
       signal,
     );
   }
+}
+
+/** True if the data of a failed backup should be pruned. After an outage, and at first after any failure, the next attempt builds on it. */
+function leavesGarbage({ backups }: VolumeRow, error: unknown): boolean {
+  if (!isShoalError(error)) return false;
+  const isOutage = error.code === 'unavailable' && !isShoalError(error.cause, 'timeout');
+  return error.code === 'diskFull' || (!isOutage && (backups?.failures ?? 0) >= 2);
 }
 
 function commandJob(

@@ -25,6 +25,12 @@ export const operator = { ...context, role: 'operator' };
 
 const passNames = ['pause', 'warm', 'stopped', 'command'];
 
+/** Housekeeping is `forget` with a retention, and else `prune`, which only the hooks see. */
+function stepOf({ kind, value }) {
+  if (kind === 'housekeeping') return value.keep ? 'forget' : 'prune';
+  return kind === 'backUp' ? passNames[value.pass] : kind;
+}
+
 /** A leader with its deciders and its control API on n1, and nodes whose restic jobs are scripted. It starts at midnight UTC. */
 export class BackupsRig extends HomesRig {
   readonly clock = new VirtualClock({ wallStartMs: this.fixture.wallMs });
@@ -39,6 +45,7 @@ export class BackupsRig extends HomesRig {
   pause = {};
   /** What the nodes add to the result of a backup. */
   reported = {};
+  isAppendOnly = false;
   /** By location. */
   readonly repositories = new Map();
   readonly streams = { openStream: async (target, signal) => this.#open(target, signal) };
@@ -162,10 +169,10 @@ export class BackupsRig extends HomesRig {
 
   #open({ nodeId, request }, signal) {
     const { repository, job } = decodeBackupJob(request);
-    const step = job.kind === 'backUp' ? passNames[job.value.pass] : job.kind;
+    const step = stepOf(job);
     const running = this.serviceNamed('db') && this.running('db');
-    this.steps.push(`${step}@${nodeId}`);
-    this.jobs.push({ step, nodeId, repository, running, ...job.value });
+    if (step !== 'prune') this.steps.push(`${step}@${nodeId}`);
+    if (step !== 'prune') this.jobs.push({ step, nodeId, repository, running, ...job.value });
     let isRead = false;
     const read = async () => {
       if (isRead) return undefined;
@@ -183,6 +190,7 @@ export class BackupsRig extends HomesRig {
   }
 
   #result(nodeId, { location, password }, { kind, value }) {
+    if (kind === 'housekeeping') return { isAppendOnly: this.isAppendOnly };
     const stored = this.repositories.get(location) ?? { password, snapshots: [] };
     if (stored.password !== password) throw new ShoalError('permissionDenied', 'wrong password');
     if (kind === 'check' || kind === 'backUp') this.repositories.set(location, stored);

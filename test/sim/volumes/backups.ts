@@ -41,7 +41,7 @@ export function simRepository(parts: RepositoryParts, location: string): Reposit
     saveTree: async ({ directory, tag }, signal) => {
       const writes = copies.writesOf(copies.nameOf(directory));
       await work(signal);
-      const snapshot = { ...stamp(), originalId: '', tags: [tag], writes };
+      const snapshot = { ...stamp(), originalId: '', tags: tag.split(','), writes };
       all().push(snapshot);
       return { id: snapshot.id, sizeBytes: writes.length, gaps: '' };
     },
@@ -61,11 +61,11 @@ export function simRepository(parts: RepositoryParts, location: string): Reposit
     saveFile: async ({ tag, content }, signal) => {
       let sizeBytes = 0;
       for await (const { length } of content(signal)) sizeBytes += length;
-      const snapshot = { ...stamp(), originalId: '', tags: [tag], writes: [] };
+      const snapshot = { ...stamp(), originalId: '', tags: tag.split(','), writes: [] };
       all().push(snapshot);
       return { id: snapshot.id, sizeBytes, gaps: '' };
     },
-    applyPolicy: notSimulated,
+    prune: async () => undefined,
     dump: notSimulated,
   };
 }

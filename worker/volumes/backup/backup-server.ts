@@ -9,9 +9,10 @@ import {
   type BackupJob,
   type BackupResult,
   type BackupSnapshot,
-  type ForgetSnapshotsJob,
   type RestoreVolumeJob,
+  type ResticRepository,
 } from '../../../proto/gen/backups.ts';
+import { Housekeeper } from './housekeeper.ts';
 import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
 import type { Repository } from './port.ts';
 import {
@@ -21,7 +22,6 @@ import {
   openOrCreate,
   storeFile,
   validOnly,
-  validTag,
 } from './snapshots.ts';
 import { VolumeArchives } from './volume-archives.ts';
 import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
@@ -39,12 +39,14 @@ export class BackupServer implements StreamHandler {
   readonly name: string = backupStream;
   readonly roles = ['manager'] as const;
   readonly #parts: BackupServerParts;
+  readonly #housekeeper: Housekeeper;
   readonly #backup: VolumeBackup;
   readonly #restore: VolumeRestore;
   readonly #archives: VolumeArchives;
 
   constructor(parts: BackupServerParts) {
     this.#parts = parts;
+    this.#housekeeper = new Housekeeper(parts);
     this.#backup = new VolumeBackup(parts);
     this.#restore = new VolumeRestore(parts);
     this.#archives = new VolumeArchives(parts);
@@ -73,7 +75,7 @@ export class BackupServer implements StreamHandler {
     const { repository: access, job } = decodeBackupJob(request);
     if (access === undefined || job === undefined)
       throw new ShoalError('notImplemented', 'the node does not know this kind of backup job');
-    const result = await this.#run(this.#parts.repository(access), job, stream);
+    const result = await this.#run(access, job, stream);
     if (result === undefined) return;
     const hasStored = ['backUp', 'storeFile'].includes(job.kind) && result.snapshots.length > 0;
     const storageHost = hasStored ? await this.#parts.storageHostOf(access.location) : '';
@@ -96,11 +98,13 @@ export class BackupServer implements StreamHandler {
   }
 
   async #run(
-    repository: Repository,
+    access: ResticRepository,
     job: NonNullable<BackupJob['job']>,
     stream: ByteStream,
   ): Promise<BackupResult | undefined> {
     const { signal } = stream;
+    const repository = this.#parts.repository(access);
+    using _reader = job.kind === 'dump' ? this.#housekeeper.reading(access.location) : undefined;
     switch (job.kind) {
       case 'check':
         if (!job.value.create) return { ...(await list(repository, signal)), snapshots: [] };
@@ -111,7 +115,10 @@ export class BackupServer implements StreamHandler {
       case 'backUp':
         return await this.#backup.run(repository, job.value, signal);
       case 'forget':
-        return await this.#forget(repository, job.value, signal);
+      case 'housekeeping': {
+        const timed = { nowMs: this.#parts.clock.wallMs(), ...job.value };
+        return await this.#housekeeper.run(repository, access.location, timed, signal);
+      }
       case 'stage':
         return await this.#stage(repository, job.value, signal);
       case 'swap':
@@ -137,22 +144,6 @@ export class BackupServer implements StreamHandler {
       case 'loadImage':
         return await loadImage(this.#parts, repository, job.value, signal);
     }
-  }
-
-  async #forget(
-    repository: Repository,
-    { name, keep, series }: ForgetSnapshotsJob,
-    outer: AbortSignal,
-  ): Promise<BackupResult> {
-    if (keep === undefined || Object.values(keep).every((count) => count === 0))
-      throw new ShoalError('invalidArgument', 'the policy keeps no snapshot');
-    const apply = async ({ signal }: { readonly signal: AbortSignal }): Promise<BackupResult> => {
-      await repository.applyPolicy([validTag, ...factTags('series', series)].join(), keep, signal);
-      return await list(repository, signal);
-    };
-    if (name === '') return await apply({ signal: outer });
-    const options = { activity: 'removing old snapshots', preempt: false };
-    return await this.#parts.copies.hold(name, options, outer, apply);
   }
 
   async #stage(

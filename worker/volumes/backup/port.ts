@@ -1,6 +1,6 @@
 // What backups need from the host. Every method throws `ShoalError`s with a message for users that holds no secret.
 import type { HostVolume } from '../../../common/ports/volume-host.ts';
-import type { KeepPolicy, ResticRepository } from '../../../proto/gen/backups.ts';
+import type { ResticRepository } from '../../../proto/gen/backups.ts';
 
 export interface BackupPorts {
   /** Nothing is contacted until a method of the result is called. */
@@ -56,16 +56,29 @@ export interface TreeSource {
   /** Files whose metadata equals that in this snapshot are not read. Empty to read all. */
   readonly parentId: string;
   readonly progress: (doneBytes: number, totalBytes: number) => void;
+  /** As in `LockWait`. Without it, another restic's exclusive lock fails the call. */
+  readonly waiting?: ((text: string) => void) | undefined;
 }
 
-export interface FileSource {
+/** How a backup waits while another restic has an exclusive lock. */
+export interface LockWait {
+  /** Gets a text for users that names the holder. */
+  readonly waiting?: (text: string) => void;
+  /** By default an hour. */
+  readonly waitMaxMs?: number;
+}
+
+export interface FileSource extends LockWait {
   readonly fileName: string;
   readonly tag: string;
   /** Must end when `signal` aborts. If it throws, so does the call. */
   readonly content: (signal: AbortSignal) => AsyncIterable<Uint8Array>;
 }
 
-/** One restic repository. */
+/**
+ * One restic repository. `setTags`, `remove` and `prune` throw `tooBusy` while another restic has a
+ * lock. On append-only storage, `setTags` leaves the old snapshot, and the others throw `notImplemented`.
+ */
 export interface Repository {
   /** All snapshots, oldest first. Undefined only if the storage says that there is no repository. */
   snapshots(signal: AbortSignal): Promise<readonly StoredSnapshot[] | undefined>;
@@ -78,8 +91,8 @@ export interface Repository {
   setTags(id: string, tags: readonly string[], signal: AbortSignal): Promise<void>;
   /** Removes snapshots but not their data. */
   remove(ids: readonly string[], signal: AbortSignal): Promise<void>;
-  /** Applies `keep` to all snapshots with `tag` as one group, and removes unused data. Commas join tags that must all match. */
-  applyPolicy(tag: string, keep: KeepPolicy, signal: AbortSignal): Promise<void>;
+  /** Removes the data that no snapshot needs. */
+  prune(signal: AbortSignal): Promise<void>;
   /** Writes the directory that `saveTree` stored into `target`, as its only entry. @throws ShoalError `corrupt` if the snapshot is damaged */
   restore(id: string, target: string, signal: AbortSignal): Promise<void>;
   dump(id: string, fileName: string, signal: AbortSignal): AsyncIterable<Uint8Array>;

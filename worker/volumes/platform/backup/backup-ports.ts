@@ -10,8 +10,9 @@ import { TarArchives } from './tar-archives.ts';
 /** The real ports of backups. `directory` is created when first needed, and holds no secret. */
 export function hostBackupPorts(engine: EngineConnection, directory: string): BackupPorts {
   const markerDirectory = join(directory, 'paused');
+  const options = { cacheDirectory: join(directory, 'cache'), seenLocks: new Map() };
   return {
-    repository: (access) => new Restic(access, { cacheDirectory: join(directory, 'cache') }),
+    repository: (access) => new Restic(access, options),
     storageHostOf,
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),

@@ -1,16 +1,48 @@
 // Reads restic's failures. Before 0.17 it exits with 1 for all of them, so its texts decide.
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { ResticRepository } from '../../../../proto/gen/backups.ts';
+import { plainErrors } from './restic-output.ts';
 import type { ResticExit } from './restic-process.ts';
 
 const detailCharsMax = 400;
 /** How the storages say that the repository's `config` file is not there. */
 const absent =
   /config: no such file or directory|(?:key|bucket|file|<config\/>|object) (?:does not|doesn't) exist|BlobNotFound|Object Not Found|Error 404|StatusCode=404|404: /i;
+const full =
+  /no space left on device|disk quota exceeded|insufficient storage|minimum free (?:disk|drive)/i;
+const refused =
+  /\b40[13] \w|\(40[13]\)|forbidden|unauthorized|denied|not permitted|not allowed|WORM protected|immutab/i;
+const wrongKeys = /access key id|signature we calculated|\b401 \w|\(401\)/i;
+const unreachable =
+  /dial tcp|connection re|i\/o timeout|no such host|x509:|bad gateway|service unavailable/i;
+const notOpened = /(?:unable to open config file|Stat\(<config\/>\) [^:]*): .*/;
+const retry = /^(\w+)\(<?(\w+).*? returned error, retrying after ([\d.]+)(ms|s|m)\S*: (.*)/gm;
+/** restic doubles its waits, so one of this length follows about a minute of failures. */
+const retryWaitMaxS = 45;
+
+/** True if restic is repeating a request that will not succeed soon. Since 0.17 it would do so for 15 minutes. */
+export function retriesInVain(stderr: string): boolean {
+  return [...stderr.matchAll(retry)].some(([, verb, file, wait, unit, cause = ''], index) => {
+    if (file === 'config' && (index >= 2 || absent.test(cause) || refused.test(cause))) return true;
+    if (verb === 'Save' && full.test(cause)) return true;
+    // When the removal of its lock fails, the command has done its work.
+    if (verb === 'Remove' && file === 'lock') return false;
+    if (wrongKeys.test(cause) || (verb !== 'Load' && refused.test(cause))) return true;
+    const isLong = unit === 'm' || (unit === 's' && Number(wait) >= retryWaitMaxS);
+    return isLong && (verb !== 'Load' || unreachable.test(cause));
+  });
+}
+
+/** True if the storage is append-only. restic 0.18 may exit with 0 all the same. */
+export function refusesRemoval({ stderr }: ResticExit): boolean {
+  return [...stderr.matchAll(/^Remove\(<(?!lock).*?: (.*)/gm)].some(
+    ([, cause = '']) => refused.test(cause) && !wrongKeys.test(cause),
+  );
+}
 
 export function isMissingRepository({ code, stderr }: ResticExit): boolean {
   if (code === 10) return true;
-  return code === 1 && absent.test(/unable to open config file: .*/.exec(stderr)?.[0] ?? '');
+  return code === 1 && absent.test(notOpened.exec(plainErrors(stderr))?.[0] ?? '');
 }
 
 export function isLocked({ code, stderr }: ResticExit): boolean {
@@ -30,15 +62,27 @@ export function resticError(exit: ResticExit, access: ResticRepository): ShoalEr
       'permissionDenied',
       'the password does not open the repository, which was created with another one',
     );
-  if (/no space left on device|disk quota exceeded|insufficient storage/i.test(stderr))
-    return new ShoalError('diskFull', `a disk is full: ${detail}`);
-  if (isLocked(exit))
-    return new ShoalError(
-      'tooBusy',
-      `another restic has locked the repository, and if that one is gone, its lock expires after 30 minutes: ${detail}`,
-    );
+  if (full.test(stderr)) return new ShoalError('diskFull', `a disk is full: ${detail}`);
+  if (isLocked(exit)) {
+    const holder = /PID \d+ on [\w.-]+/.exec(stderr)?.[0] ?? 'unknown';
+    return new ShoalError('tooBusy', `another restic (${holder}) has locked the repository`);
+  }
   if (isMissingRepository(exit)) return new ShoalError('notFound', 'the repository does not exist');
-  if (/unable to open (?:config file|repo)|create repository at/.test(stderr))
+  if (wrongKeys.test(detail))
+    return new ShoalError(
+      'unavailable',
+      `cannot reach the repository with these credentials: ${detail}`,
+    );
+  if (stderr.includes('client.MakeBucket'))
+    return new ShoalError(
+      'unavailable',
+      `the bucket does not exist and cannot be created: ${detail}`,
+    );
+  if (
+    notOpened.test(stderr) ||
+    /unable to open repo|create repository at/.test(stderr) ||
+    unreachable.test(detail)
+  )
     return new ShoalError('unavailable', `cannot reach the repository: ${detail}`);
   const reason = code === -1 ? 'it was killed' : detail || `exit code ${code}`;
   return new ShoalError('storageFailed', `restic failed: ${reason}`);
@@ -46,12 +90,14 @@ export function resticError(exit: ResticExit, access: ResticRepository): ShoalEr
 
 /** The lines of restic's error output that name the cause, without the repository's secrets. */
 export function detailOf(stderr: string, access: ResticRepository): string {
-  const lines = withoutSecrets(stderr, access)
+  const lines = withoutSecrets(plainErrors(stderr), access)
+    .replaceAll(/ returned error, retrying after \S+:/g, ' failed:')
+    .replaceAll(/Stat\(<config\/>\) failed: (?:Stat: )?/g, '')
     .replaceAll(/Is there a repository at the following location\?\n.*/g, '')
     .split('\n')
     // Stack traces follow some errors.
     .filter((line) => /^\S/.test(line) && !/^(?:github\.com\/|main\.|runtime\.)/.test(line))
-    .map((line) => line.replace(/^Fatal: /, '').replaceAll(/\p{Cc}/gu, ''));
+    .map((line) => line.replaceAll('Fatal: ', '').replaceAll(/\p{Cc}/gu, ''));
   const text = [...new Set([...lines.slice(0, 1), ...lines.slice(-2)])].join('; ');
   return text.length > detailCharsMax ? `${text.slice(0, detailCharsMax)}...` : text;
 }

@@ -17,6 +17,8 @@ export interface ResticCommand {
   readonly directory: string;
   /** restic is stopped after a period of this length without progress. */
   readonly stallMs: number;
+  /** Gets the error output so far. After true, restic is stopped and counts as having exited with 1. */
+  readonly givesUp?: (stderr: string) => boolean;
 }
 
 export interface ResticExit {
@@ -34,6 +36,7 @@ export class ResticProcess implements AsyncDisposable {
   readonly #closed: Promise<number>;
   #stderr = '';
   #isOver = false;
+  #hasGivenUp = false;
   #stopped: { readonly reason: unknown } | undefined;
 
   constructor(command: ResticCommand, signal: AbortSignal) {
@@ -50,10 +53,13 @@ export class ResticProcess implements AsyncDisposable {
     ({ stdin: this.stdin, stdout: this.stdout } = child);
     child.stdin.on('error', () => undefined);
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
+      if (this.#hasGivenUp) return;
       const all = this.#stderr + text;
       // The cut must not leave a part of a secret, which could not be recognized.
       this.#stderr =
         all.length > stderrCharsMax ? all.slice(-stderrCharsMax).replace(/^.*/, '') : all;
+      this.#hasGivenUp = text.endsWith('\n') && command.givesUp?.(this.#stderr) === true;
+      if (this.#hasGivenUp) this.#interrupt();
     });
     child.on('error', (error) => {
       const message = `cannot run restic through setpriv of the package util-linux: ${error.message}`;
@@ -74,6 +80,10 @@ export class ResticProcess implements AsyncDisposable {
     });
   }
 
+  get pid(): number | undefined {
+    return this.#child.pid;
+  }
+
   /** The error output so far. */
   get stderr(): string {
     return this.#stderr;
@@ -83,21 +93,25 @@ export class ResticProcess implements AsyncDisposable {
   async exit(): Promise<ResticExit> {
     const code = await this.#closed;
     if (this.#stopped !== undefined) throw this.#stopped.reason;
-    return { code, stderr: this.#stderr };
+    return { code: this.#hasGivenUp ? 1 : code, stderr: this.#stderr };
   }
 
   stop(reason: unknown): void {
     if (this.#stopped !== undefined || this.#isOver) return;
     this.#stopped = { reason };
-    this.#child.kill('SIGINT');
-    const timer = setTimeout(() => this.#killGroup(), interruptGraceMs);
-    void this.#closed.then(() => clearTimeout(timer));
+    if (!this.#hasGivenUp) this.#interrupt();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
     this.stop(new ShoalError('cancelled', 'restic was stopped'));
     this.stdout.resume();
     await this.#closed;
+  }
+
+  #interrupt(): void {
+    this.#child.kill('SIGINT');
+    const timer = setTimeout(() => this.#killGroup(), interruptGraceMs);
+    void this.#closed.then(() => clearTimeout(timer));
   }
 
   #killGroup(): void {

@@ -1,25 +1,30 @@
 import { homedir } from 'node:os';
 import { text as readText } from 'node:stream/consumers';
 import { NodeClock } from '../../../../common/platform/clock.ts';
+import type { Clock } from '../../../../common/ports/clock.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { ResticRepository } from '../../../../proto/gen/backups.ts';
-import { detailOf, isLocked, resticError } from './restic-errors.ts';
+import { detailOf, isLocked, resticError, retriesInVain } from './restic-errors.ts';
+import { ResticLocks, type SeenLocks } from './restic-locks.ts';
 import { ResticProcess, type ResticExit } from './restic-process.ts';
+import { ResticRuns } from './restic-runs.ts';
+
+export { parseLine } from './restic-output.ts';
 
 /** How long restic may take to open or create a repository. */
 const backupOpenMs = 45_000;
 /** A restic that reads and writes next to nothing for this long is stopped. */
 const backupStallMs = 900_000;
 
-const clock = new NodeClock();
 /** Variables that would replace the repository or its password, or load other code. */
 const reserved = /^(?:RESTIC_(?:PASSWORD|REPOSITORY)|LD_|PATH$)/;
-/** The waits before further attempts on a repository that a live restic has locked. */
-const lockRetriesMs = [0, 2000, 5000];
 
 export interface ResticOptions {
   /** Where restic keeps encrypted copies of the repositories' metadata. */
   readonly cacheDirectory: string;
+  readonly seenLocks?: SeenLocks;
+  /** Measures the age of locks. */
+  readonly clock?: Clock;
   /** Replaces `restic`. */
   readonly program?: string;
   /** Replaces `backupOpenMs`. */
@@ -36,11 +41,21 @@ export type Outcome = ResticExit & { readonly stdout: string };
  */
 export class ResticRunner {
   readonly access: ResticRepository;
+  readonly locks: ResticLocks;
   readonly #options: ResticOptions;
+  readonly #runs: ResticRuns;
 
   constructor(access: ResticRepository, options: ResticOptions) {
     this.access = access;
     this.#options = options;
+    this.#runs = new ResticRuns(options.cacheDirectory, access.location);
+    this.locks = new ResticLocks({
+      location: access.location,
+      seen: options.seenLocks ?? new Map(),
+      runs: this.#runs,
+      clock: options.clock ?? new NodeClock(),
+      output: async (args, signal) => this.succeeded(await this.runBriefly(args, signal)).stdout,
+    });
   }
 
   /** @throws the error that the exit code and the error output stand for */
@@ -49,21 +64,11 @@ export class ResticRunner {
     return outcome;
   }
 
-  /** Runs a command that takes a lock. @throws {ShoalError} `tooBusy` if a live restic is in the way */
-  async change(args: readonly string[], signal: AbortSignal): Promise<void> {
-    this.succeeded(await this.unlocking(signal, () => this.run(args, signal)));
-  }
-
-  /** `restic unlock` removes only the locks of dead processes of this host, and those older than 30 minutes. */
+  /** Repeats a command that the locks of dead processes have kept out. It does not wait for a live one. */
   async unlocking(signal: AbortSignal, attempt: () => Promise<Outcome>): Promise<Outcome> {
-    let outcome = await attempt();
-    for (const waitMs of lockRetriesMs) {
-      if (!isLocked(outcome)) break;
-      await clock.sleep(waitMs, signal);
-      await this.run(['unlock'], signal);
-      outcome = await attempt();
-    }
-    return outcome;
+    const outcome = await attempt();
+    const isFreed = isLocked(outcome) && (await this.locks.removeDead(signal)).length === 0;
+    return isFreed ? await attempt() : outcome;
   }
 
   runBriefly(args: readonly string[], signal: AbortSignal): Promise<Outcome> {
@@ -105,17 +110,25 @@ export class ResticRunner {
     };
     const { program = 'restic', stallMs = backupStallMs } = this.#options;
     const all = ['--cleanup-cache', ...args];
-    return new ResticProcess({ program, args: all, environment, directory, stallMs }, signal);
+    // A lock that is gone since it was listed does not come back.
+    const readsLock = args[0] === 'cat' && args[1] === 'lock';
+    const givesUp = (stderr: string): boolean =>
+      retriesInVain(stderr) || (readsLock && stderr.includes('Load(<lock/'));
+    const restic = new ResticProcess(
+      { program, args: all, environment, directory, stallMs, givesUp },
+      signal,
+    );
+    if (restic.pid !== undefined && !args.includes('--no-lock'))
+      void this.#runs.record(
+        restic.pid,
+        restic.exit().then(mayLeaveLock, () => true),
+      );
+    return restic;
   }
 }
 
-/** restic mixes plain lines and terminal codes into its JSON output. */
-export function parseLine(line: string): unknown {
-  try {
-    return JSON.parse(line.slice(Math.max(0, line.search(/\{|\[[{\]]/))));
-  } catch {
-    return undefined;
-  }
+function mayLeaveLock(exit: ResticExit): boolean {
+  return exit.code === 0 ? exit.stderr.includes('Remove(<lock/') : !isLocked(exit);
 }
 
 export function unreadable(): ShoalError {

@@ -2,9 +2,9 @@ import { readdir, realpath, stat } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { numberOf, textOf, textsOf } from '../../../../common/platform/engine/parse.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { awaitSignal } from '../../../../common/run/await-signal.ts';
-import type { KeepPolicy, ResticRepository } from '../../../../proto/gen/backups.ts';
+import type { ResticRepository } from '../../../../proto/gen/backups.ts';
 import type {
   FileSource,
   Repository,
@@ -13,7 +13,13 @@ import type {
   TreeSource,
 } from '../../backup/port.ts';
 import { explained } from '../file-errors.ts';
-import { detailOf, isMissingRepository } from './restic-errors.ts';
+import {
+  detailOf,
+  isLocked,
+  isMissingRepository,
+  refusesRemoval,
+  resticError,
+} from './restic-errors.ts';
 import type { ResticProcess } from './restic-process.ts';
 import {
   parseLine,
@@ -24,22 +30,24 @@ import {
 } from './restic-runner.ts';
 import { restoreSnapshot } from './restic-restore.ts';
 
+/** Keeps a command line well below the kernel's limit. */
+const idsPerCommand = 5000;
+/** How often a backup waits for its turn, only to find another exclusive lock. */
+const lockRoundsMax = 5;
+
 /** A restic repository. Reading takes no lock and writes nothing, so that no lock can hold up a restore. */
 export class Restic implements Repository {
   readonly #runner: ResticRunner;
+  #isOpen = false;
+  #isAppendOnly = false;
 
   constructor(access: ResticRepository, options: ResticOptions) {
     this.#runner = new ResticRunner(access, options);
   }
 
   async snapshots(signal: AbortSignal): Promise<readonly StoredSnapshot[] | undefined> {
-    // Only the first call has a time limit, because a long list may take longer.
-    const opened = await this.#runner.runBriefly(['cat', 'config', '--no-lock'], signal);
-    if (isMissingRepository(opened)) {
-      await this.#checkDirectory();
-      return undefined;
-    }
-    this.#runner.succeeded(opened);
+    this.#isOpen ||= await this.#open(signal);
+    if (!this.#isOpen) return undefined;
     const { stdout } = this.#runner.succeeded(
       await this.#runner.run(['snapshots', '--json', '--no-lock'], signal),
     );
@@ -58,20 +66,27 @@ export class Restic implements Repository {
     const parent = source.parentId === '' ? ['--force'] : ['--parent', source.parentId];
     // A relative path keeps the engine's root out of the snapshot's tree.
     const args = ['backup', '--json', '--tag', source.tag, ...parent, '--', basename(path)];
-    const outcome = await this.#runner.unlocking(signal, async () => {
+    const attempt = async (): Promise<Outcome> => {
       await using restic = this.#runner.start(args, signal, dirname(path));
       restic.stdin.end();
       return await readBackup(restic, source.progress);
-    });
+    };
+    const { waiting } = source;
+    if (waiting === undefined) return this.#saved(await this.#runner.unlocking(signal, attempt));
+    let outcome = await attempt();
+    for (let round = 0; round < lockRoundsMax && isLocked(outcome); round += 1) {
+      await this.#runner.locks.awaitShared({ waiting }, signal);
+      outcome = await attempt();
+    }
     return this.#saved(outcome);
   }
 
   async saveFile(
-    { fileName, tag, content }: FileSource,
+    { fileName, tag, content, ...wait }: FileSource,
     signal: AbortSignal,
   ): Promise<SavedSnapshot> {
-    // The content can be read only once, so stale locks go first.
-    await this.#runner.run(['unlock'], signal);
+    // The content can be read only once, so the wait comes first.
+    await this.#runner.locks.awaitShared(wait, signal);
     const args = ['backup', '--json', '--tag', tag, '--stdin', '--stdin-filename', fileName];
     await using restic = this.#runner.start([...args, '--force'], signal);
     const ended = new AbortController();
@@ -85,22 +100,24 @@ export class Restic implements Repository {
   }
 
   async setTags(id: string, tags: readonly string[], signal: AbortSignal): Promise<void> {
-    await this.#runner.change(['tag', '--set', tags.join(','), id], signal);
+    const outcome = await this.#runExclusively(['tag', '--set', tags.join(','), id], signal);
+    // restic stores the new snapshot before it removes the old one.
+    if (!refusesRemoval(outcome)) this.#runner.succeeded(outcome);
   }
 
   async remove(ids: readonly string[], signal: AbortSignal): Promise<void> {
-    // An append-only storage refuses, and restic would retry for a long time.
-    this.#runner.succeeded(await this.#runner.runBriefly(['forget', ...ids], signal));
+    for (let from = 0; from < ids.length; from += idsPerCommand)
+      await this.#delete(['forget', ...ids.slice(from, from + idsPerCommand)], signal);
   }
 
-  async applyPolicy(tag: string, keep: KeepPolicy, signal: AbortSignal): Promise<void> {
-    const rules = Object.entries(keep)
-      .filter(([, count]) => count !== 0)
-      .map(([rule, count]) => `--keep-${rule}=${String(count)}`);
-    await this.#runner.change(
-      ['forget', '--tag', tag, '--group-by', '', ...rules, '--prune'],
-      signal,
-    );
+  async prune(signal: AbortSignal): Promise<void> {
+    try {
+      await this.#delete(['prune', '--quiet'], signal);
+    } catch (error) {
+      if (!isShoalError(error, 'diskFull')) throw error;
+      // Removing only the files that are wholly unused needs next to no space.
+      await this.#delete(['prune', '--quiet', '--max-repack-size', '0'], signal);
+    }
   }
 
   async snapshot(id: string, signal: AbortSignal): Promise<StoredSnapshot | undefined> {
@@ -128,6 +145,28 @@ export class Restic implements Repository {
       restic.stop(error);
     }
     this.#runner.succeeded(await restic.exit());
+  }
+
+  /** Returns whether the repository exists. Unlike a listing, which may be long, this has a time limit. */
+  async #open(signal: AbortSignal): Promise<boolean> {
+    const opened = await this.#runner.runBriefly(['cat', 'config', '--no-lock'], signal);
+    if (isMissingRepository(opened)) await this.#checkDirectory();
+    else this.#runner.succeeded(opened);
+    return opened.code === 0;
+  }
+
+  async #runExclusively(args: readonly string[], signal: AbortSignal): Promise<Outcome> {
+    const outcome = await this.#runner.unlocking(signal, () => this.#runner.run(args, signal));
+    this.#isAppendOnly = refusesRemoval(outcome);
+    return outcome;
+  }
+
+  async #delete(args: readonly string[], signal: AbortSignal): Promise<void> {
+    const outcome = this.#isAppendOnly ? undefined : await this.#runExclusively(args, signal);
+    if (outcome === undefined || refusesRemoval(outcome))
+      throw new ShoalError('notImplemented', 'the storage refuses to delete files');
+    if (outcome.code !== 0 || outcome.stderr.includes('unable to remove'))
+      throw resticError(outcome, this.#runner.access);
   }
 
   /** restic takes a disk that is not mounted, and a repository that has lost its `config` file, for a new repository. */

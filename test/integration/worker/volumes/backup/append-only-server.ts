@@ -4,11 +4,12 @@ import type { AddressInfo } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
 
-/** Serves restic's REST protocol from memory until the test ends, and deletes only locks. Returns the location. */
-export async function startAppendOnlyServer(): Promise<string> {
+/** Serves restic's REST protocol from memory until the test ends, and deletes only locks. Returns the location, and logs to `requests`. */
+export async function startAppendOnlyServer(requests: string[] = []): Promise<string> {
   const files = new Map<string, Buffer>();
   const serve = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
     const [path = ''] = (request.url ?? '').split('?');
+    requests.push(`${request.method} ${path}`);
     if (request.method === 'POST') {
       files.set(path, await buffer(request));
       return response.end();

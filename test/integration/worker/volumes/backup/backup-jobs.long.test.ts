@@ -14,7 +14,11 @@ import { taskLabels } from '../../../../../common/pure/task-labels.ts';
 import { FramedStream } from '../../../../../common/run/streams/framed-stream.ts';
 import { memoryConnection } from '../../../../../common/run/streams/memory-connection.ts';
 import { NodeBackupClient } from '../../../../../manager/volumes/backup/node-client.ts';
-import { BackupPass, newResticRepository } from '../../../../../proto/gen/backups.ts';
+import {
+  BackupPass,
+  newKeepPolicy,
+  newResticRepository,
+} from '../../../../../proto/gen/backups.ts';
 import { newAssignedVolume, newAssignment } from '../../../../../proto/gen/dispatcher.ts';
 import { CopyState } from '../../../../../proto/gen/objects.ts';
 import {
@@ -31,7 +35,6 @@ import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { busyboxImage, loadBusyboxImage } from '../../../lib/busybox-image.ts';
 import { startDockerd, type Dockerd } from '../../../lib/dockerd.ts';
 import { killIfAlive, processesNaming } from '../../../lib/processes.ts';
-import { startAppendOnlyServer } from './append-only-server.ts';
 
 // Tests the node's backup jobs through the managers' client, with a real engine and the real restic.
 
@@ -91,7 +94,7 @@ function client(name: string, server = newServer(), secret = password): NodeBack
       return new FramedStream(near, clock, inner);
     },
   };
-  const location = name.startsWith('rest:') ? name : join(root, name);
+  const location = join(root, name);
   const access = newResticRepository({ location, password: secret });
   return new NodeBackupClient(streams, 'node', access);
 }
@@ -161,6 +164,11 @@ const contentOf = ({ directory }: HostVolume): Promise<string> =>
   readFile(join(directory, 'file'), 'utf8');
 const storedIn = (name: string, folder = 'snapshots'): Promise<string[]> =>
   readdir(join(root, name, folder));
+
+async function forget(name: string, keep: object, series = ''): Promise<unknown> {
+  const job = { name, keep: newKeepPolicy(keep), series, nowMs: Date.now() };
+  return (await client(name).housekeeping(job, signal)).snapshots;
+}
 
 describe('a backup', { timeout: 120_000 }, () => {
   it('pauses for the second pass only, which alone counts and which restic alone restores', async () => {
@@ -300,29 +308,21 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
     const job = { ...home, pass: BackupPass.passStopped };
     await node.backUp({ ...job, name: 'elsewhere' }, signal);
     const { snapshots } = await node.backUp({ ...job, name: 'kept' }, signal);
-    await expect(node.forget('kept', {}, signal)).rejects.toThrow('keeps no snapshot');
-    expect(await node.forget('kept', { last: 1 }, signal)).toEqual(snapshots);
+    await expect(forget('kept', {})).rejects.toThrow('keeps no snapshot');
+    expect(await forget('kept', { last: 1 })).toEqual(snapshots);
     expect(await storedIn('kept')).toHaveLength(2);
   });
 
   it('applies a policy to one series, so that new data does not age out the old', async () => {
     await newVolume('renewed');
     const node = client('renewed');
-    const take = async (series) => {
-      const job = { ...home, name: 'renewed', pass: BackupPass.passStopped, series };
+    const take = async (series, isManual = false) => {
+      const job = { ...home, name: 'renewed', pass: BackupPass.passStopped, series, isManual };
       return (await node.backUp(job, signal)).snapshots[0];
     };
     const [old, , newest] = [await take('1'), await take('2'), await take('2')];
-    expect(await node.forget('renewed', { last: 1, series: '2' }, signal)).toEqual([old, newest]);
-  });
-
-  // restic 0.14 repeats each refused deletion for most of a minute.
-  it('counts on a storage that refuses to delete', { timeout: 240_000 }, async () => {
-    await newVolume('appended');
-    const node = client(await startAppendOnlyServer());
-    const { snapshots } = await node.backUp({ name: 'appended', ...home }, signal);
-    expect(snapshots).toHaveLength(1);
-    expect(await node.snapshots(signal)).toEqual(snapshots);
+    const manual = await take('2', true);
+    expect(await forget('renewed', { last: 1 }, '2')).toEqual([old, newest, manual]);
   });
 
   it('stores an image once, in a form that docker loads', async () => {

@@ -6,8 +6,12 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
 import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vitest';
+import { freePort } from '../../../../lib/sockets.ts';
 import { newResticRepository } from '../../../../../proto/gen/backups.ts';
-import { detailOf } from '../../../../../worker/volumes/platform/backup/restic-errors.ts';
+import {
+  detailOf,
+  retriesInVain,
+} from '../../../../../worker/volumes/platform/backup/restic-errors.ts';
 import { ResticProcess } from '../../../../../worker/volumes/platform/backup/restic-process.ts';
 import type { ResticOptions } from '../../../../../worker/volumes/platform/backup/restic-runner.ts';
 import { Restic } from '../../../../../worker/volumes/platform/backup/restic.ts';
@@ -23,9 +27,24 @@ beforeAll(async () => {
 
 afterAll(() => rm(root, { recursive: true }));
 
+function repository(location: string, options: Partial<ResticOptions> = {}): Restic {
+  // Without keys, restic would ask the cloud's metadata service for some.
+  const environment = new Map([
+    ['AWS_ACCESS_KEY_ID', 'the-id'],
+    ['AWS_SECRET_ACCESS_KEY', 'the-secret'],
+  ]);
+  const access = newResticRepository({ location, password: 'the-password', environment });
+  return new Restic(access, { cacheDirectory: join(root, 'cache'), ...options });
+}
+
 function snapshots(location: string, options: Partial<ResticOptions> = {}): Promise<unknown> {
-  const access = newResticRepository({ location, password: 'the-password' });
-  return new Restic(access, { cacheDirectory: join(root, 'cache'), ...options }).snapshots(signal);
+  return repository(location, options).snapshots(signal);
+}
+
+async function failingS3(status: number, code: string, message: string): Promise<string> {
+  const body = `<Error><Code>${code}</Code><Message>${message}</Message></Error>`;
+  const location = await restServer((_, response) => response.writeHead(status).end(body));
+  return location.replace(/^rest:.*@(.*)\/db/, 's3:http://$1/bucket/db');
 }
 
 async function restServer(listener: RequestListener): Promise<string> {
@@ -67,6 +86,25 @@ describe('a repository', () => {
     await expect(snapshots(location, { stallMs: 300 })).rejects.toThrow('no progress for 0.3 s');
   });
 
+  it(
+    'names wrong keys, a missing bucket and a closed port, without retrying for long',
+    { timeout: 30_000 },
+    async () => {
+      const message = 'The AWS Access Key Id you provided does not exist in our records.';
+      await expect(snapshots(await failingS3(403, 'InvalidAccessKeyId', message))).rejects.toThrow(
+        /with these credentials: .*Access Key Id/,
+      );
+      const missing = await failingS3(404, 'NoSuchBucket', 'The specified bucket does not exist');
+      expect(await snapshots(missing)).toBeUndefined();
+      await expect(repository(missing).create(signal)).rejects.toThrow(
+        'the bucket does not exist and cannot be created',
+      );
+      await expect(snapshots(`rest:http://127.0.0.1:${await freePort()}/`)).rejects.toThrow(
+        /^cannot reach the repository: .*connection refused$/,
+      );
+    },
+  );
+
   it('names the package when restic is missing', async () => {
     await expect(snapshots(root, { program: 'no-such-restic' })).rejects.toThrow(
       'install the package restic',
@@ -91,4 +129,26 @@ it('lets the kernel kill restic before a service when memory runs out', async ()
   await using restic = new ResticProcess(command, signal);
   restic.stdin.end();
   expect(await text(restic.stdout)).toBe('1000\n');
+});
+
+it.each([
+  [
+    '{"message_type":"exit_error","code":1,"message":"Fatal: no \\"a\\"\\nat all"}',
+    'no "a"; at all',
+  ],
+  ['{"message_type":"error","error":{"message":"read /a: denied"},"item":"/a"}', 'read /a: denied'],
+  ['{"message_type":"error","error":{"Op":"read","Err":22},"item":"/a"}', '/a: cannot be read'],
+])('shows %s as text', (stderr, expected) => {
+  expect(detailOf(stderr, newResticRepository())).toBe(expected);
+});
+
+it.each([
+  ['1.2s: unexpected HTTP response (507): 507 Insufficient Storage', true],
+  ['552.3ms: client.PutObject: Access Denied.', true],
+  ['552.3ms: dial tcp 10.0.0.1:403: connect: connection refused', false],
+  ['1m2.5s: dial tcp 10.0.0.1:443: connect: connection refused', true],
+])('gives up an upload that restic retries after %s: %s', (rest, expected) => {
+  expect(retriesInVain(`Save(<data/95959c88e6>) returned error, retrying after ${rest}\n`)).toBe(
+    expected,
+  );
 });

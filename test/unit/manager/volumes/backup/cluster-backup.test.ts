@@ -11,7 +11,7 @@ test('only the leader gets the state and the trees, and the first working holder
     'worker storeImage /b/images c',
     'leader storeFile /b/trees c',
     'leader storeFile /b/cluster c',
-    'leader forget /b/cluster c',
+    'leader housekeeping /b/cluster c',
   ]);
 });
 

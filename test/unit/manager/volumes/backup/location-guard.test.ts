@@ -142,7 +142,9 @@ test('a restore stops the old cluster, until that takes the location back', asyn
   const restored = location.cluster('first', { restore: {} });
   await restored.guard.claimAfterRestore(signal);
   const cause = 'a restored copy of this cluster since 2027-01-15T08:01:00Z';
-  await expect(first.client.forget('', { last: 1 }, signal)).rejects.toThrow(cause);
+  await expect(
+    first.client.housekeeping({ name: '', series: '', nowMs: 0 }, signal),
+  ).rejects.toThrow(cause);
   expect(first.problems()).toEqual([expect.stringContaining(cause)]);
   await first.set({ TakeOver: true });
   await location.clock.advance(60_000);

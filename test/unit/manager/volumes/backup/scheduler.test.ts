@@ -268,16 +268,6 @@ describe('the retention', () => {
     expect([firstForget, secondForget]).toEqual([first, second]);
     expect(second).not.toBe(first);
   });
-
-  test('may fail without failing the backup', async () => {
-    const rig = await setUp({ keep: '1' });
-    rig.hooks.forget = fails('storageFailed', 'append-only');
-    expect(await rig.backUp()).toMatchObject({
-      Failed: false,
-      Last: { Snapshot: expect.stringMatching(/^1/) },
-    });
-    expect(messages(rig)).toEqual([expect.stringMatching(/not removed: node n2: append-only$/)]);
-  });
 });
 
 test.each([

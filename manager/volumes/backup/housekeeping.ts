@@ -1,0 +1,64 @@
+import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { newKeepPolicy, type KeepPolicy } from '../../../proto/gen/backups.ts';
+import { clusterTarget, storedBackups, type Taken } from '../../homes/backups.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { NodeJobParts, NodeJobs } from './node-jobs.ts';
+
+/** Housekeeping that has not run for this long is a problem. */
+const patienceMs = 172_800_000;
+
+export interface Housekeeping {
+  /** A volume's name, or `clusterTarget`. */
+  readonly target: string;
+  /** Undefined keeps all snapshots. */
+  readonly keep: Partial<KeepPolicy> | undefined;
+  readonly series: string;
+}
+
+export type HousekeepingOutcome = Pick<Taken, 'skippedHousekeeping' | 'warning'>;
+
+/** Has a node remove expired snapshots and unused data. What it cannot do is put off until the next backup. */
+export async function runHousekeeping(
+  parts: NodeJobParts,
+  jobs: NodeJobs,
+  { target, keep, series }: Housekeeping,
+  signal: AbortSignal,
+): Promise<HousekeepingOutcome> {
+  const name = target === clusterTarget ? '' : target;
+  const job = {
+    name,
+    series,
+    keep: keep && newKeepPolicy(keep),
+    nowMs: Math.floor(parts.clock.wallMs()),
+  };
+  try {
+    const { isAppendOnly } = await jobs.run((client) => client.housekeeping(job, signal), signal);
+    if (!isAppendOnly || !hasFeature(parts.proposer.view, 'backupCare')) return {};
+    return { skippedHousekeeping: { reason: 'the storage is append-only', sinceMs: 0 } };
+  } catch (error) {
+    if (signal.aborted || !isShoalError(error)) throw error;
+    return putOff(parts, target, error);
+  }
+}
+
+function putOff(
+  { proposer: { view }, clock }: NodeJobParts,
+  target: string,
+  error: ShoalError,
+): HousekeepingOutcome {
+  const isOldNode = error.code === 'notImplemented';
+  const text = isOldNode ? "the volume's home runs an older release: upgrade it" : error.message;
+  const reason = text.slice(0, limits.taskTextLength).toWellFormed();
+  // Until every manager is upgraded, the store cannot say how long it has lasted.
+  if (!hasFeature(view, 'backupCare'))
+    return isOldNode || error.code === 'unavailable'
+      ? {}
+      : { warning: `the snapshot is stored, but older ones were not removed: ${reason}` };
+  const nowMs = Math.max(view.clusterMs, Math.floor(clock.wallMs()));
+  const sinceMs = storedBackups(view, target)?.state.skippedHousekeeping?.sinceMs || nowMs;
+  const skippedHousekeeping = { reason, sinceMs };
+  if (nowMs - sinceMs < patienceMs) return { skippedHousekeeping };
+  const warning = `the snapshot is stored, but old snapshots and unused data have not been removed for two days or more: ${reason}`;
+  return { skippedHousekeeping, warning };
+}

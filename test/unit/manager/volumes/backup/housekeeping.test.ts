@@ -1,0 +1,77 @@
+import { expect, test } from 'vitest';
+import { ShoalError } from '../../../../../common/pure/errors.ts';
+import { BackupsRig } from '../../../../lib/manager/backups-rig.ts';
+
+const hourMs = 3_600_000;
+const fails = (code, message) => () => Promise.reject(new ShoalError(code, message));
+
+async function setUp(labels = { schedule: '@daily', keep: '7d' }) {
+  const rig = new BackupsRig();
+  await rig.setRepository();
+  await rig.deploy(labels);
+  return rig;
+}
+
+test('a manual backup does not stand in for the scheduled one that becomes due while it runs', async () => {
+  const rig = await setUp();
+  await rig.changeLeader(23.95 * hourMs);
+  rig.hooks.pause = (signal) => rig.clock.sleep(hourMs / 10, signal);
+  await rig.backUp();
+  await rig.pass(hourMs / 4);
+  expect(rig.jobs.filter(({ step }) => step === 'pause').map(({ isManual }) => isManual)).toEqual([
+    true,
+    false,
+  ]);
+});
+
+test.each([
+  ['tooBusy', 'the cause'],
+  ['notImplemented', 'runs an older release'],
+])(
+  'housekeeping that fails with %s is a note, and a problem after two days',
+  async (code, text) => {
+    const rig = await setUp();
+    rig.hooks.forget = fails(code, 'the cause');
+    const reason = expect.stringContaining(text);
+    expect(await rig.backUp()).toMatchObject({ Failed: false, Error: '', NotPruned: reason });
+    await rig.changeLeader(47 * hourMs);
+    expect(rig.problems()).toEqual([]);
+    await rig.changeLeader(2 * hourMs);
+    expect(rig.problems()).toMatchObject([{ Message: reason }]);
+    rig.hooks = {};
+    expect((await rig.backUp()).NotPruned).toBeUndefined();
+    expect(rig.problems()).toEqual([]);
+  },
+);
+
+test('append-only storage is never more than a note', async () => {
+  const rig = await setUp();
+  rig.isAppendOnly = true;
+  await rig.backUp();
+  await rig.changeLeader(100 * hourMs);
+  expect((await rig.backUp()).NotPruned).toBe('the storage is append-only');
+  expect(rig.problems()).toEqual([]);
+});
+
+test.each([
+  ['all', undefined, 3],
+  ['1', 'diskFull', 3],
+  ['1', 'conflict', 1],
+  ['1', 'unavailable', 0],
+])(
+  'with keep=%s, three backups with the error %s prune %d times, and expire nothing',
+  async (keep, code, expected) => {
+    const rig = await setUp({ keep });
+    const steps = [];
+    rig.hooks = {
+      pause: code && fails(code, 'failed'),
+      prune: () => steps.push('prune'),
+      forget: () => steps.push('forget'),
+    };
+    for (const _ of [1, 2, 3]) {
+      await rig.backUp();
+      await rig.pass(20_000);
+    }
+    expect(steps).toEqual(Array.from({ length: expected }, () => 'prune'));
+  },
+);
