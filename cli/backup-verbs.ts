@@ -10,9 +10,10 @@ export function addBackupVerbs(program: Command, run: RunBody): void {
   program
     .command('backup')
     .description('save the state of the swarm, encrypted with $SHOAL_BACKUP_PASSPHRASE or a key')
-    .argument('<file>', 'the file to write, or - for standard output')
+    .argument('[file]', 'the file to write, or - for standard output')
+    .option('--now', 'back up to the backup repository instead, with file trees and pushed images')
     .option('-r, --recipient <key>', 'encrypt to this age public key instead (repeatable)', collect)
-    .action(async (file: string, flags: BackupFlags) => {
+    .action(async (file: string | undefined, flags: BackupFlags) => {
       const { runBackup } = await import('./commands/backup.ts');
       await run((context, signal) => runBackup(context, { file, flags }, signal));
     });

@@ -3,12 +3,14 @@ import { limits } from '../../common/pure/limits.ts';
 import { printable } from '../render/text.ts';
 import { decryptBackup, newEncrypter } from './age.ts';
 import { runClusterRestore, type LocationFlags, type NodeFlags } from './cluster-restore.ts';
+import { runClusterBackup } from './cluster-backup.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
 import { getInfo, listNodes } from './resources.ts';
 import { callRoute, routeRequest } from './shoal-api.ts';
 import { runUnlockKey } from './unlock.ts';
 
 export interface BackupFlags {
+  readonly now?: boolean;
   readonly recipient?: readonly string[];
 }
 
@@ -34,9 +36,18 @@ const fileBytesMax = limits.backupBytes + limits.backupBytes / 1024;
 /** `backup`: gets the cluster's state from a manager, encrypts it in memory, and writes it to `file`, or to standard output for `-`. */
 export async function runBackup(
   context: CommandContext,
-  { file, flags }: { readonly file: string; readonly flags: BackupFlags },
+  { file, flags }: { readonly file: string | undefined; readonly flags: BackupFlags },
   signal: AbortSignal,
 ): Promise<void> {
+  if (flags.now === true) {
+    if (file === undefined && flags.recipient === undefined)
+      return await runClusterBackup(context, signal);
+    throw usageError(
+      '--now backs up to the backup repository, and takes neither a file nor --recipient',
+    );
+  }
+  if (file === undefined)
+    throw usageError('give a file, or --now to back up to the backup repository');
   const encrypter = await newEncrypter(context, flags.recipient ?? []);
   if (file === '-' && context.sinks.out.isTerminal)
     throw usageError('a backup is not written to a terminal: give a file, or redirect the output');

@@ -2,6 +2,7 @@ import { humanBytes } from '../../common/pure/byte-size.ts';
 import type { BackupStatus } from '../../proto/http/volume-backups.ts';
 import { printable } from '../render/text.ts';
 import { renderSnapshots, shortSnapshot } from '../render/volume-backups.ts';
+import { catchUpState } from './cluster-backup.ts';
 import { CliError, type CommandContext, type OutputFlags } from './context.ts';
 import { follow, type Observation } from './follow.ts';
 import { printJson } from './resources.ts';
@@ -26,7 +27,13 @@ export async function runVolumeBackup(
     const lines = new Map([[name, `${name}: backing up`]]);
     return { lines, result: status.Served >= Requested ? status : undefined };
   };
-  const { Failed, Last, NotPruned, Error: error } = await follow(context, observe, signal);
+  const {
+    Failed,
+    Last,
+    StateBehind,
+    NotPruned,
+    Error: error,
+  } = await follow(context, observe, signal);
   if (Failed || Last === undefined)
     throw new CliError(printable(`the backup of ${name} failed: ${error}`));
   if (error !== '') context.err(`WARNING: ${printable(error)}\n`);
@@ -36,6 +43,7 @@ export async function runVolumeBackup(
   context.out(`${printable(stored)} (${humanBytes(Last.Size)}).\n`);
   if (Last.Pause !== undefined)
     context.out(`The containers were paused for ${printable(Last.Pause.Text)}.\n`);
+  if (StateBehind === true) await catchUpState(context, signal);
 }
 
 /** `volume snapshots` */

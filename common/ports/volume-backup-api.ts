@@ -20,6 +20,9 @@ export interface VolumeBackupApi {
   status(context: RequestContext, name: string): Promise<BackupStatus>;
   /** Asks the leader for a backup, and returns at once. */
   request(context: RequestContext, name: string): Promise<BackupStatus>;
+  clusterStatus(context: RequestContext): Promise<BackupStatus>;
+  /** Like `request`, for the cluster's own backup. */
+  requestCluster(context: RequestContext): Promise<BackupStatus>;
   snapshots(context: RequestContext, name: string): Promise<readonly VolumeSnapshot[]>;
   /** Begins the operation, and returns at once. */
   restore(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse>;

@@ -9,6 +9,7 @@ import {
   type BackupPause,
   type BackupState,
   type SkippedHousekeeping,
+  type StateMark,
 } from '../../proto/gen/objects.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow } from '../store/rows.ts';
@@ -162,6 +163,7 @@ export interface Taken {
   /** It does not stand in for a scheduled backup that has become due meanwhile. */
   readonly isManual?: boolean;
   readonly skippedHousekeeping?: SkippedHousekeeping;
+  readonly state?: StateMark | undefined;
   /** What went wrong afterwards. */
   readonly warning?: string;
 }
@@ -189,6 +191,6 @@ export function afterAttempt(
   if (hasFailed) return { ...ended, failedAtMs: endedAtMs, failures: state.failures + 1 };
   const dueAtMs = result.isManual ? state.dueAtMs : nextDueMs(calendar, state.schedule, endedAtMs);
   const { snapshot, sizeBytes, pause, storageHost = '', skippedHousekeeping } = result;
-  const success = { snapshot, sizeBytes, pause, storageHost, atMs: endedAtMs };
+  const success = { snapshot, sizeBytes, pause, storageHost, state: result.state, atMs: endedAtMs };
   return { ...ended, dueAtMs, success, skippedHousekeeping, failedAtMs: 0, failures: 0 };
 }

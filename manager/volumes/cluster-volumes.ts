@@ -4,6 +4,7 @@ import { VolumeOperationKind } from '../../proto/gen/objects.ts';
 import { moveRunner } from './move-runner.ts';
 import { BackupScheduler, type BackupSchedulerParts } from './backup/backup-scheduler.ts';
 import { restoreRunner } from './backup/restore-runner.ts';
+import { followState } from './backup/state-follower.ts';
 import type { OperationRunners } from './operation.ts';
 import { afterPullingImages } from './pull-images.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
@@ -34,6 +35,7 @@ export class ClusterVolumes {
     const keeper = new VolumeKeeper({ ...this.#parts, runners }, term);
     group.spawn('keeper', (inner) => keeper.run(inner));
     group.spawn('backups', (inner) => backups.run(inner));
+    group.spawn('stored state', (inner) => followState(this.#parts, term, inner));
     await group.settle();
   }
 

@@ -3693,6 +3693,8 @@ export interface BackupSuccess {
   readonly sizeBytes: number;
   /** See `BackupResult.storage_host`. Needs the feature `risks`. */
   readonly storageHost: string;
+  /** For the cluster: the state that was stored. Needs the feature `clusterRestores`. */
+  readonly state: StateMark | undefined;
   /** Absent if the backup paused no container. Needs the feature `backupCare`. */
   readonly pause: BackupPause | undefined;
   /** Unknown fields, preserved as encoded bytes. */
@@ -3706,6 +3708,7 @@ export function newBackupSuccess(fields: Partial<BackupSuccess> = {}): BackupSuc
     atMs: fields.atMs ?? 0,
     sizeBytes: fields.sizeBytes ?? 0,
     storageHost: fields.storageHost ?? '',
+    state: fields.state,
     pause: fields.pause,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -3728,6 +3731,11 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   if (value.atMs !== 0) writer.uint64(16, value.atMs, 'BackupSuccess.atMs');
   if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'BackupSuccess.sizeBytes');
   if (value.storageHost !== '') writer.string(1602, value.storageHost);
+  if (value.state !== undefined) {
+    const mark = writer.begin(1762);
+    writeStateMark(writer, value.state);
+    writer.finish(mark);
+  }
   if (value.pause !== undefined) {
     const mark = writer.begin(1922);
     writeBackupPause(writer, value.pause);
@@ -3736,7 +3744,7 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSuccessFields: readonly number[] = [1, 2, 3, 200, 240];
+const backupSuccessFields: readonly number[] = [1, 2, 3, 200, 220, 240];
 
 export function readBackupSuccess(reader: Reader): BackupSuccess {
   const value: Draft<BackupSuccess> = {
@@ -3744,6 +3752,7 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
     atMs: 0,
     sizeBytes: 0,
     storageHost: '',
+    state: undefined,
     pause: undefined,
   };
   let unknown: number[] | undefined;
@@ -3762,6 +3771,12 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
       case 1602:
         value.storageHost = reader.string('storageHost');
         break;
+      case 1762: {
+        const outerEnd = reader.enter('state');
+        value.state = readStateMark(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 1922: {
         const outerEnd = reader.enter('pause');
         value.pause = readBackupPause(reader);
@@ -3770,6 +3785,67 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
       }
       default:
         unknown = reader.skip(tag, backupSuccessFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Tells whether the objects that a restore needs have changed. */
+export interface StateMark {
+  readonly revision: number;
+  /** Their number, which shows a removal. */
+  readonly objects: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StateMark of `fields`, with defaults for the rest. */
+export function newStateMark(fields: Partial<StateMark> = {}): StateMark {
+  const value: StateMark = {
+    revision: fields.revision ?? 0,
+    objects: fields.objects ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStateMark(value: StateMark): Uint8Array {
+  const writer = new Writer();
+  writeStateMark(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStateMark(bytes: Uint8Array): StateMark {
+  return readStateMark(new Reader(bytes, 'StateMark'));
+}
+
+export function writeStateMark(writer: Writer, value: StateMark): void {
+  if (value.revision !== 0) writer.uint64(8, value.revision, 'StateMark.revision');
+  if (value.objects !== 0) writer.uint32(16, value.objects, 'StateMark.objects');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const stateMarkFields: readonly number[] = [1, 2];
+
+export function readStateMark(reader: Reader): StateMark {
+  const value: Draft<StateMark> = {
+    revision: 0,
+    objects: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.revision = reader.uint64('revision');
+        break;
+      case 16:
+        value.objects = reader.uint32('objects');
+        break;
+      default:
+        unknown = reader.skip(tag, stateMarkFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -262,6 +262,10 @@ export const shoalRoutes = {
     backups.SetRepositoryRequest,
     backups.SetRepositoryResponse
   >,
+  /** The state of the cluster's own backups to the repository. */
+  'GET /shoal/backup/cluster': reader as Route<backups.BackupStatus>,
+  /** Requests a backup of the cluster's state, file trees and pushed images to the repository. */
+  'POST /shoal/backup/cluster': operator as Route<backups.BackupStatus>,
   /** The state of a volume's backups. */
   'GET /shoal/volumes/backup': reader as Route<backups.BackupStatus, OfVolume>,
   /** Requests a backup of a volume. */

@@ -79,6 +79,8 @@ export interface BackupStatus {
     | undefined;
   /** Why old snapshots and unused data were not removed after the latest backup. */
   readonly NotPruned?: string | undefined;
+  /** True while a backup of the cluster is pending, because its stored state is older than a release or a volume's backup. */
+  readonly StateBehind?: boolean | undefined;
   /** True if the latest attempt stored no snapshot. */
   readonly Failed: boolean;
   /** What went wrong in the latest attempt, or empty. */

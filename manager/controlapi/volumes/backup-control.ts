@@ -23,6 +23,7 @@ import { whyReadOnly } from '../../homes/location-owner.ts';
 import { cleanPath, describeVolume } from '../../homes/policy.ts';
 import { formatRetention } from '../../homes/retention.ts';
 import { volumeRow } from '../../homes/users.ts';
+import { isStateBehind } from '../../releases/stored-state.ts';
 import { reasonWith } from '../../timeline/reasons.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
@@ -45,6 +46,7 @@ import { submitChange, type SubmitParts } from '../submit.ts';
 import { backupStatus, snapshotView } from './backup-views.ts';
 import { defaultScheduleView, lowerToDefault } from './default-schedule.ts';
 import { withOwner } from './location-ownership.ts';
+import { clusterBackupRequest, clusterBackupStatus } from './cluster-backup-request.ts';
 import { repositorySpec, repositoryWarnings, shownLocation } from './repository-spec.ts';
 import { findSnapshot } from './restore-plan.ts';
 import { RestoreStarter } from './begin-restore.ts';
@@ -141,7 +143,11 @@ export class BackupControl implements VolumeBackupApi {
     const volume = volumeRow(this.#view, name);
     if (volume === undefined) throw noHome(name);
     const keep = retentionInForce(this.#view, volume);
-    return { ...backupStatus(volume.backups), Keep: formatRetention(keep) };
+    return {
+      ...backupStatus(volume.backups),
+      Keep: formatRetention(keep),
+      StateBehind: isStateBehind(this.#view),
+    };
   }
 
   request(context: RequestContext, given: string): Promise<BackupStatus> {
@@ -157,6 +163,15 @@ export class BackupControl implements VolumeBackupApi {
       const ops = [stored.put(state)];
       return { reason, reads: [stored.read], claims: [], ops, result: backupStatus(state) };
     });
+  }
+
+  async clusterStatus({ signal }: RequestContext): Promise<BackupStatus> {
+    await this.#parts.proposer.barrier(signal);
+    return clusterBackupStatus(this.#view);
+  }
+
+  requestCluster(context: RequestContext): Promise<BackupStatus> {
+    return submitChange(this.#parts, context, clusterBackupRequest);
   }
 
   async snapshots({ signal }: RequestContext, given: string): Promise<readonly VolumeSnapshot[]> {

@@ -142,7 +142,8 @@ export class BackupScheduler {
     for (const { target, atMs } of waiting) {
       if (atMs > this.#writer.nowMs) return atMs;
       const isBegun = activeOperation(target.volume) !== undefined;
-      if (!isBegun && this.#running.size >= maxVolumeBackups) continue;
+      // The state does not queue behind the volumes, whose snapshots need it.
+      if (!isBegun && target.volume && this.#running.size >= maxVolumeBackups) continue;
       this.#running.add(target.name);
       group.spawn('backup', async (signal) => {
         await this.#attempt(target, signal);

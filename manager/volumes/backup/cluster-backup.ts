@@ -3,6 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { clusterTarget, type Taken } from '../../homes/backups.ts';
 import { reportedHost } from '../../homes/own-storage.ts';
 import { contentsInUse } from '../../releases/contents.ts';
+import { stateMark } from '../../releases/stored-state.ts';
 import { ownNodeRetryMs, storeContents, type ContentParts } from './content-backup.ts';
 import { runHousekeeping } from './housekeeping.ts';
 import { NodeJobs, requireStorage } from './node-jobs.ts';
@@ -28,6 +29,7 @@ export async function backUpCluster(
   const { view } = parts.proposer;
   const own = { nodeId: parts.nodeId, nodeName: parts.nodeId };
   const jobs = new NodeJobs(parts, own, clusterRepository(requireStorage(view), parts.sha256));
+  const mark = stateMark(view);
   const state = await parts.takeBackup(signal);
   const contents = contentsInUse(view);
   const [first, ...others] = await storeContents(parts, { contents, again: [] }, signal);
@@ -53,6 +55,7 @@ export async function backUpCluster(
     snapshot: snapshot.id,
     sizeBytes: snapshot.sizeBytes,
     storageHost: reportedHost(view, stored),
+    state: mark,
     ...tidied,
   };
   if (first === undefined) return taken;

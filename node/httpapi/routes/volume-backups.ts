@@ -27,6 +27,8 @@ export function volumeBackupRoutes({ control }: ApiParts): readonly Route[] {
     route('POST /shoal/volumes/repository', async ({ context, body }) =>
       api().setRepository(context, readRepository(await body())),
     ),
+    route('GET /shoal/backup/cluster', ({ context }) => api().clusterStatus(context)),
+    route('POST /shoal/backup/cluster', ({ context }) => api().requestCluster(context)),
     route('GET /shoal/volumes/backup', (call) => api().status(call.context, volumeNameOf(call))),
     route('POST /shoal/volumes/backup', (call) => api().request(call.context, volumeNameOf(call))),
     route('GET /shoal/volumes/snapshots', (call) =>

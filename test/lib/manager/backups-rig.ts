@@ -158,7 +158,6 @@ export class BackupsRig extends HomesRig {
       calendar: systemCalendar,
       nodeId: 'n1',
       takeBackup: async () => new Uint8Array(1),
-      imagesInUse: () => [],
       subscribe: proposer.subscribe,
       newSetId: proposer.newSetId,
       channelTo: () => ({ unary: async () => ({}) }),

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 
+import { runBackup } from '../../../../cli/commands/backup.ts';
 import { runVolumeBackup, runVolumeSnapshots } from '../../../../cli/commands/volume-backups.ts';
 import { runVolumeRecover } from '../../../../cli/commands/volume-home.ts';
 import { runRepositorySet } from '../../../../cli/commands/volume-repository.ts';
@@ -116,5 +117,34 @@ describe('recover --from backup', () => {
     const { bodies, out } = await recover({ yes: true });
     expect(bodies[1]).toEqual({ Name: 'pg', To: 'n2', Snapshot: snapshot.ID, DryRun: false });
     expect(out).toBe('Restored volume pg on n2 from snapshot 4f1c09ab.\n');
+  });
+});
+
+describe("the cluster's backup", () => {
+  const served = (fields) => [
+    { Requested: 1 },
+    { Served: 0 },
+    { Served: 1, Error: '', Last: { Snapshot: 'ab', Size: 1 }, ...fields },
+  ];
+  const now = (context) => runBackup(context, { flags: { now: true } }, signal);
+
+  test('--now succeeds only if everything is stored', async () => {
+    expect((await run(now, served({}))).out).toContain('Stored snapshot ab of the cluster');
+    expect((await run(now, served({ Error: 'no image' }))).error).toContain('incomplete: no image');
+  });
+
+  test.each([{ flags: {} }, { file: 'f', flags: { now: true } }])('refuses %j', async (given) => {
+    expect((await run((context) => runBackup(context, given, signal), [])).error).toContain(
+      '--now',
+    );
+  });
+
+  test("follows a volume's backup if the stored state is behind", async () => {
+    const answers = [...served({ StateBehind: true }), ...served({ Failed: true, Error: 'full' })];
+    const { err } = await run(
+      (context) => runVolumeBackup(context, { name: 'pg', flags: {} }, signal),
+      answers,
+    );
+    expect(err).toContain('WARNING: the backup of the cluster failed: full');
   });
 });

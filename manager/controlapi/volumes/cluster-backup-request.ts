@@ -1,0 +1,42 @@
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { invariant } from '../../../common/pure/invariant.ts';
+import type { BackupStatus } from '../../../proto/http/volume-backups.ts';
+import { clusterTarget, storedBackups } from '../../homes/backups.ts';
+import { isStateBehind } from '../../releases/stored-state.ts';
+import { isRehearsal, isRestoring } from '../../store/cluster-restore.ts';
+import type { StoreView } from '../../store/view.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
+import { requireStorage } from '../../volumes/backup/node-jobs.ts';
+import type { Change } from '../submit.ts';
+import { backupStatus } from './backup-views.ts';
+
+export function clusterBackupStatus(view: StoreView): BackupStatus {
+  requireStorage(view);
+  return {
+    ...backupStatus(storedBackups(view, clusterTarget)?.state),
+    StateBehind: isStateBehind(view),
+  };
+}
+
+/** @throws ShoalError `failedPrecondition` if no backup would follow */
+export function clusterBackupRequest(view: StoreView): Change<BackupStatus> {
+  requireStorage(view);
+  if (isRehearsal(view))
+    throw new ShoalError('failedPrecondition', 'a rehearsal writes nothing to the backup location');
+  if (isRestoring(view))
+    throw new ShoalError(
+      'failedPrecondition',
+      'no backup runs until the restore of the cluster has ended: see "shoal status"',
+    );
+  const stored = storedBackups(view, clusterTarget);
+  invariant(stored !== undefined, 'a repository has a backup state');
+  const state = { ...stored.state, requested: stored.state.requested + 1 };
+  const reason = reasonWith('backup requested', 'the cluster');
+  return {
+    reason,
+    reads: [stored.read],
+    claims: [],
+    ops: [stored.put(state)],
+    result: backupStatus(state),
+  };
+}

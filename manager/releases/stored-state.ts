@@ -1,0 +1,65 @@
+// Whether the cluster's last backup still describes what runs. Tasks, liveness and the results of backups do not count.
+import { Table, type StateMark } from '../../proto/gen/objects.ts';
+import { backupRepository } from '../homes/backups.ts';
+import { isRehearsal, isRestoring } from '../store/cluster-restore.ts';
+import { hasFeature } from '../store/levels.ts';
+import type { StoreView } from '../store/view.ts';
+import { activeRelease } from './stack.ts';
+
+const tablesWithSpecs = [
+  Table.apiTokens,
+  Table.backupRepositories,
+  Table.clusters,
+  Table.configs,
+  Table.fileTrees,
+  Table.networks,
+  Table.nodes,
+  Table.notifiers,
+  Table.pushedImages,
+  Table.registryLogins,
+  Table.secrets,
+] as const;
+
+/** Undefined while a manager could not store it. */
+export function stateMark(view: StoreView): StateMark | undefined {
+  if (!hasFeature(view, 'clusterRestores')) return undefined;
+  return { revision: view.revision, objects: versionsOf(view).length };
+}
+
+/** True if the cluster is backed up beside its schedule too. */
+export function followsChanges(view: StoreView): boolean {
+  const hasSchedule = (backupRepository(view)?.spec.clusterSchedule ?? '') !== '';
+  return (
+    hasSchedule && hasFeature(view, 'clusterRestores') && !isRestoring(view) && !isRehearsal(view)
+  );
+}
+
+/** True if the repository was set, a release has ended or a volume was backed up, and the stored state differs from the present one. */
+export function isStateBehind(view: StoreView): boolean {
+  const repository = backupRepository(view);
+  if (repository === undefined || !followsChanges(view)) return false;
+  const mark = repository.backups?.success?.state;
+  if (mark === undefined || repository.specVersion > mark.revision) return true;
+  const isLater = (version: number): boolean => version > mark.revision;
+  const hasOccasion =
+    view.rows(Table.stacks).some((row) => isLater(row.lifecycleVersion) && !activeRelease(row)) ||
+    view
+      .rows(Table.volumes)
+      .some((row) => isLater(row.statusVersion) && row.backups?.success !== undefined);
+  if (!hasOccasion) return false;
+  const versions = versionsOf(view);
+  return versions.length !== mark.objects || versions.some(isLater);
+}
+
+/** The revision of each object's last change. */
+function versionsOf(view: StoreView): readonly number[] {
+  return [
+    ...tablesWithSpecs.flatMap((table) => view.rows(table).map((row) => row.specVersion)),
+    ...view.services().map((row) => row.current.version),
+    ...view.rows(Table.stacks).map((row) => Math.max(row.specVersion, row.lifecycleVersion)),
+    ...view.rows(Table.authorities).map((row) => row.lifecycleVersion),
+    ...view.rows(Table.certificates).map((row) => row.lifecycleVersion),
+    ...view.rows(Table.slots).map((row) => row.statusVersion),
+    ...view.rows(Table.volumes).map((row) => row.placementVersion),
+  ];
+}

@@ -1,0 +1,59 @@
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { clusterTarget, storedBackups } from '../../homes/backups.ts';
+import { followsChanges, isStateBehind } from '../../releases/stored-state.ts';
+import type { StoreEvent } from '../../store/events.ts';
+import type { StoreView } from '../../store/view.ts';
+import { reasonWith } from '../../timeline/reasons.ts';
+import { LeaderWriter, type LeaderWriterParts, type Write } from '../leader-writer.ts';
+import type { VolumeKeeperParts } from '../volume-keeper.ts';
+
+/** Changes within this time share a backup. */
+const debounceMs = 2000;
+/** The shortest time between the end of a backup and one that a change causes. */
+const gapMs = 15_000;
+/** When a backup that lacks a file tree or an image is repeated. */
+const incompleteRetryMs = 3_600_000;
+
+const watched: ReadonlySet<Table> = new Set([
+  Table.backupRepositories,
+  Table.clusters,
+  Table.stacks,
+  Table.volumes,
+]);
+
+/** Brings the cluster's next backup forward while its stored state is behind, until `signal` aborts. The scheduler runs and retries it. */
+export async function followState(
+  parts: LeaderWriterParts & Pick<VolumeKeeperParts, 'subscribe'>,
+  term: number,
+  signal: AbortSignal,
+): Promise<void> {
+  const writer = new LeaderWriter(parts, term, 'backups');
+  const changed = new Wakeup();
+  const wake = (events?: readonly StoreEvent[]): void => {
+    if (events?.some(({ table }) => watched.has(table)) ?? true) changed.notify();
+  };
+  const unsubscribe = parts.subscribe(wake, wake);
+  try {
+    for (; !signal.aborted; await changed.wait(signal)) {
+      if (!followsChanges(parts.proposer.view)) continue;
+      await parts.clock.sleep(debounceMs, signal);
+      await writer.write((view) => earlierBackup(view, writer.nowMs), signal);
+    }
+  } finally {
+    unsubscribe();
+  }
+}
+
+function earlierBackup(view: StoreView, nowMs: number): Write | undefined {
+  const stored = storedBackups(view, clusterTarget);
+  if (stored === undefined || !followsChanges(view)) return undefined;
+  const { state } = stored;
+  const isBehind = isStateBehind(view);
+  if (!isBehind && state.error === '') return undefined;
+  const waitMs = isBehind ? gapMs : incompleteRetryMs;
+  const dueAtMs = Math.max(nowMs, state.success ? state.success.atMs + waitMs : 0);
+  if (state.dueAtMs <= dueAtMs) return undefined;
+  const reason = reasonWith('backup schedule', 'the cluster');
+  return { reason, reads: [stored.read], ops: [stored.put({ ...state, dueAtMs })] };
+}
