@@ -9,6 +9,7 @@ import { copyOn, homeName, homeNode } from '../homes/copies.ts';
 import { describeVolume, isHostPath } from '../homes/policy.ts';
 import { holdsData } from '../homes/vanished.ts';
 import { clusterSubject } from '../problems/finding.ts';
+import { isRehearsal } from '../store/cluster-restore.ts';
 import type { StoreView } from '../store/view.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
 import { labelRemedy, nightly, scheduleRemedy } from './remedies.ts';
@@ -70,12 +71,13 @@ function isLeftOut({ isOwn, exclusion }: Coverage): boolean {
   return !isOwn && (exclusion === 'optedOut' || exclusion === 'notWritten');
 }
 
-/** The predicate of a sentence that says what is missing; undefined if the backups work. */
+/** The predicate of a sentence that says what is missing; undefined if the backups work, and in a rehearsal, which can take none. */
 function lackOf(
   { view, nowMs }: RiskSources,
   state: BackupState | undefined,
   schedule: string,
 ): string | undefined {
+  if (isRehearsal(view)) return undefined;
   const { seriesMs = 0, dueAtMs = 0, failures = 0, success } = state ?? {};
   const last = successAtLocation(view, state);
   if (last === undefined) {

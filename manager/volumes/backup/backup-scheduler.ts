@@ -177,7 +177,10 @@ export class BackupScheduler {
   async #attempt(target: Target, signal: AbortSignal): Promise<void> {
     const { name, volume } = target;
     const served = storedBackups(this.#view, name)?.state.requested ?? 0;
+    const location = backupRepository(this.#view)?.spec.location;
     const result = await this.#take(target, signal);
+    // A snapshot at the former location must not count for the new one.
+    if (backupRepository(this.#view)?.spec.location !== location) return;
     const hasFailed = typeof result === 'string';
     if (hasFailed && volume !== undefined && wasInterrupted(this.#view, volume)) return;
     const attempt: Attempt = { served, result, endedAtMs: this.#writer.nowMs };

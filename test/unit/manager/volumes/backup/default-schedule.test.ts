@@ -40,6 +40,15 @@ test('fills a new location without waiting for the schedule', async () => {
   }
 });
 
+test('repeats a backup during which the location changed', async () => {
+  const rig = new BackupsRig();
+  await rig.setRepository();
+  await rig.deploy({});
+  rig.hooks.pause = () => rig.setRepository({ Location: 's3:host/two' });
+  await rig.backUp();
+  expect(rig.repositories.get('s3:host/two/volume-data').snapshots).toHaveLength(1);
+});
+
 test('stops tasks only at the scheduled time', async () => {
   const rig = new BackupsRig();
   await rig.setRepository({ Schedule, ClusterSchedule: '' });
