@@ -54,6 +54,8 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         property: 'backups',
         versionProperty: 'statusVersion',
         isDeletable: true,
+        levelOf: ({ success }: BackupState) =>
+          levelNeeded({ risks: Boolean(success?.storageHost) }),
       },
       {
         facet: Facet.lifecycle,

@@ -57,7 +57,10 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       versionProperty: 'statusVersion',
       isDeletable: true,
       levelOf: (value: BackupState) =>
-        levelNeeded({ backupCare: value.success?.pause !== undefined }),
+        levelNeeded({
+          risks: value.isOptedOut || Boolean(value.success?.storageHost),
+          backupCare: value.success?.pause !== undefined,
+        }),
     },
   ],
   keys: ({ home }) => [homeKey(home.nodeId)],

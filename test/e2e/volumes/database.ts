@@ -82,7 +82,7 @@ export class Database {
   async expectWaitsFor(home: Host): Promise<void> {
     const [manager] = this.others(home);
     await expect
-      .poll(async () => (await manager.shoal('status')).stdout, {
+      .poll(async () => (await manager.shoal('status')).stdout.split('Risks:')[0], {
         timeout: patienceMs,
         interval: 500,
       })

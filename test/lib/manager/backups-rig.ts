@@ -68,8 +68,8 @@ export class BackupsRig extends HomesRig {
   #ids = 0;
   #term;
 
-  constructor() {
-    super();
+  constructor(level?) {
+    super(level);
     this.#lead();
     onTestFinished(() => this.resign());
   }

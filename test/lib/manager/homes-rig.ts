@@ -73,9 +73,9 @@ export class HomesRig extends DeciderRig {
   #timers = [];
   #count = 0;
 
-  constructor() {
+  constructor(level = newestLevel) {
     super();
-    const lifecycle = newClusterLifecycle({ level: newestLevel });
+    const lifecycle = newClusterLifecycle({ level });
     const value = newCluster({
       id: 'c1',
       spec: newClusterSpec({ taskHistoryRetentionLimit: 5 }),

@@ -37,6 +37,7 @@ test.each([
       'explain',
       'timeline',
       'notify',
+      'risk',
       'exec',
       'port-forward',
       'node',
