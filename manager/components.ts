@@ -10,6 +10,8 @@ import { dispatcherHandlers } from '../proto/rpc/dispatcher.ts';
 import { imageDirectoryHandlers } from '../proto/rpc/images.ts';
 import { logBrokerHandlers } from '../proto/rpc/logs.ts';
 import { trafficHandlers } from '../proto/rpc/traffic.ts';
+import { restoreContents } from './backup/contents.ts';
+import { RestoreDriver } from './backup/restore-driver.ts';
 import { takeBackup } from './backup/take.ts';
 import { JoinService } from './ca/join-service.ts';
 import { UnlockKeySync } from './ca/unlock-key.ts';
@@ -75,6 +77,7 @@ export class Components {
   readonly cpu: CpuWatch;
   readonly logs: LogBroker;
   readonly #ids: Random;
+  readonly #broker: StreamBroker;
   readonly others: PeerManagers;
   readonly membership: Membership;
   readonly #consistencyCheck: ConsistencyCheck;
@@ -111,6 +114,7 @@ export class Components {
     this.trees = this.#newTreeKeeper();
     const handlers = new Map(this.trees && [[treeStream, this.trees]]);
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls, handlers });
+    this.#broker = streams;
     this.streams = streams.serve.bind(streams);
     this.certificates = this.#newRouteCertificates(calls);
     this.locationGuard = this.#newLocationGuard(streams);
@@ -415,6 +419,24 @@ export class Components {
       newSetId: this.newSetId,
     };
     await new Notifications(parts, term).run(signal);
+  }
+
+  /** Carries out the restore of the cluster, if there is one, during one leader term. */
+  async restore(term: number, signal: AbortSignal): Promise<void> {
+    const parts = {
+      ...this.#parts,
+      proposer: this.proposer,
+      streams: this.#broker,
+      trees: this.trees,
+      subscribe: this.subscribe.bind(this),
+      sha256: (bytes: Uint8Array) => this.#parts.signer.sha256(bytes),
+      newSetId: this.newSetId,
+    };
+    const driver = new RestoreDriver(
+      { ...parts, restoreContents: (inner) => restoreContents(parts, inner) },
+      term,
+    );
+    await driver.run(signal);
   }
 
   /** Creates the control loop of one leader term. */

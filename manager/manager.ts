@@ -301,6 +301,7 @@ export class Manager implements AsyncDisposable {
       'certificates',
       async (inner) => await this.#components.certificates?.lead(term, inner),
     );
+    group.spawn('restore', (inner) => this.#components.restore(term, inner));
     group.spawn('volumes', (inner) => this.#components.volumes.lead(term, inner));
     group.spawn('location', (inner) => this.#components.locationGuard.claimAfterRestore(inner));
     group.spawn('notifications', (inner) => this.#components.notify(term, inner));

@@ -43,6 +43,7 @@ import type { MoveApi } from './move-api.ts';
 
 export type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
 import type { TreeApi } from './tree-api.ts';
+import type { ClusterRestoreApi } from './cluster-restore-api.ts';
 
 export interface ClusterView {
   readonly meta: ObjectMeta;
@@ -254,6 +255,7 @@ export interface ClusterApi {
   readonly volumes: VolumeApi;
   readonly volumeMoves: VolumeMoveApi;
   readonly volumeBackups: VolumeBackupApi;
+  readonly clusterRestore: ClusterRestoreApi;
   readonly volumeArchives: VolumeArchiveApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;

@@ -1,5 +1,6 @@
 import type { NodeAvailability, ClusterSpec } from '../../proto/gen/specs.ts';
 import type { ClusterApi, ClusterEvent, RequestContext } from './cluster-api.ts';
+import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 
 /** This node's swarm state, as `/_ping` and `/info` report it. */
 export type SwarmState = 'inactive' | 'pending' | 'active' | 'locked' | 'error';
@@ -48,6 +49,16 @@ export interface RestoreRequest {
   readonly availability: NodeAvailability;
 }
 
+/** See `ClusterRestoreRequest`. */
+export interface LocationRequest extends Omit<RestoreRequest, 'backup'> {
+  readonly location: string;
+  readonly password: string;
+  readonly environment: Readonly<Record<string, string>>;
+  readonly snapshot: string;
+  readonly nodes: number;
+  readonly rehearse: boolean;
+}
+
 export interface Restored {
   readonly nodeId: string;
   /** Wall time at which the backup was taken. */
@@ -77,6 +88,10 @@ export interface NodeControl {
    * @throws ShoalError `alreadyInSwarm`, or `invalidArgument` for a bad address or a damaged or newer backup: nothing has changed then
    */
   restore(context: RequestContext, request: RestoreRequest): Promise<Restored>;
+  /** Reads a backup location, and changes nothing. @throws ShoalError if it has no usable state, or the node is in a swarm */
+  planRestore(context: RequestContext, request: LocationRequest): Promise<ClusterRestorePlan>;
+  /** Like `restore`, with the state from a backup location. The leader then restores the rest. */
+  restoreFrom(context: RequestContext, request: LocationRequest): Promise<Restored>;
   /**
    * Leaves the swarm, deleting the node's task containers, state and identity.
    * @throws ShoalError `notInSwarm`, `failedPrecondition {managers, reachable?}` for a manager

@@ -268,6 +268,17 @@ const groups = {
       },
     },
   },
+  successors: {
+    page: 'backup.md#the-lost-nodes',
+    feature: 'clusterRestores',
+    on: 'node',
+    labels: {
+      replaces: {
+        name: 'shoal.replaces',
+        values: 'host names, ids and addresses of lost nodes, separated by commas',
+      },
+    },
+  },
   cluster: {
     page: 'security.md#after-expiry',
     feature: 'certificateRotation',
@@ -323,6 +334,7 @@ export const disposableLabel: string = groups.imageVolumes.labels.disposable.nam
 export const filesLabel: string = groups.files.labels.files.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
 export const rebootLabel: string = groups.node.labels.reboot.name;
+export const replacesLabel: string = groups.successors.labels.replaces.name;
 export const renewExpiredLabel: string = groups.cluster.labels.renewExpired.name;
 export const diskThresholdLabel: string = groups.disk.labels.threshold.name;
 export const rotateLogsLabel: string = groups.logs.labels.rotate.name;

@@ -230,6 +230,13 @@ groups:
         annotations:
           summary: A run of job {{ $labels.service }} does not finish. Run shoal status.
 
+      - alert: ShoalRestoreUnfinished
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="restore-unfinished"}[45s]))
+        for: 15m
+        labels: { severity: critical }
+        annotations:
+          summary: The restore of the cluster has not finished. Run shoal status.
+
       - alert: ShoalVolumeUnavailable
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-home-unavailable|volume-needs-adoption|volume-vanished|volume-waiting"}[45s]))
         for: 2m

@@ -73,7 +73,16 @@ export async function loadBackupState(
  */
 export function takeOver({ store, cluster }: BackupState, self: Restorer): void {
   const others = store.view.nodes().map((row) => changeOfNode(row, cluster, self));
-  const sets = [changeOfCluster(cluster, self), ...others]
+  applyChanges(store, [changeOfCluster(cluster, self), ...others], self);
+}
+
+/** Applies change sets to a state that has no log yet. */
+export function applyChanges(
+  store: Store,
+  changes: readonly Change[],
+  self: Pick<Restorer, 'nodeId' | 'wallMs' | 'newSetId'>,
+): void {
+  const sets = changes
     .filter(({ ops }) => ops.length > 0)
     .map((change) =>
       newChangeSet({

@@ -99,6 +99,7 @@ import { TreeControl } from './trees/tree-control.ts';
 import type { TreeKeeper } from './trees/tree-keeper.ts';
 import { attempt } from './stacks/draft.ts';
 import { unreportedLosses, withEmptyStarts } from './volumes/empty-start.ts';
+import { ClusterRestoreControl } from './volumes/cluster-restore-control.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
@@ -154,6 +155,7 @@ export class ControlApi implements ClusterApi {
   readonly history: HistoryControl;
   readonly volumes: VolumeControl;
   readonly volumeMoves: VolumeMoveControl;
+  readonly clusterRestore: ClusterRestoreControl;
   readonly volumeBackups: BackupControl;
   readonly volumeArchives: ArchiveControl;
   readonly #parts: ControlApiParts;
@@ -176,6 +178,7 @@ export class ControlApi implements ClusterApi {
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
     this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });
     this.volumeMoves = new VolumeMoveControl(parts, parts.newServiceId, parts.wallMs);
+    this.clusterRestore = new ClusterRestoreControl(parts);
     this.volumeBackups = new BackupControl(parts, this);
     this.volumeArchives = new ArchiveControl(parts, this);
     this.stacks = new StackControl(parts, this);

@@ -28,6 +28,7 @@ import { describeVolume, isHostPath } from './policy.ts';
 import { asksForReboot } from './reboot.ts';
 import { hasVanished, vanishedText } from './vanished.ts';
 import { backupRepository } from './backups.ts';
+import { awaitsRestore, restoreGap, successorOf, unrestored } from './unrestored.ts';
 
 /** Why a volume keeps a task from running. */
 export interface VolumeHold {
@@ -82,6 +83,8 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     reason: `${describeVolume(volume)} is on ${name}, ${state}`,
     remedy: `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}give up its data with "${recoverCommand(volume)}"`,
   });
+  const ofRestore = clusterRestoreHold(view, row);
+  if (ofRestore !== undefined) return ofRestore;
   if (row.home.nodeId === '') return unrestoredHold(row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
   if (node.status.state !== NodeState.nodeReady) {
@@ -125,6 +128,23 @@ function orAdoptTwin(view: StoreView, row: VolumeRow): string {
   if (twin === undefined) return '';
   const name = nodeName(twin.node);
   return `, or, if ${name} is that machine and not a clone of it, run "shoal volume adopt ${row.id} ${name}"`;
+}
+
+/** Describes a volume that the restore of the cluster has not brought back. */
+function clusterRestoreHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const entry = unrestored(view, row);
+  if (entry === undefined) return undefined;
+  if (activeOperation(row) !== undefined) return operationHold(view, row);
+  if (twinsOfLostHome(view, row).length > 0) return undefined;
+  const error = entry.attempts === 0 ? '' : (row.operation?.error ?? '');
+  if (awaitsRestore(view, row))
+    return transientHold(
+      row.id,
+      error ? `waits for another attempt (${error})` : 'waits for its restore',
+    );
+  const successor = successorOf(view, row);
+  const gap = restoreGap(entry, { node: successor ? nodeName(successor) : 'NODE', error });
+  return { volume: row.id, kind: 'home-unavailable', ...gap };
 }
 
 /** A volume that this cluster knows only from a backup has no node until its restore has succeeded. */

@@ -4,6 +4,7 @@ import { problemId, problemKinds, type Problem } from '../../proto/http/problems
 import { compareText } from '../store/order.ts';
 import { anonymousVolumeFindings } from './anonymous-volumes.ts';
 import { certificateFindings } from './certificates.ts';
+import { restoreFindings } from './cluster-restore.ts';
 import { treeFindings } from './file-trees.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { networkFindings } from './networks.ts';
@@ -17,6 +18,7 @@ import { volumeFindings } from './volumes.ts';
 /** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   quorumFindings,
+  restoreFindings,
   nodeFindings,
   routeFindings,
   releaseFindings,

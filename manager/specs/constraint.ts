@@ -1,4 +1,5 @@
 import { parseCidr, parseIpv4, subnetContains } from '../../common/pure/ipv4.ts';
+import { replacesLabel } from '../../common/pure/labels.ts';
 import { nodeRoleName } from '../../proto/gen/specs.ts';
 import { normaliseArchitecture } from './architecture.ts';
 import type { NodeRow } from '../store/rows.ts';
@@ -11,6 +12,7 @@ export interface Constraint {
 }
 
 const operators = ['==', '!='] as const;
+const identityKeys: ReadonlySet<string> = new Set(['node.id', 'node.hostname', 'node.ip']);
 const nodeLabelPrefix = 'node.labels.';
 const engineLabelPrefix = 'engine.labels.';
 const keyPattern = /^[a-z_][a-z0-9\-_.]+$/i;
@@ -66,8 +68,15 @@ export function constraintValue(key: string, node: NodeRow): string | undefined 
   return lower === 'node.ip' ? node.status.address : valuesOf(lower, key, node)?.[0];
 }
 
+/** The host names, ids and addresses of the lost nodes whose place this node has taken in a restore. */
+export function replacedBy({ spec }: NodeRow): readonly string[] {
+  return spec.labels.get(replacesLabel)?.toLowerCase().split(',') ?? [];
+}
+
 function matches(constraint: Constraint, node: NodeRow): boolean {
   const key = constraint.key.toLowerCase();
+  const isPin = constraint.operator === '==' && identityKeys.has(key);
+  if (isPin && replacedBy(node).includes(constraint.value.toLowerCase())) return true;
   if (key === 'node.ip') return matchesAddress(constraint, node.status.address);
   const found = valuesOf(key, constraint.key, node);
   if (found === undefined) return false;

@@ -8,6 +8,7 @@ import {
   UpdateState,
 } from '../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
+import { isHeldByRestore } from '../store/cluster-restore.ts';
 import { dependenciesOf, dependentsKey, type Dependency } from '../store/dependency-label.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { isJobSpec } from '../store/job.ts';
@@ -53,6 +54,7 @@ export function placementHold(
   revision: SpecRevisionRow,
   clusterMs: number,
 ): Hold | undefined {
+  if (isHeldByRestore(view, service.id)) return holdFor(['the restore of the cluster']);
   const dependencies = dependenciesOf(service.current.spec);
   if (service.job === undefined && !isSameVersion(revision.spec, service.current.spec)) {
     if (isInRollback(view, service)) return outdated;
@@ -109,6 +111,8 @@ export function dependentsAffectedBy(event: StoreEvent, view: StoreView): readon
     if (task === undefined || isSame) return [];
     return dependentsOf(task.revision.spec.name);
   }
+  if (event.table === Table.backupRepositories)
+    return event.before?.restore === event.after?.restore ? [] : view.services();
   if (event.table !== Table.services) return [];
   const { before, after, facets } = event;
   const dependents = dependentsOf((after ?? before)?.current.spec.name ?? '');

@@ -1,5 +1,7 @@
 // The record of `shoal restore --from`.
+import type { Op, Read } from '../../proto/gen/changeset.ts';
 import { RestoreStage, Table, type ClusterRestore } from '../../proto/gen/objects.ts';
+import { homeOf, putOp, readOf } from './ops.ts';
 import { backupRepositoryId } from './tables/backup-repositories.ts';
 import type { StoreView } from './view.ts';
 
@@ -16,4 +18,30 @@ export function isRestoring(view: StoreView): boolean {
 /** True for the whole life of a cluster that was restored with `--rehearse`. */
 export function isRehearsal(view: StoreView): boolean {
   return clusterRestore(view)?.rehearsal === true;
+}
+
+/** True while the restore keeps the service's new tasks without a node. */
+export function isHeldByRestore(view: StoreView, serviceId: string): boolean {
+  const restore = clusterRestore(view);
+  if (restore === undefined) return false;
+  return restore.stage === RestoreStage.stageNodes || restore.heldServiceIds.includes(serviceId);
+}
+
+/** True during the restore for a node of the backed-up state. */
+export function isFormerNode(view: StoreView, nodeId: string): boolean {
+  return (
+    isRestoring(view) && clusterRestore(view)?.formerNodes.some(({ id }) => id === nodeId) === true
+  );
+}
+
+export function readRestore(view: StoreView): Read {
+  const version = view.row(Table.backupRepositories, backupRepositoryId)?.lifecycleVersion ?? 0;
+  return readOf({ ...homeOf.clusterRestore, key: backupRepositoryId }, version);
+}
+
+export function putRestore(value: ClusterRestore): Op {
+  return putOp(
+    { ...homeOf.clusterRestore, key: backupRepositoryId },
+    { kind: 'clusterRestore', value },
+  );
 }

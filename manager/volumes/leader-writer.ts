@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { SetId } from '../../common/pure/ids.ts';
-import type { Op, Read } from '../../proto/gen/changeset.ts';
+import type { Claim, Op, Read } from '../../proto/gen/changeset.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreView } from '../store/view.ts';
 
@@ -15,6 +15,7 @@ export interface LeaderWriterParts {
 export interface Write {
   readonly reason: string;
   readonly reads: readonly Read[];
+  readonly claims?: readonly Claim[];
   readonly ops: readonly Op[];
 }
 
@@ -43,7 +44,7 @@ export class LeaderWriter {
       const write = compute(proposer.view);
       if (write === undefined) return;
       const set = { ...write, id: newSetId(), term: this.#term, actor, traceId: '' };
-      if ((await proposer.submit({ ...set, claims: [] }, signal)).kind === 'done') return;
+      if ((await proposer.submit({ claims: [], ...set }, signal)).kind === 'done') return;
     }
   }
 }

@@ -5,3 +5,4 @@ export { planInit } from './init-plan.ts';
 export { ManagerRole } from './manager-role.ts';
 export { recoveryAddresses, requireWholeLog } from './recovery.ts';
 export { planRestore, writeRestoredLog } from './restoring.ts';
+export { RestoreLocation } from './restore-location.ts';

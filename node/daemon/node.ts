@@ -7,6 +7,7 @@ import type {
   JoinRequest,
   NodeControl,
   NodeFacts,
+  LocationRequest,
   Restored,
   RestoreRequest,
   SwarmState,
@@ -36,6 +37,8 @@ import { requireManagerPorts } from './ports-check.ts';
 import { roleHost, startHostWorker, type RoleHostParts } from './role-host.ts';
 import { sweepNode } from './sweep.ts';
 import type { VolumeRemovals } from '../../common/ports/volume-host.ts';
+import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
+import type { RestoreLocation } from './restore-location.ts';
 
 /** How long `swarm join` waits for the node's roles to start. They keep starting afterwards. */
 const joinWaitMs = 20_000;
@@ -70,6 +73,7 @@ export class Node implements NodeControl, AsyncDisposable {
   #locked: LockedWorker | undefined;
   /** Resolves to the error that kept the roles from starting, if any. Never rejects. */
   #resuming: Promise<unknown> = Promise.resolve();
+  #location: RestoreLocation | undefined;
   #isDisposed = false;
   /**
    * True while the roles are being stopped. An interrupted start then fails, and that failure is
@@ -267,6 +271,29 @@ export class Node implements NodeControl, AsyncDisposable {
     const failure = await this.#resuming;
     if (failure !== undefined) throw failure;
     return { nodeId: identity.nodeId, takenAtMs, isAutolocked: identity.unlockKey !== '' };
+  }
+
+  async planRestore(
+    { signal }: RequestContext,
+    request: LocationRequest,
+  ): Promise<ClusterRestorePlan> {
+    return await (await this.#openLocation()).plan(request, signal);
+  }
+
+  async restoreFrom(context: RequestContext, request: LocationRequest): Promise<Restored> {
+    const order = await (await this.#openLocation()).order(request, context.signal);
+    const withState = { ...request, order, backup: order.survey.backup };
+    return await this.restore(context, withState);
+  }
+
+  async #openLocation(): Promise<RestoreLocation> {
+    if (this.#state.kind !== 'inactive')
+      throw new ShoalError(
+        'failedPrecondition',
+        'this node is already part of a swarm: restore on a blank machine',
+      );
+    const code = await loadManagerCode();
+    return (this.#location ??= new code.RestoreLocation(this.#parts));
   }
 
   async unlock(context: RequestContext, text: string): Promise<void> {

@@ -3,9 +3,16 @@ import type { Disk } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { RestoreRequest } from '../../common/ports/node-control.ts';
 import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
 import { newId, type NodeId, type SetId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
-import { loadBackupState, takeOver, type BackupState } from '../../manager/backup/restore.ts';
+import { beginRestore, type RestoreOrder } from '../../manager/backup/restore-record.ts';
+import {
+  applyChanges,
+  loadBackupState,
+  takeOver,
+  type BackupState,
+} from '../../manager/backup/restore.ts';
 import { encodeSnapshot } from '../../manager/backup/take.ts';
 import { issueNode } from '../../manager/ca/authority.ts';
 import { trustOf } from '../../manager/ca/issuing.ts';
@@ -51,7 +58,7 @@ export interface RestorePlan {
  */
 export async function planRestore(
   parts: RestoreParts,
-  request: RestoreRequest,
+  request: RestoreRequest & { readonly order?: RestoreOrder },
   signal: AbortSignal,
 ): Promise<RestorePlan> {
   const { clock, entropy } = parts;
@@ -72,6 +79,16 @@ export async function planRestore(
   const { availability } = request;
   const newSetId = (): SetId => newId(random);
   takeOver(state, { ...self, nodeAddress: advertise.host, availability, newSetId });
+  if (request.order !== undefined) {
+    if (request.order.setting.rehearse)
+      throw new ShoalError('notImplemented', 'this version cannot rehearse a restore');
+    const sets = beginRestore(state.store.view, request.order, self);
+    applyChanges(
+      state.store,
+      sets.map((ops) => ({ claims: [], ops })),
+      { ...self, newSetId },
+    );
+  }
   const identity: Identity = {
     ...(await issueCredentials(state, self)),
     nodeId,

@@ -4148,8 +4148,8 @@ export interface ClusterRestore {
   readonly takenAtMs: number;
   readonly startedAtMs: number;
   readonly stage: RestoreStage;
-  /** Cluster time at which the stage began. */
-  readonly stageSinceMs: number;
+  /** Cluster time of the last change. After the last stage, that is the end. */
+  readonly changedAtMs: number;
   /** How many nodes must be ready before the others count as lost. */
   readonly nodes: number;
   /** No node counts as lost before this cluster time, so that workers can reconnect and old managers are stopped. */
@@ -4158,8 +4158,12 @@ export interface ClusterRestore {
   readonly volumes: readonly RestoredVolume[];
   /** Why the leader has to repeat the current stage, or empty. */
   readonly error: string;
-  /** The file trees and images that did not come back, each with its remedy. */
+  /** The file trees and images that did not come back. */
   readonly gaps: readonly string[];
+  /** The services that get no new task yet. During `STAGE_NODES`, none does. */
+  readonly heldServiceIds: readonly string[];
+  /** Only tasks that were created after this revision count as a crash loop. */
+  readonly revision: number;
   /** In a rehearsal, the addresses of the original's nodes, which no node may have. */
   readonly originalAddresses: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
@@ -4174,13 +4178,15 @@ export function newClusterRestore(fields: Partial<ClusterRestore> = {}): Cluster
     takenAtMs: fields.takenAtMs ?? 0,
     startedAtMs: fields.startedAtMs ?? 0,
     stage: fields.stage ?? RestoreStage.stageNodes,
-    stageSinceMs: fields.stageSinceMs ?? 0,
+    changedAtMs: fields.changedAtMs ?? 0,
     nodes: fields.nodes ?? 0,
     graceUntilMs: fields.graceUntilMs ?? 0,
     formerNodes: fields.formerNodes ?? noItems,
     volumes: fields.volumes ?? noItems,
     error: fields.error ?? '',
     gaps: fields.gaps ?? noItems,
+    heldServiceIds: fields.heldServiceIds ?? noItems,
+    revision: fields.revision ?? 0,
     originalAddresses: fields.originalAddresses ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -4204,7 +4210,7 @@ export function writeClusterRestore(writer: Writer, value: ClusterRestore): void
   if (value.takenAtMs !== 0) writer.uint64(24, value.takenAtMs, 'ClusterRestore.takenAtMs');
   if (value.startedAtMs !== 0) writer.uint64(32, value.startedAtMs, 'ClusterRestore.startedAtMs');
   if (value.stage !== RestoreStage.stageNodes) writer.int32(40, value.stage, 'ClusterRestore.stage');
-  if (value.stageSinceMs !== 0) writer.uint64(48, value.stageSinceMs, 'ClusterRestore.stageSinceMs');
+  if (value.changedAtMs !== 0) writer.uint64(48, value.changedAtMs, 'ClusterRestore.changedAtMs');
   if (value.nodes !== 0) writer.uint32(56, value.nodes, 'ClusterRestore.nodes');
   if (value.graceUntilMs !== 0) writer.uint64(64, value.graceUntilMs, 'ClusterRestore.graceUntilMs');
   for (const item of value.formerNodes) {
@@ -4219,11 +4225,13 @@ export function writeClusterRestore(writer: Writer, value: ClusterRestore): void
   }
   if (value.error !== '') writer.string(90, value.error);
   for (const item of value.gaps) writer.string(98, item);
+  for (const item of value.heldServiceIds) writer.string(106, item);
+  if (value.revision !== 0) writer.uint64(112, value.revision, 'ClusterRestore.revision');
   for (const item of value.originalAddresses) writer.string(1842, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const clusterRestoreFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 230];
+const clusterRestoreFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 230];
 
 export function readClusterRestore(reader: Reader): ClusterRestore {
   const value: Draft<ClusterRestore> = {
@@ -4232,13 +4240,15 @@ export function readClusterRestore(reader: Reader): ClusterRestore {
     takenAtMs: 0,
     startedAtMs: 0,
     stage: RestoreStage.stageNodes,
-    stageSinceMs: 0,
+    changedAtMs: 0,
     nodes: 0,
     graceUntilMs: 0,
     formerNodes: noItems,
     volumes: noItems,
     error: '',
     gaps: noItems,
+    heldServiceIds: noItems,
+    revision: 0,
     originalAddresses: noItems,
   };
   let unknown: number[] | undefined;
@@ -4261,7 +4271,7 @@ export function readClusterRestore(reader: Reader): ClusterRestore {
         value.stage = reader.int32('stage') as RestoreStage;
         break;
       case 48:
-        value.stageSinceMs = reader.uint64('stageSinceMs');
+        value.changedAtMs = reader.uint64('changedAtMs');
         break;
       case 56:
         value.nodes = reader.uint32('nodes');
@@ -4286,6 +4296,12 @@ export function readClusterRestore(reader: Reader): ClusterRestore {
         break;
       case 98:
         value.gaps = reader.added('gaps', value.gaps, reader.string('gaps'));
+        break;
+      case 106:
+        value.heldServiceIds = reader.added('heldServiceIds', value.heldServiceIds, reader.string('heldServiceIds'));
+        break;
+      case 112:
+        value.revision = reader.uint64('revision');
         break;
       case 1842:
         value.originalAddresses = reader.added('originalAddresses', value.originalAddresses, reader.string('originalAddresses'));
@@ -4384,6 +4400,8 @@ export interface RestoredVolume {
   /** The restore operations that the leader has begun, and the id of the last one. */
   readonly attempts: number;
   readonly operationId: string;
+  /** Without `snapshot`: the repository could not be read, or has only snapshots of other data. */
+  readonly hasOthers: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4397,6 +4415,7 @@ export function newRestoredVolume(fields: Partial<RestoredVolume> = {}): Restore
     wasEmpty: fields.wasEmpty ?? false,
     attempts: fields.attempts ?? 0,
     operationId: fields.operationId ?? '',
+    hasOthers: fields.hasOthers ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4420,10 +4439,11 @@ export function writeRestoredVolume(writer: Writer, value: RestoredVolume): void
   if (value.wasEmpty) writer.bool(32, value.wasEmpty);
   if (value.attempts !== 0) writer.uint32(40, value.attempts, 'RestoredVolume.attempts');
   if (value.operationId !== '') writer.string(50, value.operationId);
+  if (value.hasOthers) writer.bool(56, value.hasOthers);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoredVolumeFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const restoredVolumeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readRestoredVolume(reader: Reader): RestoredVolume {
   const value: Draft<RestoredVolume> = {
@@ -4433,6 +4453,7 @@ export function readRestoredVolume(reader: Reader): RestoredVolume {
     wasEmpty: false,
     attempts: 0,
     operationId: '',
+    hasOthers: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -4455,6 +4476,9 @@ export function readRestoredVolume(reader: Reader): RestoredVolume {
         break;
       case 50:
         value.operationId = reader.string('operationId');
+        break;
+      case 56:
+        value.hasOthers = reader.bool('hasOthers');
         break;
       default:
         unknown = reader.skip(tag, restoredVolumeFields, unknown);

@@ -5,6 +5,7 @@
 export const problemKinds = {
   'no-leader': 'critical',
   'node-error': 'critical',
+  'restore-unfinished': 'critical',
   'volume-home-unavailable': 'critical',
   'volume-vanished': 'critical',
   'volume-needs-adoption': 'critical',

@@ -53,7 +53,7 @@ const managerPure = [
   ...aboveReports,
   'manager/risks',
 ];
-const aboveApi = ['manager/bootstrap', 'manager/rpc', 'manager/metrics'];
+const aboveApi = ['manager/backup', 'manager/bootstrap', 'manager/rpc', 'manager/metrics'];
 const managerRow = [
   'manager/loop',
   'manager/consensus',
@@ -64,7 +64,6 @@ const managerRow = [
   'manager/ca',
   'manager/logbroker',
   'manager/calls',
-  'manager/backup',
   'manager/events',
 ];
 const managerShell = [
@@ -184,6 +183,7 @@ function manager(): Folder[] {
         'manager/raft',
         ...managerPure,
         ...managerRow,
+        'manager/volumes',
         'manager/controlapi',
       ]),
     ),

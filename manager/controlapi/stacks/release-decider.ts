@@ -31,6 +31,7 @@ import {
   stackOf,
 } from '../../releases/stack.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
+import { clusterRestore, isRestoring } from '../../store/cluster-restore.ts';
 import {
   noDecision,
   type Budget,
@@ -72,6 +73,7 @@ export class ReleaseDecider implements Decider {
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.stacks) return [stackKey(event.key)];
+    if (event.table === Table.backupRepositories) return [...this.allKeys(view)].flat();
     if (event.table === Table.releaseParts)
       return [stackKey((event.after ?? event.before)?.spec.stack ?? '')];
     const service = event.table === Table.services ? (event.before ?? event.after) : undefined;
@@ -89,7 +91,7 @@ export class ReleaseDecider implements Decider {
 
   decide(view: StoreView, key: string, now: DecideTime, budget: Budget): Decision {
     const stack = view.row(Table.stacks, key.slice(stackKey('').length));
-    if (stack === undefined) return noDecision;
+    if (stack === undefined || isRestoring(view)) return noDecision;
     budget.spend(scanCost(view.rowsBy(Table.releaseParts, key).length));
     const next = this.#next(view, stack, now.clusterMs);
     if (typeof next === 'object') return { sets: [next], wakeAtMs: undefined, more: true };
@@ -123,7 +125,10 @@ function advance(scope: Scope): Next {
   const [first] = open;
   if (first === undefined)
     return succeed({ ...scope, release: { ...release, tally: releaseTally(all) } });
-  const deadlineMs = releaseDeadlineMs(release, all, nowMs);
+  const deadlineMs = Math.max(
+    releaseDeadlineMs(release, all, nowMs),
+    restoredAtMs(view) + release.timeoutMs,
+  );
   if (nowMs >= deadlineMs) {
     const slowest = open.find(({ condition }) => condition?.isUp === false) ?? first;
     return fail(faultOf(slowest, release.timeoutMs));
@@ -136,6 +141,11 @@ function advance(scope: Scope): Next {
     return wakeAtMs(open, deadlineMs);
   const { name } = refused.part.spec;
   return fail(faultWith(name, `${name} cannot be released: ${errorText(refused.error)}`));
+}
+
+/** A release that was in progress in a backup gets its whole timeout again. */
+function restoredAtMs(view: StoreView): number {
+  return clusterRestore(view)?.changedAtMs ?? 0;
 }
 
 function isStarting(all: readonly PartProgress[]): boolean {
@@ -194,7 +204,7 @@ function rollBack(scope: Scope): Next {
   const handBack = nextRemoval(scope, (part) => predecessorsOf(parts, part).length > 0);
   if (handBack !== undefined) return handBack;
   const timeoutMs = Math.max(release.timeoutMs, rollbackMsMin);
-  const deadlineMs = release.failedAtMs + timeoutMs;
+  const deadlineMs = Math.max(release.failedAtMs, restoredAtMs(view)) + timeoutMs;
   const isLate = nowMs >= deadlineMs;
   const judged = restorationOf(view, release, nowMs);
   const all = isLate ? judged.map((progress) => ({ ...progress, awaits: undefined })) : judged;

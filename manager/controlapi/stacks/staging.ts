@@ -42,6 +42,7 @@ import { nextOrigin } from './origin.ts';
 import type { Naming } from './plan-objects.ts';
 import { isRestorable, type ServicePlan } from './plan-service.ts';
 import { basisOf, type Planned } from './plan.ts';
+import { isRestoring } from '../../store/cluster-restore.ts';
 
 /** The leader takes a lock away after this time. A request that holds one ends sooner. */
 export const lockMs = 90_000;
@@ -173,7 +174,9 @@ export function startRelease(
     if (basisOf(view, plan.Stack, parts) !== plan.Basis) throw stalePlan(plan.Stack);
   };
   const prepare = (view: StoreView, stack: StackRow | undefined): readonly Release[] => {
-    const busy = busyText(stack);
+    const busy = isRestoring(view)
+      ? 'the cluster is still being restored: see "shoal status"'
+      : busyText(stack);
     if (busy !== undefined) throw new ShoalError('conflict', busy);
     checkBasis(view);
     return stack?.releases.history ?? [];

@@ -1,3 +1,4 @@
+import type { LocationRequest } from '../../../common/ports/node-control.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
@@ -12,6 +13,7 @@ import { cleanPattern } from '../../specs/cron-labels.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { patternProblem } from '../validate/cron.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
+import type { BackupStorage } from '../../volumes/backup/repositories.ts';
 
 const remoteLocation = /^(?:s3|sftp|rest|b2|azure|gs|swift|rclone):./;
 
@@ -101,7 +103,19 @@ function checkedSchedules(
   };
 }
 
-function checkedLocation(given: string | undefined): string {
+/** Validates what opens a location that the store does not know. @throws ShoalError `invalidArgument` */
+export function checkedStorage(
+  given: Pick<LocationRequest, 'location' | 'password' | 'environment'>,
+): BackupStorage {
+  if (given.password === '') refuse('the master password is empty');
+  return {
+    location: checkedLocation(given.location),
+    masterPassword: given.password,
+    environment: checkedEnvironment(given.environment),
+  };
+}
+
+export function checkedLocation(given: string | undefined): string {
   if (given === undefined)
     refuse('the cluster has no backup repository yet: give a location, such as s3:HOST/BUCKET');
   const location = given

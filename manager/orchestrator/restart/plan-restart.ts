@@ -2,6 +2,7 @@ import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { isDown } from '../../homes/copies.ts';
 import { isRebooting } from '../../homes/reboot.ts';
+import { isFormerNode } from '../../store/cluster-restore.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
@@ -169,10 +170,12 @@ function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartSt
 }
 
 /**
- * A task that stops for the sake of its volume or for a reboot has not failed, so the restart policy
- * does not apply. A job without local data runs again only if its policy says so.
+ * A task that stops for the sake of its volume or for a reboot, or that was lost with its whole cluster, has not failed,
+ * so the restart policy does not apply. A job without local data runs again only if its policy says so.
  */
 export function isPlannedStop(view: StoreView, task: TaskRow, loss: NodeLoss | undefined): boolean {
+  if (loss === 'gone' || loss === 'down')
+    return isFormerNode(view, task.nodeId) && !isJobSpec(task.revision.spec);
   if (loss !== 'drained') return loss === 'volume' || loss === 'reboot';
   return isRebooting(view, view.node(task.nodeId)) && !isJobSpec(task.revision.spec);
 }

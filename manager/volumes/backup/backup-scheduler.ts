@@ -25,6 +25,7 @@ import { formatRetention } from '../../homes/retention.ts';
 import { volumeRow } from '../../homes/users.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { reasonWith } from '../../timeline/reasons.ts';
+import { isRestoring } from '../../store/cluster-restore.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -133,6 +134,7 @@ export class BackupScheduler {
 
   /** Starts the attempts that are due, the longest overdue first. Returns when the next one is. */
   #startDue(group: TaskGroup): number {
+    if (isRestoring(this.#view)) return Infinity;
     if (backupRepository(this.#view) === undefined) return Infinity;
     const waiting = this.#targets()
       .filter(({ name }) => !this.#running.has(name))

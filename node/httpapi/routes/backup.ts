@@ -1,9 +1,11 @@
+import type { LocationRequest } from '../../../common/ports/node-control.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { defaultListenAddress } from '../../../common/pure/node-address.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import type { ClusterRestoreRequest } from '../../../proto/http/cluster-restore.ts';
 import { JsonFields } from '../../../proto/http/json-fields.ts';
 import type { ResponseOf } from '../../../proto/http/shoal-routes.ts';
 import type { Call, Route } from '../call.ts';
@@ -25,7 +27,64 @@ export function backupRoutes(parts: ApiParts): readonly Route[] {
   return [
     rawShoalRoute('POST /shoal/backup', backup, { deadlineMs: backupMs }),
     shoalRoute('POST /shoal/restore', (call) => restore(parts, call), { deadlineMs: undefined }),
+    ...locationRoutes(parts),
   ];
+}
+
+/** The restore from a backup location. restic has its own time limits. */
+function locationRoutes({ control }: ApiParts): readonly Route[] {
+  const slowRoute: typeof shoalRoute = (key, answer) =>
+    shoalRoute(key, answer, { deadlineMs: undefined });
+  return [
+    slowRoute('POST /shoal/restore/plan', async ({ context, body }) =>
+      control.planRestore(context, readLocation(await body())),
+    ),
+    slowRoute('POST /shoal/restore/start', async ({ context, body }) => {
+      const restored = await control.restoreFrom(context, readLocation(await body()));
+      return { NodeID: restored.nodeId, AutoLock: restored.isAutolocked };
+    }),
+    shoalRoute('POST /shoal/restore/resume', async ({ context, body }) => {
+      const fields = await body();
+      return await control.cluster().clusterRestore.resume(context, {
+        Location: fields.text('Location'),
+        Snapshot: snapshotRef(fields.text('Snapshot')),
+        Rehearse: fields.flag('Rehearse'),
+        Nodes: checkedNodes(fields.optionalCount('Nodes')),
+      });
+    }),
+    shoalRoute('GET /shoal/restore', ({ context }) =>
+      control.cluster().clusterRestore.progress(context),
+    ),
+  ];
+}
+
+function readLocation(fields: JsonFields<keyof ClusterRestoreRequest>): LocationRequest {
+  return {
+    location: fields.text('Location'),
+    password: fields.text('Password'),
+    environment: Object.fromEntries(fields.textMap('Environment')),
+    snapshot: snapshotRef(fields.text('Snapshot')),
+    nodes: checkedNodes(fields.optionalCount('Nodes')) ?? 1,
+    rehearse: fields.flag('Rehearse'),
+    listenAddress: fields.text('ListenAddr') || defaultListenAddress,
+    advertiseAddress: fields.text('AdvertiseAddr'),
+    dataPathAddress: fields.text('DataPathAddr'),
+    availability: fields.choiceInAnyCase(
+      'Availability',
+      'Availability',
+      availabilityNames,
+      NodeAvailability.active,
+    ),
+  };
+}
+
+function snapshotRef(given: string): string {
+  return given === 'latest' ? '' : given.toLowerCase();
+}
+
+function checkedNodes(count: number | undefined): number | undefined {
+  if (count === undefined || (count >= 1 && count <= 9999)) return count;
+  throw new ShoalError('invalidArgument', 'Nodes must be a number from 1 to 9999');
 }
 
 async function restore(

@@ -1,0 +1,275 @@
+// What `shoal restore --from` shows before it changes anything.
+import { humanBytes } from '../../common/pure/byte-size.ts';
+import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import type { BackupSnapshot } from '../../proto/gen/backups.ts';
+import { Table } from '../../proto/gen/objects.ts';
+import { MountType, NodeRole } from '../../proto/gen/specs.ts';
+import type { ClusterRestorePlan, RestorePart } from '../../proto/http/cluster-restore.ts';
+import { shownLocation } from '../controlapi/volumes/repository-spec.ts';
+import { nodeName } from '../homes/copies.ts';
+import { isBound } from '../homes/mounts.ts';
+import { describeVolume, homedPaths, isHostPath } from '../homes/policy.ts';
+import { isRestorable, restoreGap } from '../homes/unrestored.ts';
+import { servicesWithMounts, slotsUsing, slotUsesOf, volumeRow } from '../homes/users.ts';
+import { describeContent } from '../releases/contents.ts';
+import {
+  activeRelease,
+  currentRelease,
+  partsOf,
+  releaseTitle,
+  serviceOfPart,
+  stackOf,
+} from '../releases/stack.ts';
+import { hasFeature } from '../store/levels.ts';
+import type { NodeRow, ServiceRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+import { counted, listed } from '../timeline/names.ts';
+import { shrinkWarning, snapshotText } from '../volumes/backup/shrunk-snapshot.ts';
+import type { Survey, SurveyedVolume } from './survey.ts';
+
+/** The request, and what the restoring node has found out. */
+export interface RestoreSetting {
+  readonly location: string;
+  readonly nodes: number;
+  readonly rehearse: boolean;
+  /** The old managers at whose address a manager of this cluster still responds. */
+  readonly answering: readonly NodeRow[];
+  /** The room for volumes on this node, and the volumes that have data on it. */
+  readonly freeBytes: number;
+  readonly localVolumes: readonly string[];
+}
+
+export function describeRestore(survey: Survey, setting: RestoreSetting): ClusterRestorePlan {
+  const { view } = survey.state.store;
+  return {
+    Location: shownLocation(setting.location),
+    Snapshot: survey.snapshot.id,
+    Parts: partsOfPlan(survey),
+    Missing: [
+      ...survey.volumes.flatMap(missingVolume),
+      ...missingContents(survey),
+      ...servicesWithMounts(view).flatMap((service) => dataWithoutHome(view, service)),
+    ],
+    Warnings: [
+      ...stateWarnings(survey),
+      ...survey.volumes.flatMap((volume) => volumeWarnings(view, volume, setting)),
+      ...nodeWarnings(view, setting),
+      ...(setting.rehearse ? [] : survivorWarnings(view, setting)),
+    ],
+    Refusals: refusals(survey, setting),
+  };
+}
+
+export function managersIn(view: StoreView): readonly NodeRow[] {
+  return view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
+}
+
+function partOf(
+  Kind: RestorePart['Kind'],
+  Name: string,
+  from: BackupSnapshot | undefined,
+): RestorePart {
+  return {
+    Kind,
+    Name,
+    Snapshot: from?.id,
+    Time: from && formatRfc3339(from.timeMs),
+    Size: from?.sizeBytes,
+  };
+}
+
+function partsOfPlan({ snapshot, state, contents, volumes }: Survey): readonly RestorePart[] {
+  const { view } = state.store;
+  const count = (
+    table: typeof Table.services | typeof Table.nodes | typeof Table.secrets | typeof Table.configs,
+    noun: string,
+  ): string => counted(view.rows(table).length, noun);
+  const hosts = view.rows(Table.certificates).filter(({ id }) => id.startsWith('host/'));
+  const inState = (kind: RestorePart['Kind'], name: string): RestorePart => ({
+    ...partOf(kind, name, snapshot),
+    Size: undefined,
+  });
+  return [
+    partOf('state', `${count(Table.services, 'service')}, ${count(Table.nodes, 'node')}`, snapshot),
+    inState('secrets', `${count(Table.secrets, 'secret')}, ${count(Table.configs, 'config')}`),
+    inState('certificates', `the root CA, ${counted(hosts.length, 'domain')}`),
+    ...contents
+      .filter(({ services }) => services.length > 0)
+      .map((one) => partOf(one.kind === 'tree' ? 'files' : 'image', one.name, one.snapshot)),
+    ...volumes.map(({ row, chosen }) => partOf('volume', row.id, chosen)),
+  ];
+}
+
+function missingVolume({ entry, error }: SurveyedVolume): readonly string[] {
+  if (entry.wasEmpty)
+    return [
+      `${describeVolume(entry.name)} has no backup, and had no data of its own when the state was backed up: it starts as a new volume`,
+    ];
+  if (isRestorable(entry)) return [];
+  const { reason, remedy } = restoreGap(entry, { node: 'NODE', error });
+  return [`${reason}${error && ` (${error})`}, so its services wait: ${remedy}`];
+}
+
+function missingContents({ contents, state }: Survey): readonly string[] {
+  const isOld = !hasFeature(state.store.view, 'clusterRestores');
+  const lacking = contents.filter(({ snapshot }) => snapshot === undefined);
+  const needed = lacking.filter(({ services }) => services.length > 0);
+  const lines = needed.map((one) => {
+    const why =
+      one.error || (isOld && one.kind === 'tree' ? 'Shoal 0.3.0 backed up no file trees' : '');
+    const orPush = one.kind === 'image' ? ', or "shoal push" and update the service' : '';
+    return `${describeContent(one)} is not in the backup${why && ` (${why})`}, so ${listed(one.services)} cannot start: run "shoal deploy" in the project afterwards${orPush}`;
+  });
+  if (lacking.length > needed.length)
+    lines.push(
+      'some files or images of earlier releases are not in the backup, so a rollback to those fails',
+    );
+  if (isOld)
+    lines.push(
+      'Shoal 0.3.0 backed up no volume that only an image declares, so any such volume starts empty',
+    );
+  return lines;
+}
+
+function dataWithoutHome(view: StoreView, service: ServiceRow): readonly string[] {
+  const { spec } = service.current;
+  const volumes = slotUsesOf(view, service)
+    .flatMap(({ uses }) => uses)
+    .filter((use) => volumeRow(view, use.name) === undefined || !(isBound(use) || use.isReadOnly))
+    .map(
+      ({ name }) =>
+        `${describeVolume(name)} of ${spec.name} is per-node data, which has no backup: it starts empty`,
+    );
+  const homed = homedPaths(spec);
+  const paths = (spec.task?.container?.mounts ?? [])
+    .filter(
+      ({ type, source }) =>
+        type === MountType.bind &&
+        !/^\/(?:$|(?:dev|proc|sys|run|var\/run|etc\/localtime)\b)/.test(source),
+    )
+    .filter(({ source }) => !homed.some((path) => `${source}/`.startsWith(`${path}/`)))
+    .map(
+      ({ source }) =>
+        `host path ${source} of ${spec.name} has no backup: put it on the new nodes first`,
+    );
+  return [...new Set([...volumes, ...paths])];
+}
+
+function stateWarnings({ state, otherClusters }: Survey): readonly string[] {
+  const releases = state.store.view.rows(Table.stacks).flatMap((stack) => {
+    const release = activeRelease(stack);
+    return release
+      ? `${releaseTitle(stack.id, release)} was in progress, and continues after the restore`
+      : [];
+  });
+  const autolock =
+    'autolock is on: the restore prints the key that a manager needs after a restart';
+  return [
+    ...otherClusters.map(
+      (one) =>
+        `the location also has the state of another cluster, in snapshot ${snapshotText(one)}`,
+    ),
+    ...releases,
+    ...(state.authority.keys.unlockKey === '' ? [] : [autolock]),
+  ];
+}
+
+function volumeWarnings(
+  view: StoreView,
+  { row, snapshots, chosen }: SurveyedVolume,
+  { localVolumes }: RestoreSetting,
+): readonly string[] {
+  const [what, newest] = [describeVolume(row.id), snapshots.at(-1)];
+  if (chosen === undefined || newest === undefined) return [];
+  const other = (id: string): string => `run "shoal volume restore ${row.id} ${id}" afterwards`;
+  const shrunk = shrinkWarning(row.id, snapshots, chosen);
+  const known = row.backups?.success;
+  const isLatestGone =
+    known !== undefined &&
+    chosen.timeMs < known.atMs &&
+    !snapshots.some(({ id }) => id === known.snapshot);
+  return [
+    shrunk !== undefined && `${shrunk}; for another one, ${other('SNAPSHOT')}`,
+    isLatestGone &&
+      `the latest snapshot of ${what}, ${known.snapshot.slice(0, 8)}, is no longer at the location`,
+    newest !== chosen &&
+      `${what} has a newer snapshot, ${snapshotText(newest)}, from another cluster or from after its data was replaced; to use it, ${other(newest.id.slice(0, 8))}`,
+    localVolumes.includes(row.id) &&
+      `this machine already has data in ${what}, which the restore does not overwrite`,
+    ...migrationsAfter(view, row.id, chosen.timeMs).map(
+      (job) =>
+        `the snapshot of ${what} is older than the last run of ${job}; to repeat that run, use "shoal job run ${job}" afterwards`,
+    ),
+  ].filter((line) => line !== false);
+}
+
+/** The jobs that the stacks of a volume's services wait for, and whose work a snapshot of that time lacks. */
+function migrationsAfter(view: StoreView, volume: string, timeMs: number): readonly string[] {
+  const stacks = new Set(
+    slotsUsing(view, volume).map(({ service }) => stackOf(service.current.spec)),
+  );
+  return [...stacks].flatMap((stack) => {
+    const release = currentRelease(view.row(Table.stacks, stack));
+    const parts = release === undefined ? [] : partsOf(view, release);
+    const awaited = new Set(parts.flatMap(({ spec }) => spec.dependsOn.map(({ name }) => name)));
+    return parts
+      .filter(({ spec }) => awaited.has(spec.name))
+      .flatMap((part) => serviceOfPart(view, part) ?? [])
+      .filter(({ job }) => (job?.runs.at(-1)?.endedAtMs ?? 0) > timeMs)
+      .map(({ current }) => current.spec.name);
+  });
+}
+
+function nodeWarnings(view: StoreView, { nodes }: RestoreSetting): readonly string[] {
+  const old = view.nodes();
+  const heirs = nodes === 1 ? 'this machine takes' : `${nodes} machines take`;
+  const spread =
+    nodes === 1 && old.length > 1
+      ? `; with --nodes ${old.length}, the restore waits for more machines to join`
+      : '';
+  const needsWorker = /^node\.role(?:==worker|!=manager)$/i;
+  const constraints = view.services().flatMap(({ current: { spec } }) =>
+    (spec.task?.placement?.constraints ?? [])
+      .map((text) => text.replaceAll(' ', ''))
+      .filter((text) => /^engine\..*==/i.test(text) || needsWorker.test(text))
+      .map((text) => `${spec.name} starts only once a node meets its constraint ${text}`),
+  );
+  return [
+    `${heirs} over the volumes, labels and constraints of ${namesOf(old)}${spread}`,
+    ...constraints,
+  ];
+}
+
+function survivorWarnings(view: StoreView, { answering }: RestoreSetting): readonly string[] {
+  const workers = view.nodes().filter(({ lifecycle }) => lifecycle.role !== NodeRole.manager);
+  const managers =
+    answering.length === 0
+      ? 'no old manager answers; keep the old machines off, or they run their services a second time'
+      : `the restore stops the old managers that still answer: ${namesOf(answering)}. They have a newer state, which "shoal init --force-new-cluster" on one of them would keep`;
+  if (workers.length === 0) return [managers];
+  return [
+    managers,
+    `a worker that has survived (${namesOf(workers)}) keeps its newer data in use if you count it in --nodes, and restart its daemon with --managers and this node's address`,
+  ];
+}
+
+function refusals({ state, volumes }: Survey, setting: RestoreSetting): readonly string[] {
+  const { answering, freeBytes, localVolumes, nodes } = setting;
+  const bytes = volumes
+    .filter(
+      ({ entry }) =>
+        isRestorable(entry) && !isHostPath(entry.name) && !localVolumes.includes(entry.name),
+    )
+    .reduce((sum, { chosen }) => sum + (chosen?.sizeBytes ?? 0), 0);
+  return [
+    2 * answering.length > managersIn(state.store.view).length &&
+      `the cluster still runs on ${namesOf(answering)}, and a restore would stop it: test the backups with --rehearse, or shut those managers down first`,
+    nodes === 1 &&
+      bytes > freeBytes &&
+      `the volumes need ${humanBytes(bytes)}, and this node has ${humanBytes(freeBytes)} free: make room, or spread them over more machines with --nodes`,
+  ].filter((line) => line !== false);
+}
+
+function namesOf(nodes: readonly NodeRow[]): string {
+  return listed([...new Set(nodes.map(nodeName))].toSorted());
+}

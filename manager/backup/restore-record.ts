@@ -1,0 +1,122 @@
+// What the takeover adds to a state that comes from the backup location.
+import type { Op } from '../../proto/gen/changeset.ts';
+import {
+  newClusterRestore,
+  newFormerNode,
+  Table,
+  type ClusterRestore,
+} from '../../proto/gen/objects.ts';
+import { NodeRole } from '../../proto/gen/specs.ts';
+import { clusterTarget, storedBackups } from '../homes/backups.ts';
+import { failOperation } from '../homes/changes.ts';
+import { isDown, nodeName } from '../homes/copies.ts';
+import { putRestore } from '../store/cluster-restore.ts';
+import { featureLevel } from '../store/levels.ts';
+import { homeOf, putOp } from '../store/ops.ts';
+import { compareText } from '../store/order.ts';
+import { backupRepositoryId } from '../store/tables/backup-repositories.ts';
+import type { StoreView } from '../store/view.ts';
+import { requireStorage } from '../volumes/backup/node-jobs.ts';
+import type { BackupStorage } from '../volumes/backup/repositories.ts';
+import { managersIn, type RestoreSetting } from './restore-plan.ts';
+import type { Survey } from './survey.ts';
+
+/** Longer than a worker waits between two attempts to connect. */
+const graceMs = 15_000;
+
+/** A restore that the user has confirmed. */
+export interface RestoreOrder {
+  /** As the user has just given it, because the backups may have moved. */
+  readonly storage: BackupStorage;
+  readonly survey: Survey;
+  readonly setting: RestoreSetting;
+}
+
+interface Self {
+  readonly managerAddress: string;
+  readonly wallMs: number;
+}
+
+/** The operations of each change set that begins the restore. They follow those of the takeover. */
+export function beginRestore(
+  view: StoreView,
+  order: RestoreOrder,
+  self: Self,
+): readonly (readonly Op[])[] {
+  const cluster = view.cluster() ?? order.survey.state.cluster;
+  const nowMs = Math.max(view.clusterMs, Math.floor(self.wallMs));
+  const lifecycle = {
+    ...cluster.lifecycle,
+    level: Math.max(view.level, featureLevel.clusterRestores),
+  };
+  const { location, masterPassword, environment } = order.storage;
+  const spec = { ...requireStorage(view), location, masterPassword, environment };
+  return [
+    [
+      putOp(
+        { ...homeOf.clusterLifecycle, key: cluster.id },
+        { kind: 'clusterLifecycle', value: lifecycle },
+      ),
+    ],
+    [
+      putOp(
+        { ...homeOf.backupRepositorySpec, key: backupRepositoryId },
+        { kind: 'backupRepositorySpec', value: spec },
+      ),
+      putRestore(recordOf(order, { ...self, wallMs: nowMs })),
+      ...dueAgain(view, clusterTarget, nowMs),
+    ],
+    ...view
+      .rows(Table.volumes)
+      .map((row) => [
+        ...failOperation(row, 'cancelled by the restore of the cluster', nowMs),
+        ...dueAgain(view, row.id, nowMs),
+      ]),
+  ];
+}
+
+function recordOf({ survey, setting }: RestoreOrder, self: Self): ClusterRestore {
+  const { view } = survey.state.store;
+  const managers = managersIn(view);
+  const mayReconnect =
+    managers.some(({ lifecycle }) => lifecycle.managerAddress === self.managerAddress) &&
+    view.nodes().some((node) => !managers.includes(node) && !isDown(node));
+  const needsGrace = !setting.rehearse && (mayReconnect || setting.answering.length > 0);
+  const nodes = view.nodes().map((node) =>
+    newFormerNode({
+      id: node.id,
+      name: nodeName(node),
+      wasManager: node.lifecycle.role === NodeRole.manager,
+    }),
+  );
+  const removedHomes = view
+    .rows(Table.volumes)
+    .map(({ home }) => newFormerNode({ id: home.nodeId, name: home.nodeName }));
+  const formerNodes = [
+    ...new Map([...removedHomes, ...nodes].map((one) => [one.id, one])).values(),
+  ];
+  // The largest volume starts first, because it ends last.
+  const volumes = survey.volumes
+    .toSorted((left, right) => (right.chosen?.sizeBytes ?? 0) - (left.chosen?.sizeBytes ?? 0))
+    .map(({ entry }) => entry);
+  return newClusterRestore({
+    rehearsal: setting.rehearse,
+    snapshot: survey.snapshot.id,
+    takenAtMs: survey.snapshot.timeMs,
+    startedAtMs: self.wallMs,
+    changedAtMs: self.wallMs,
+    revision: view.revision,
+    nodes: setting.nodes,
+    graceUntilMs: needsGrace ? self.wallMs + graceMs : 0,
+    formerNodes: formerNodes.toSorted((left, right) => compareText(left.name, right.name)),
+    volumes,
+  });
+}
+
+/** A backup that fell due while no cluster existed is not late. */
+function dueAgain(view: StoreView, target: string, nowMs: number): readonly Op[] {
+  const stored = storedBackups(view, target);
+  if (stored === undefined || stored.state.dueAtMs === 0 || stored.state.dueAtMs >= nowMs)
+    return [];
+  return [stored.put({ ...stored.state, dueAtMs: nowMs })];
+}

@@ -1,0 +1,20 @@
+import { restoreProgress } from '../releases/restore-progress.ts';
+import { clusterRestore, isRestoring } from '../store/cluster-restore.ts';
+import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
+
+/** A restore that has not ended. What it could not bring back remains a problem of that volume or service. */
+export function restoreFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
+  const restore = clusterRestore(view);
+  if (restore === undefined || !isRestoring(view)) return [];
+  const { Steps } = restoreProgress({ view, restore, nowMs });
+  const step = Steps.find(({ State }) => State === 'working');
+  return [
+    {
+      kind: 'restore-unfinished',
+      subject: clusterSubject,
+      cause: `the restore of the cluster has not finished${step ? ` (${step.Name}: ${step.Detail})` : ''}`,
+      remedy: 'run the same "shoal restore --from LOCATION" again to watch it',
+      sinceMs: restore.startedAtMs,
+    },
+  ];
+}

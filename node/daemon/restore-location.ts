@@ -1,0 +1,144 @@
+import { once } from 'node:events';
+import { buffer } from 'node:stream/consumers';
+import { connect } from 'node:tls';
+import { contextRules, identityCheck, isManagerOf } from '../../common/platform/tls/credentials.ts';
+import type { Clock } from '../../common/ports/clock.ts';
+import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
+import type { EngineApi } from '../../common/ports/engine-api.ts';
+import type { LocationRequest } from '../../common/ports/node-control.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
+import {
+  describeRestore,
+  managersIn,
+  type RestoreSetting,
+} from '../../manager/backup/restore-plan.ts';
+import type { RestoreOrder } from '../../manager/backup/restore-record.ts';
+import type { BackupState } from '../../manager/backup/restore.ts';
+import { surveyLocation, type LocationReader, type Survey } from '../../manager/backup/survey.ts';
+import { trustOf } from '../../manager/ca/issuing.ts';
+import { sha256 } from '../../manager/ca/signer/public-key.ts';
+import { checkedStorage } from '../../manager/controlapi/volumes/repository-spec.ts';
+import type { NodeRow } from '../../manager/store/rows.ts';
+import type { BackupStorage } from '../../manager/volumes/backup/repositories.ts';
+import type { ResticRepository } from '../../proto/gen/backups.ts';
+import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
+import { describeSnapshot, factOf, validOnly } from '../../worker/volumes/backup/snapshots.ts';
+import { Restic } from '../../worker/volumes/platform/backup/restic.ts';
+import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
+import { readHostPort } from './addresses.ts';
+import type { DataRootPaths } from '../dataroot/data-root.ts';
+
+const probeMs = 2000;
+/** How long the start of a restore relies on what its plan has found. */
+const planValidMs = 600_000;
+
+interface LocationParts {
+  readonly engine: EngineApi & { readonly volumes?: EngineVolumeClient };
+  readonly paths: Pick<DataRootPaths, 'worker'>;
+  readonly clock: Clock;
+}
+
+/** Reads a backup location on a node that is in no swarm. It writes nothing there. */
+export class RestoreLocation {
+  readonly #parts: LocationParts;
+  #planned: { readonly key: string; readonly order: RestoreOrder } | undefined;
+  #expiry: NodeJS.Timeout | undefined;
+
+  constructor(parts: LocationParts) {
+    this.#parts = parts;
+  }
+
+  async plan(request: LocationRequest, signal: AbortSignal): Promise<ClusterRestorePlan> {
+    const order = await this.#inspect(request, signal);
+    const plan = describeRestore(order.survey, order.setting);
+    const key = keyOf({ ...request, snapshot: plan.Snapshot });
+    this.#planned = plan.Refusals.length === 0 ? { key, order } : undefined;
+    clearTimeout(this.#expiry);
+    this.#expiry = setTimeout(() => (this.#planned = undefined), planValidMs).unref();
+    return plan;
+  }
+
+  /** Returns what the plan has shown, so that the same snapshots come back. @throws ShoalError for a refusal */
+  async order(request: LocationRequest, signal: AbortSignal): Promise<RestoreOrder> {
+    const planned = this.#planned;
+    this.#planned = undefined;
+    const order =
+      planned?.key === keyOf(request) ? planned.order : await this.#inspect(request, signal);
+    const { Refusals } = describeRestore(order.survey, order.setting);
+    if (Refusals.length > 0) throw new ShoalError('failedPrecondition', Refusals.join('; '));
+    return order;
+  }
+
+  async #inspect(request: LocationRequest, signal: AbortSignal): Promise<RestoreOrder> {
+    const { nodes, rehearse, snapshot } = request;
+    const storage = checkedStorage(request);
+    const survey: Survey = await surveyLocation(this.#reader(storage, signal), snapshot, signal);
+    const answering = rehearse ? [] : await answeringManagers(survey.state);
+    const { location } = storage;
+    const setting = { location, nodes, rehearse, answering, ...(await this.#disk(signal)) };
+    return { storage, survey, setting };
+  }
+
+  #reader(storage: BackupStorage, signal: AbortSignal): LocationReader {
+    const { paths, clock } = this.#parts;
+    const open = (access: ResticRepository): Restic =>
+      new Restic(access, { cacheDirectory: `${paths.worker}/backup/cache` });
+    return {
+      storage,
+      sha256,
+      clock,
+      list: async (access) => {
+        const all = await open(access).snapshots(signal);
+        return (
+          all &&
+          validOnly(all).map((one) => ({ ...describeSnapshot(one), series: factOf(one, 'series') }))
+        );
+      },
+      read: (access, { id, fileName }) => buffer(open(access).dump(id, fileName, signal)),
+    };
+  }
+
+  async #disk(signal: AbortSignal): Promise<Pick<RestoreSetting, 'freeBytes' | 'localVolumes'>> {
+    const { engine, clock } = this.#parts;
+    if (engine.volumes === undefined) return { freeBytes: 0, localVolumes: [] };
+    const host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
+    const [{ freeBytes }, volumes] = await Promise.all([host.storage(signal), host.list(signal)]);
+    return {
+      freeBytes,
+      localVolumes: volumes.filter((one) => !one.isEmpty).map((one) => one.name),
+    };
+  }
+}
+
+function keyOf({
+  location,
+  password,
+  environment,
+  snapshot,
+  nodes,
+  rehearse,
+}: LocationRequest): string {
+  return JSON.stringify([location, password, environment, snapshot, nodes, rehearse]);
+}
+
+/** The old managers at whose address a server shows a manager's certificate of this cluster. Nothing is sent after the handshake. */
+async function answeringManagers(state: BackupState): Promise<readonly NodeRow[]> {
+  const probes = managersIn(state.store.view).map(async (node) => {
+    const socket = connect({
+      ...readHostPort(node.lifecycle.managerAddress),
+      ...contextRules,
+      ca: trustOf(state).rootsPem,
+      ALPNProtocols: ['h2'],
+      checkServerIdentity: identityCheck((peer) => isManagerOf(peer, state.cluster.id, undefined)),
+    }).on('error', () => undefined);
+    try {
+      await once(socket, 'secureConnect', { signal: AbortSignal.timeout(probeMs) });
+      return [node];
+    } catch {
+      return [];
+    } finally {
+      socket.destroy();
+    }
+  });
+  return (await Promise.all(probes)).flat();
+}
