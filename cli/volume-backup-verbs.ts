@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 
+import { addBackupCheckVerbs } from './backup-check-verbs.ts';
 import type { OutputFlags } from './commands/context.ts';
 import type { RestoreFlags } from './commands/volume-restore.ts';
 import type { RepositoryFlags } from './commands/volume-repository.ts';
@@ -28,6 +29,7 @@ export function addVolumeBackupVerbs(group: Command, run: RunBody): void {
       await run((context, signal) => runVolumeSnapshots(context, { name, flags }, signal));
     });
   addReadVerbs(group, run);
+  addBackupCheckVerbs(group, run);
 }
 
 function addReadVerbs(group: Command, run: RunBody): void {
@@ -79,6 +81,11 @@ function addRepositoryVerbs(group: Command, run: RunBody): void {
     )
     .option('--take-over', 'write to the location of another cluster, whose backups then stop')
     .option('--replace-password', 'allow a master password that differs from the stored one')
+    .option(
+      '--read-data',
+      'read a part of the stored data each day, and all of it within a month; on at first',
+    )
+    .option('--no-read-data', 'check only the structure of the backups')
     .option('-e, --env <name=value>', 'a variable for restic, such as AWS_ACCESS_KEY_ID', collect)
     .option('--env-file <file>', 'read such variables from a file', collect)
     .option(

@@ -1,4 +1,5 @@
 import type { BackupStatus } from '../../proto/http/volume-backups.ts';
+import { renderBackupCheck } from '../render/backup-checks.ts';
 import { printable } from '../render/text.ts';
 import { shortSnapshot } from '../render/volume-backups.ts';
 import { CliError, type CommandContext } from './context.ts';
@@ -36,11 +37,12 @@ async function backUp(
     const lines = new Map([['cluster', 'the cluster: backing up']]);
     return { lines, result: status.Served >= Requested || suffices(status) ? status : undefined };
   };
-  const { Failed, Last, Error: error } = await follow(context, observe, signal);
+  const { Failed, Last, Verification, Error: error } = await follow(context, observe, signal);
   if (Failed || Last === undefined) return printable(`the backup of the cluster failed: ${error}`);
   if (error !== '') return printable(`the backup of the cluster is incomplete: ${error}`);
   context.out(
     `Stored snapshot ${printable(shortSnapshot(Last.Snapshot))} of the cluster's state, with its file trees and pushed images.\n`,
   );
+  context.err(renderBackupCheck(Verification, '--cluster'));
   return '';
 }

@@ -1,5 +1,6 @@
 import { humanBytes } from '../../common/pure/byte-size.ts';
 import type { BackupStatus } from '../../proto/http/volume-backups.ts';
+import { renderBackupCheck } from '../render/backup-checks.ts';
 import { printable } from '../render/text.ts';
 import { renderSnapshots, shortSnapshot } from '../render/volume-backups.ts';
 import { catchUpState } from './cluster-backup.ts';
@@ -32,6 +33,7 @@ export async function runVolumeBackup(
     Last,
     StateBehind,
     NotPruned,
+    Verification,
     Error: error,
   } = await follow(context, observe, signal);
   if (Failed || Last === undefined)
@@ -43,6 +45,7 @@ export async function runVolumeBackup(
   context.out(`${printable(stored)} (${humanBytes(Last.Size)}).\n`);
   if (Last.Pause !== undefined)
     context.out(`The containers were paused for ${printable(Last.Pause.Text)}.\n`);
+  context.err(renderBackupCheck(Verification, name));
   if (StateBehind === true) await catchUpState(context, signal);
 }
 

@@ -13,6 +13,7 @@ export interface RepositoryFlags {
   readonly passwordFile?: string;
   readonly takeOver?: boolean;
   readonly replacePassword?: boolean;
+  readonly readData?: boolean;
   readonly env?: readonly string[];
   readonly envFile?: readonly string[];
   readonly clusterSchedule?: string;
@@ -39,6 +40,7 @@ export async function runRepositorySet(
       passwordFile === undefined ? undefined : await readPassword(context, passwordFile, signal),
     TakeOver: flags.takeOver,
     ReplacePassword: flags.replacePassword,
+    ReadData: flags.readData,
     Environment: await readEnvironment(context, flags, signal),
     ClusterSchedule: clusterSchedule?.trim() === 'none' ? '' : clusterSchedule,
     Schedule: schedule?.trim() === 'none' ? '' : schedule,

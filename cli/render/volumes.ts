@@ -11,6 +11,7 @@ import { humanAgo } from './age.ts';
 import { renderList } from './format.ts';
 import { renderTable } from './table.ts';
 import { printable } from './text.ts';
+import { verifiedText } from './volume-backups.ts';
 
 /** Copies that `volume ls` names; it counts the others. */
 const namedCopies = 4;
@@ -29,7 +30,7 @@ export function renderVolumes(
   format?: string,
 ): string {
   return renderList(
-    ['Name', 'Home', 'Policy', 'Size', 'Services', 'OtherCopies', 'LastBackup'],
+    ['Name', 'Home', 'Policy', 'Size', 'Services', 'OtherCopies', 'LastBackup', 'Verified'],
     volumes.map((volume) => [
       volume.Name,
       homeText(volume) + (isOperating(volume) ? ` (${operationText(volume)})` : ''),
@@ -38,6 +39,7 @@ export function renderVolumes(
       volume.Services.join(', ') || '-',
       otherCopiesText(volume.Copies),
       agoText(volume.LastBackup?.Time, nowMs) ?? '-',
+      verifiedText(volume.LastBackup, volume.Verification, nowMs),
     ]),
     format,
   );
@@ -54,6 +56,7 @@ export function renderVolume(volume: ClusterVolume, nowMs: number): string {
     ['Size', sizeText(volume.Size)],
     ['Last backup', agoText(volume.LastBackup?.Time, nowMs) ?? '-'],
     ...(pause === undefined ? [] : [['Last pause', pause.Text] as const]),
+    ['Verified', verifiedText(volume.LastBackup, volume.Verification, nowMs)],
     ['Operation', latestOperationText(volume, nowMs)],
   ] as const;
   const copies = volume.Copies.flatMap((copy) => [

@@ -44,6 +44,7 @@ import type { MoveApi } from './move-api.ts';
 export type { Filters, ObjectMeta, RequestContext, RowList } from './api-call.ts';
 import type { TreeApi } from './tree-api.ts';
 import type { ClusterRestoreApi } from './cluster-restore-api.ts';
+import type { BackupCheckApi } from './backup-check-api.ts';
 
 export interface ClusterView {
   readonly meta: ObjectMeta;
@@ -257,6 +258,7 @@ export interface ClusterApi {
   readonly volumeBackups: VolumeBackupApi;
   readonly clusterRestore: ClusterRestoreApi;
   readonly volumeArchives: VolumeArchiveApi;
+  readonly backupChecks: BackupCheckApi;
 
   getCluster(context: RequestContext): Promise<ClusterView>;
   getJoinTokens(context: RequestContext): Promise<JoinTokens>;

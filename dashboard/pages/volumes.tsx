@@ -11,6 +11,7 @@ import { Page } from '../components/page.tsx';
 import { matches, SearchBox } from '../components/search-box.tsx';
 import { ServiceLinks } from '../components/service-links.tsx';
 import { TimeAgo } from '../components/time-ago.tsx';
+import { Verified } from '../components/verified.tsx';
 import { type Cluster, servicesNamed } from '../model/cluster.ts';
 import { compareNames, count } from '../model/format.ts';
 import type { Health } from '../model/health.ts';
@@ -58,6 +59,7 @@ export function VolumesPage({ cluster }: { readonly cluster: Cluster }): VNode {
             <th class="wide">Home</th>
             <th class="wide">Used by</th>
             <th class="wide">Last backup</th>
+            <th class="wide">Verified</th>
           </>
         }
         row={({ volume, health }) => (
@@ -99,6 +101,7 @@ function VolumeRow({ cluster, volume, health, size }: RowProps): VNode {
         <ServiceLinks services={servicesNamed(cluster, Services)} />
       </td>
       <td class="wide muted">{LastBackup ? <TimeAgo time={LastBackup.Time} /> : 'never'}</td>
+      <td class="wide muted">{LastBackup && <Verified verification={volume.Verification} />}</td>
     </tr>
   );
 }

@@ -381,6 +381,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="backup-failed", volume="pg"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="backup-damaged", volume="pg"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="network-nearly-full", network="ingress"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="node-warning", node="w1"}
@@ -448,6 +450,12 @@ tests:
           - exp_labels: { severity: warning, kind: volume-unprotected, volume: pg }
             exp_annotations:
               summary: Volume pg needs attention (volume-unprotected). Run shoal status.
+      - alertname: ShoalBackupDamaged
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: backup-damaged, volume: pg }
+            exp_annotations:
+              summary: Backups of pg are damaged. Run shoal status.
       - alertname: ShoalBackupProblem
         eval_time: 5m
         exp_alerts:

@@ -258,8 +258,15 @@ groups:
         annotations:
           summary: Service {{ $labels.service }} loses its data with each new task. Run shoal status.
 
+      - alert: ShoalBackupDamaged
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="backup-damaged"}[45s]))
+        for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: Backups{{ with $labels.volume }} of {{ . }}{{ end }} are damaged. Run shoal status.
+
       - alert: ShoalBackupProblem
-        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-overdue"}[45s]))
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"backup-failed|backup-overdue|backup-unverified"}[45s]))
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -89,6 +89,7 @@ import { HistoryControl } from './usage/history-control.ts';
 import { UsageControl } from './usage/usage-control.ts';
 import { ArchiveControl } from './volumes/archive-control.ts';
 import { BackupControl } from './volumes/backup-control.ts';
+import { CheckControl } from './volumes/check-control.ts';
 import { VolumeControl } from './volumes/volume-control.ts';
 import { VolumeMoveControl } from './volumes/volume-move-control.ts';
 import { runJobChange } from './services/job.ts';
@@ -158,6 +159,7 @@ export class ControlApi implements ClusterApi {
   readonly clusterRestore: ClusterRestoreControl;
   readonly volumeBackups: BackupControl;
   readonly volumeArchives: ArchiveControl;
+  readonly backupChecks: CheckControl;
   readonly #parts: ControlApiParts;
   /** Resolves when all earlier `createNetwork` calls have finished. */
   #networkCreates: Promise<void> = Promise.resolve();
@@ -181,6 +183,7 @@ export class ControlApi implements ClusterApi {
     this.clusterRestore = new ClusterRestoreControl(parts);
     this.volumeBackups = new BackupControl(parts, this);
     this.volumeArchives = new ArchiveControl(parts, this);
+    this.backupChecks = new CheckControl(parts, this);
     this.stacks = new StackControl(parts, this);
     this.trees = new TreeControl(parts);
     this.tokens = new TokenControl(parts, parts.newServiceId);

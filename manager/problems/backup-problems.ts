@@ -3,14 +3,20 @@ import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { Table, type BackupState } from '../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import { backupSettingsOf } from '../homes/backup-labels.ts';
-import { backupRepository, backupSources, type BackupSource } from '../homes/backups.ts';
 import { ownedByOther, takeOverRemedy } from '../homes/location-owner.ts';
+import {
+  backupRepository,
+  backupSources,
+  clusterTarget,
+  type BackupSource,
+} from '../homes/backups.ts';
 import { isBound, needsHome } from '../homes/mounts.ts';
 import { describeVolume, policyLabel } from '../homes/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../homes/users.ts';
 import { isRehearsal } from '../store/cluster-restore.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import { checkFindings } from './backup-check-problems.ts';
 
 /** How long after its scheduled time a backup that has not ended is overdue. */
 const overdueAfterMs = 3_600_000;
@@ -33,7 +39,11 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
       return own[0]?.schedule ? [{ ...about, ...withoutRepository(id) }] : [];
     const Remedy = `remove the cause, then run "shoal volume backup ${id}"`;
     const findings = findingsOf(backups, describeVolume(id), nowMs);
-    return findings.map((finding) => ({ ...about, ...finding, Remedy }));
+    return [...checkFindings(view, id), ...findings].map((finding) => ({
+      ...about,
+      Remedy,
+      ...finding,
+    }));
   });
   const ofCluster = findingsOf(repository?.backups, 'the cluster', nowMs).map((finding) => ({
     ...finding,
@@ -42,7 +52,12 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
     Remedy: 'see "shoal volume repository show", and remove the cause: Shoal tries again',
   }));
   const ofServices = servicesWithMounts(view).flatMap((service) => withoutHome(view, service));
-  return [...ofVolumes, ...ofCluster, ...ofServices];
+  const ofChecks = checkFindings(view, clusterTarget).map((finding) => ({
+    ...finding,
+    Volume: '',
+    Services: [],
+  }));
+  return [...ofVolumes, ...ofChecks, ...ofCluster, ...ofServices];
 }
 
 function findingsOf(state: BackupState | undefined, what: string, nowMs: number): Finding[] {

@@ -12,13 +12,17 @@ export function volumeFindings({ view, nowMs }: ProblemSources): readonly Findin
   return volumeProblems(view, nowMs).map((problem) => {
     const { Kind, Message, Remedy } = problem;
     return {
-      kind: Kind === 'backup-failed' || Kind === 'backup-overdue' ? Kind : `volume-${Kind}`,
+      kind: isOfBackups(Kind) ? Kind : `volume-${Kind}`,
       subject: subjectOf(view, problem),
       cause: Message,
       remedy: Remedy,
       sinceMs: startOf(view, problem),
     };
   });
+}
+
+function isOfBackups(kind: string): kind is `backup-${string}` {
+  return kind.startsWith('backup-');
 }
 
 function subjectOf(view: StoreView, { Volume, Services }: VolumeProblem): ProblemSubject {
@@ -34,6 +38,7 @@ function startOf(view: StoreView, { Kind, Volume }: VolumeProblem): number | und
     'home-unavailable': homeNode(view, row)?.updatedAtMs,
     vanished: row.home.vanishedAtMs || undefined,
     'operation-failed': row.operation?.endedAtMs,
+    'backup-damaged': row.backups?.checks?.damagedSinceMs,
     'backup-failed': row.backups?.failedAtMs,
     'backup-overdue': row.backups?.dueAtMs,
   };

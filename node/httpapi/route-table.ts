@@ -36,6 +36,7 @@ import { taskRoutes } from './routes/tasks.ts';
 import { tokenRoutes } from './routes/tokens.ts';
 import { versionRoutes } from './routes/version.ts';
 import { volumeArchiveRoutes } from './routes/volume-archives.ts';
+import { backupCheckRoutes } from './routes/backup-checks.ts';
 import { volumeBackupRoutes } from './routes/volume-backups.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 import { treeRoutes } from './routes/trees.ts';
@@ -87,5 +88,6 @@ export function allRoutes(
     ...volumeArchiveRoutes(parts),
     volumeRemovalRoute(parts, engine),
     ...volumeBackupRoutes(parts),
+    ...backupCheckRoutes(parts),
   ];
 }

@@ -1,6 +1,9 @@
 // Generated from proto/backups.proto by `npm run generate`: change that, not this.
 import {
   PauseMethod,
+  readRepositoryDamage,
+  type RepositoryDamage,
+  writeRepositoryDamage,
 } from './objects.ts';
 import { type Draft, noEntries, noItems, Reader, Writer } from './wire.ts';
 
@@ -53,6 +56,9 @@ export type BackupJobJob =
   | { readonly kind: 'importVolume'; readonly value: ImportVolumeJob }
   /** The node sends the frames of `POST /shoal/volumes/export` instead of a `BackupResult`. It uses no repository. */
   | { readonly kind: 'exportVolume'; readonly value: ExportVolumeJob }
+  | { readonly kind: 'inspect'; readonly value: InspectRepositoryJob }
+  | { readonly kind: 'readData'; readonly value: ReadDataJob }
+  | { readonly kind: 'testRestore'; readonly value: TestRestoreJob }
   | { readonly kind: 'housekeeping'; readonly value: HousekeepingJob }
   | { readonly kind: 'loadImage'; readonly value: LoadImageJob };
 
@@ -164,6 +170,24 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'inspect': {
+      const mark = writer.begin(1362);
+      writeInspectRepositoryJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'readData': {
+      const mark = writer.begin(1370);
+      writeReadDataJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
+    case 'testRestore': {
+      const mark = writer.begin(1378);
+      writeTestRestoreJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case 'housekeeping': {
       const mark = writer.begin(1442);
       writeHousekeepingJob(writer, value.job.value);
@@ -182,7 +206,7 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 180, 220];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -268,6 +292,24 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 1290: {
         const outerEnd = reader.enter('exportVolume');
         value.job = { kind: 'exportVolume', value: readExportVolumeJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1362: {
+        const outerEnd = reader.enter('inspect');
+        value.job = { kind: 'inspect', value: readInspectRepositoryJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1370: {
+        const outerEnd = reader.enter('readData');
+        value.job = { kind: 'readData', value: readReadDataJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1378: {
+        const outerEnd = reader.enter('testRestore');
+        value.job = { kind: 'testRestore', value: readTestRestoreJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -430,6 +472,8 @@ export interface BackUpVolumeJob {
   readonly series: string;
   /** See `VolumeHome.had_data`. */
   readonly hadData: boolean;
+  /** Reads every file, because the previous snapshot may lack data. */
+  readonly withoutParent: boolean;
   /** A user has asked for the backup, and no scheduled one is due. */
   readonly isManual: boolean;
   /** Unknown fields, preserved as encoded bytes. */
@@ -448,6 +492,7 @@ export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackU
     command: fields.command ?? '',
     series: fields.series ?? '',
     hadData: fields.hadData ?? false,
+    withoutParent: fields.withoutParent ?? false,
     isManual: fields.isManual ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -475,11 +520,12 @@ export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): vo
   if (value.command !== '') writer.string(58, value.command);
   if (value.series !== '') writer.string(66, value.series);
   if (value.hadData) writer.bool(1120, value.hadData);
+  if (value.withoutParent) writer.bool(1360, value.withoutParent);
   if (value.isManual) writer.bool(1440, value.isManual);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 180];
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180];
 
 export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
   const value: Draft<BackUpVolumeJob> = {
@@ -492,6 +538,7 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
     command: '',
     series: '',
     hadData: false,
+    withoutParent: false,
     isManual: false,
   };
   let unknown: number[] | undefined;
@@ -525,11 +572,387 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
       case 1120:
         value.hadData = reader.bool('hadData');
         break;
+      case 1360:
+        value.withoutParent = reader.bool('withoutParent');
+        break;
       case 1440:
         value.isManual = reader.bool('isManual');
         break;
       default:
         unknown = reader.skip(tag, backUpVolumeJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Checks the repository's structure. Takes lost and corrupt files out of the index, so that the next backup uploads their data again. */
+export interface InspectRepositoryJob {
+  /** As in `ForgetSnapshotsJob`. */
+  readonly name: string;
+  /** Snapshots that should exist. */
+  readonly expected: readonly string[];
+  /** What earlier jobs have found. The node examines its corrupt files again, and changes nothing on append-only storage. */
+  readonly known: RepositoryDamage | undefined;
+  /** Snapshots to remove if they are still damaged, as in `RepositoryDamage`. */
+  readonly remove: readonly string[];
+  /** See `Inspection.later`. */
+  readonly sinceMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A InspectRepositoryJob of `fields`, with defaults for the rest. */
+export function newInspectRepositoryJob(fields: Partial<InspectRepositoryJob> = {}): InspectRepositoryJob {
+  const value: InspectRepositoryJob = {
+    name: fields.name ?? '',
+    expected: fields.expected ?? noItems,
+    known: fields.known,
+    remove: fields.remove ?? noItems,
+    sinceMs: fields.sinceMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeInspectRepositoryJob(value: InspectRepositoryJob): Uint8Array {
+  const writer = new Writer();
+  writeInspectRepositoryJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeInspectRepositoryJob(bytes: Uint8Array): InspectRepositoryJob {
+  return readInspectRepositoryJob(new Reader(bytes, 'InspectRepositoryJob'));
+}
+
+export function writeInspectRepositoryJob(writer: Writer, value: InspectRepositoryJob): void {
+  if (value.name !== '') writer.string(10, value.name);
+  for (const item of value.expected) writer.string(18, item);
+  if (value.known !== undefined) {
+    const mark = writer.begin(26);
+    writeRepositoryDamage(writer, value.known);
+    writer.finish(mark);
+  }
+  for (const item of value.remove) writer.string(34, item);
+  if (value.sinceMs !== 0) writer.uint64(40, value.sinceMs, 'InspectRepositoryJob.sinceMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const inspectRepositoryJobFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readInspectRepositoryJob(reader: Reader): InspectRepositoryJob {
+  const value: Draft<InspectRepositoryJob> = {
+    name: '',
+    expected: noItems,
+    known: undefined,
+    remove: noItems,
+    sinceMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.expected = reader.added('expected', value.expected, reader.string('expected'));
+        break;
+      case 26: {
+        const outerEnd = reader.enter('known');
+        value.known = readRepositoryDamage(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34:
+        value.remove = reader.added('remove', value.remove, reader.string('remove'));
+        break;
+      case 40:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      default:
+        unknown = reader.skip(tag, inspectRepositoryJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Reads one of `parts` parts of the stored data. It takes no lock, so other jobs run beside it. */
+export interface ReadDataJob {
+  /** Starts at 1. */
+  readonly part: number;
+  readonly parts: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReadDataJob of `fields`, with defaults for the rest. */
+export function newReadDataJob(fields: Partial<ReadDataJob> = {}): ReadDataJob {
+  const value: ReadDataJob = {
+    part: fields.part ?? 0,
+    parts: fields.parts ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReadDataJob(value: ReadDataJob): Uint8Array {
+  const writer = new Writer();
+  writeReadDataJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReadDataJob(bytes: Uint8Array): ReadDataJob {
+  return readReadDataJob(new Reader(bytes, 'ReadDataJob'));
+}
+
+export function writeReadDataJob(writer: Writer, value: ReadDataJob): void {
+  if (value.part !== 0) writer.uint32(8, value.part, 'ReadDataJob.part');
+  if (value.parts !== 0) writer.uint32(16, value.parts, 'ReadDataJob.parts');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const readDataJobFields: readonly number[] = [1, 2];
+
+export function readReadDataJob(reader: Reader): ReadDataJob {
+  const value: Draft<ReadDataJob> = {
+    part: 0,
+    parts: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.part = reader.uint32('part');
+        break;
+      case 16:
+        value.parts = reader.uint32('parts');
+        break;
+      default:
+        unknown = reader.skip(tag, readDataJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Restores a snapshot into scratch space, and compares the files with its hashes and with the node's copy. */
+export interface TestRestoreJob {
+  /** The volume or host path. Empty if the node is not its home. */
+  readonly name: string;
+  readonly snapshot: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TestRestoreJob of `fields`, with defaults for the rest. */
+export function newTestRestoreJob(fields: Partial<TestRestoreJob> = {}): TestRestoreJob {
+  const value: TestRestoreJob = {
+    name: fields.name ?? '',
+    snapshot: fields.snapshot ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTestRestoreJob(value: TestRestoreJob): Uint8Array {
+  const writer = new Writer();
+  writeTestRestoreJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTestRestoreJob(bytes: Uint8Array): TestRestoreJob {
+  return readTestRestoreJob(new Reader(bytes, 'TestRestoreJob'));
+}
+
+export function writeTestRestoreJob(writer: Writer, value: TestRestoreJob): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.snapshot !== '') writer.string(18, value.snapshot);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const testRestoreJobFields: readonly number[] = [1, 2];
+
+export function readTestRestoreJob(reader: Reader): TestRestoreJob {
+  const value: Draft<TestRestoreJob> = {
+    name: '',
+    snapshot: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.snapshot = reader.string('snapshot');
+        break;
+      default:
+        unknown = reader.skip(tag, testRestoreJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface Inspection {
+  /** Empty if there is no repository. */
+  readonly repositoryId: string;
+  /** The expected snapshots that do not exist. */
+  readonly missing: readonly string[];
+  readonly damage: RepositoryDamage | undefined;
+  /** The newest snapshot from after `since_ms` that was not expected, such as one from after the backup of a restored state. */
+  readonly later: string;
+  /** The expected snapshots that lack data. `damage` may list them under a newer id. */
+  readonly incomplete: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Inspection of `fields`, with defaults for the rest. */
+export function newInspection(fields: Partial<Inspection> = {}): Inspection {
+  const value: Inspection = {
+    repositoryId: fields.repositoryId ?? '',
+    missing: fields.missing ?? noItems,
+    damage: fields.damage,
+    later: fields.later ?? '',
+    incomplete: fields.incomplete ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeInspection(value: Inspection): Uint8Array {
+  const writer = new Writer();
+  writeInspection(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeInspection(bytes: Uint8Array): Inspection {
+  return readInspection(new Reader(bytes, 'Inspection'));
+}
+
+export function writeInspection(writer: Writer, value: Inspection): void {
+  if (value.repositoryId !== '') writer.string(10, value.repositoryId);
+  for (const item of value.missing) writer.string(18, item);
+  if (value.damage !== undefined) {
+    const mark = writer.begin(26);
+    writeRepositoryDamage(writer, value.damage);
+    writer.finish(mark);
+  }
+  if (value.later !== '') writer.string(34, value.later);
+  for (const item of value.incomplete) writer.string(42, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const inspectionFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readInspection(reader: Reader): Inspection {
+  const value: Draft<Inspection> = {
+    repositoryId: '',
+    missing: noItems,
+    damage: undefined,
+    later: '',
+    incomplete: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.repositoryId = reader.string('repositoryId');
+        break;
+      case 18:
+        value.missing = reader.added('missing', value.missing, reader.string('missing'));
+        break;
+      case 26: {
+        const outerEnd = reader.enter('damage');
+        value.damage = readRepositoryDamage(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34:
+        value.later = reader.string('later');
+        break;
+      case 42:
+        value.incomplete = reader.added('incomplete', value.incomplete, reader.string('incomplete'));
+        break;
+      default:
+        unknown = reader.skip(tag, inspectionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Counts the entries in which a volume differs from a snapshot. A directory on only one side counts once. */
+export interface TreeDifference {
+  readonly changed: number;
+  readonly added: number;
+  readonly removed: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TreeDifference of `fields`, with defaults for the rest. */
+export function newTreeDifference(fields: Partial<TreeDifference> = {}): TreeDifference {
+  const value: TreeDifference = {
+    changed: fields.changed ?? 0,
+    added: fields.added ?? 0,
+    removed: fields.removed ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTreeDifference(value: TreeDifference): Uint8Array {
+  const writer = new Writer();
+  writeTreeDifference(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTreeDifference(bytes: Uint8Array): TreeDifference {
+  return readTreeDifference(new Reader(bytes, 'TreeDifference'));
+}
+
+export function writeTreeDifference(writer: Writer, value: TreeDifference): void {
+  if (value.changed !== 0) writer.uint64(8, value.changed, 'TreeDifference.changed');
+  if (value.added !== 0) writer.uint64(16, value.added, 'TreeDifference.added');
+  if (value.removed !== 0) writer.uint64(24, value.removed, 'TreeDifference.removed');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const treeDifferenceFields: readonly number[] = [1, 2, 3];
+
+export function readTreeDifference(reader: Reader): TreeDifference {
+  const value: Draft<TreeDifference> = {
+    changed: 0,
+    added: 0,
+    removed: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.changed = reader.uint64('changed');
+        break;
+      case 16:
+        value.added = reader.uint64('added');
+        break;
+      case 24:
+        value.removed = reader.uint64('removed');
+        break;
+      default:
+        unknown = reader.skip(tag, treeDifferenceFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -1343,6 +1766,12 @@ export interface BackupResult {
   readonly pausedMs: number;
   /** For `import_volume`: the name of the only entry at the archive's top, if that is a directory. */
   readonly onlyDirectory: string;
+  /** For `inspect`. */
+  readonly inspection: Inspection | undefined;
+  /** For `read_data`: files that seem corrupt, as in `RepositoryDamage`. */
+  readonly suspectFiles: readonly string[];
+  /** For `test_restore`, unless there was nothing to compare with. */
+  readonly difference: TreeDifference | undefined;
   /** For `housekeeping`: the storage refuses to delete. */
   readonly isAppendOnly: boolean;
   /**
@@ -1365,6 +1794,9 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     warmSnapshotId: fields.warmSnapshotId ?? '',
     pausedMs: fields.pausedMs ?? 0,
     onlyDirectory: fields.onlyDirectory ?? '',
+    inspection: fields.inspection,
+    suspectFiles: fields.suspectFiles ?? noItems,
+    difference: fields.difference,
     isAppendOnly: fields.isAppendOnly ?? false,
     storageHost: fields.storageHost ?? '',
     pauseMethod: fields.pauseMethod ?? PauseMethod.pauseUpload,
@@ -1395,6 +1827,17 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.warmSnapshotId !== '') writer.string(26, value.warmSnapshotId);
   if (value.pausedMs !== 0) writer.uint64(32, value.pausedMs, 'BackupResult.pausedMs');
   if (value.onlyDirectory !== '') writer.string(1282, value.onlyDirectory);
+  if (value.inspection !== undefined) {
+    const mark = writer.begin(1362);
+    writeInspection(writer, value.inspection);
+    writer.finish(mark);
+  }
+  for (const item of value.suspectFiles) writer.string(1370, item);
+  if (value.difference !== undefined) {
+    const mark = writer.begin(1378);
+    writeTreeDifference(writer, value.difference);
+    writer.finish(mark);
+  }
   if (value.isAppendOnly) writer.bool(1440, value.isAppendOnly);
   if (value.storageHost !== '') writer.string(1602, value.storageHost);
   if (value.pauseMethod !== PauseMethod.pauseUpload) writer.int32(1920, value.pauseMethod, 'BackupResult.pauseMethod');
@@ -1402,7 +1845,7 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 180, 200, 240, 241];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 170, 171, 172, 180, 200, 240, 241];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -1411,6 +1854,9 @@ export function readBackupResult(reader: Reader): BackupResult {
     warmSnapshotId: '',
     pausedMs: 0,
     onlyDirectory: '',
+    inspection: undefined,
+    suspectFiles: noItems,
+    difference: undefined,
     isAppendOnly: false,
     storageHost: '',
     pauseMethod: PauseMethod.pauseUpload,
@@ -1438,6 +1884,21 @@ export function readBackupResult(reader: Reader): BackupResult {
       case 1282:
         value.onlyDirectory = reader.string('onlyDirectory');
         break;
+      case 1362: {
+        const outerEnd = reader.enter('inspection');
+        value.inspection = readInspection(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1370:
+        value.suspectFiles = reader.added('suspectFiles', value.suspectFiles, reader.string('suspectFiles'));
+        break;
+      case 1378: {
+        const outerEnd = reader.enter('difference');
+        value.difference = readTreeDifference(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 1440:
         value.isAppendOnly = reader.bool('isAppendOnly');
         break;

@@ -3491,6 +3491,7 @@ export interface BackupState {
   readonly keep: string;
   /** When the volume's data was last replaced by something other than a snapshot. The retention never removes older snapshots. */
   readonly seriesMs: number;
+  readonly checks: BackupChecks | undefined;
   /** Absent if the latest housekeeping has run. Needs the feature `backupCare`. */
   readonly skippedHousekeeping: SkippedHousekeeping | undefined;
   /** The volume's last services had `shoal.backup.schedule=none`. */
@@ -3512,6 +3513,7 @@ export function newBackupState(fields: Partial<BackupState> = {}): BackupState {
     failures: fields.failures ?? 0,
     keep: fields.keep ?? '',
     seriesMs: fields.seriesMs ?? 0,
+    checks: fields.checks,
     skippedHousekeeping: fields.skippedHousekeeping,
     isOptedOut: fields.isOptedOut ?? false,
   };
@@ -3545,6 +3547,11 @@ export function writeBackupState(writer: Writer, value: BackupState): void {
   if (value.failures !== 0) writer.uint32(64, value.failures, 'BackupState.failures');
   if (value.keep !== '') writer.string(74, value.keep);
   if (value.seriesMs !== 0) writer.uint64(80, value.seriesMs, 'BackupState.seriesMs');
+  if (value.checks !== undefined) {
+    const mark = writer.begin(1362);
+    writeBackupChecks(writer, value.checks);
+    writer.finish(mark);
+  }
   if (value.skippedHousekeeping !== undefined) {
     const mark = writer.begin(1442);
     writeSkippedHousekeeping(writer, value.skippedHousekeeping);
@@ -3554,7 +3561,7 @@ export function writeBackupState(writer: Writer, value: BackupState): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 180, 200];
+const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 170, 180, 200];
 
 export function readBackupState(reader: Reader): BackupState {
   const value: Draft<BackupState> = {
@@ -3568,6 +3575,7 @@ export function readBackupState(reader: Reader): BackupState {
     failures: 0,
     keep: '',
     seriesMs: 0,
+    checks: undefined,
     skippedHousekeeping: undefined,
     isOptedOut: false,
   };
@@ -3608,6 +3616,12 @@ export function readBackupState(reader: Reader): BackupState {
       case 80:
         value.seriesMs = reader.uint64('seriesMs');
         break;
+      case 1362: {
+        const outerEnd = reader.enter('checks');
+        value.checks = readBackupChecks(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 1442: {
         const outerEnd = reader.enter('skippedHousekeeping');
         value.skippedHousekeeping = readSkippedHousekeeping(reader);
@@ -3680,6 +3694,398 @@ export function readSkippedHousekeeping(reader: Reader): SkippedHousekeeping {
         break;
       default:
         unknown = reader.skip(tag, skippedHousekeepingFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The checks of a volume's repository, or of the cluster's own repositories. */
+export interface BackupChecks {
+  readonly repositories: readonly CheckedRepository[];
+  /** When the latest check ended, and the snapshot of the backup that was the latest then. */
+  readonly atMs: number;
+  readonly snapshot: string;
+  /** When a check last found the latest backup intact. */
+  readonly verifiedAtMs: number;
+  /** When a new backup was last checked. The next one waits until an hour later. */
+  readonly newBackupAtMs: number;
+  /** A job has failed in a way that damage would explain, so a check is due. */
+  readonly suspect: boolean;
+  readonly damagedSinceMs: number;
+  readonly failure: CheckFailure | undefined;
+  /** Counts the parts of the data that were read. It selects the next part. */
+  readonly partsRead: number;
+  readonly readDueMs: number;
+  readonly readFailure: CheckFailure | undefined;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A BackupChecks of `fields`, with defaults for the rest. */
+export function newBackupChecks(fields: Partial<BackupChecks> = {}): BackupChecks {
+  const value: BackupChecks = {
+    repositories: fields.repositories ?? noItems,
+    atMs: fields.atMs ?? 0,
+    snapshot: fields.snapshot ?? '',
+    verifiedAtMs: fields.verifiedAtMs ?? 0,
+    newBackupAtMs: fields.newBackupAtMs ?? 0,
+    suspect: fields.suspect ?? false,
+    damagedSinceMs: fields.damagedSinceMs ?? 0,
+    failure: fields.failure,
+    partsRead: fields.partsRead ?? 0,
+    readDueMs: fields.readDueMs ?? 0,
+    readFailure: fields.readFailure,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeBackupChecks(value: BackupChecks): Uint8Array {
+  const writer = new Writer();
+  writeBackupChecks(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeBackupChecks(bytes: Uint8Array): BackupChecks {
+  return readBackupChecks(new Reader(bytes, 'BackupChecks'));
+}
+
+export function writeBackupChecks(writer: Writer, value: BackupChecks): void {
+  for (const item of value.repositories) {
+    const mark = writer.begin(10);
+    writeCheckedRepository(writer, item);
+    writer.finish(mark);
+  }
+  if (value.atMs !== 0) writer.uint64(16, value.atMs, 'BackupChecks.atMs');
+  if (value.snapshot !== '') writer.string(26, value.snapshot);
+  if (value.verifiedAtMs !== 0) writer.uint64(32, value.verifiedAtMs, 'BackupChecks.verifiedAtMs');
+  if (value.newBackupAtMs !== 0) writer.uint64(40, value.newBackupAtMs, 'BackupChecks.newBackupAtMs');
+  if (value.suspect) writer.bool(48, value.suspect);
+  if (value.damagedSinceMs !== 0) writer.uint64(56, value.damagedSinceMs, 'BackupChecks.damagedSinceMs');
+  if (value.failure !== undefined) {
+    const mark = writer.begin(66);
+    writeCheckFailure(writer, value.failure);
+    writer.finish(mark);
+  }
+  if (value.partsRead !== 0) writer.uint32(72, value.partsRead, 'BackupChecks.partsRead');
+  if (value.readDueMs !== 0) writer.uint64(80, value.readDueMs, 'BackupChecks.readDueMs');
+  if (value.readFailure !== undefined) {
+    const mark = writer.begin(90);
+    writeCheckFailure(writer, value.readFailure);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const backupChecksFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+
+export function readBackupChecks(reader: Reader): BackupChecks {
+  const value: Draft<BackupChecks> = {
+    repositories: noItems,
+    atMs: 0,
+    snapshot: '',
+    verifiedAtMs: 0,
+    newBackupAtMs: 0,
+    suspect: false,
+    damagedSinceMs: 0,
+    failure: undefined,
+    partsRead: 0,
+    readDueMs: 0,
+    readFailure: undefined,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('repositories');
+        value.repositories = reader.added('repositories', value.repositories, readCheckedRepository(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 16:
+        value.atMs = reader.uint64('atMs');
+        break;
+      case 26:
+        value.snapshot = reader.string('snapshot');
+        break;
+      case 32:
+        value.verifiedAtMs = reader.uint64('verifiedAtMs');
+        break;
+      case 40:
+        value.newBackupAtMs = reader.uint64('newBackupAtMs');
+        break;
+      case 48:
+        value.suspect = reader.bool('suspect');
+        break;
+      case 56:
+        value.damagedSinceMs = reader.uint64('damagedSinceMs');
+        break;
+      case 66: {
+        const outerEnd = reader.enter('failure');
+        value.failure = readCheckFailure(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 72:
+        value.partsRead = reader.uint32('partsRead');
+        break;
+      case 80:
+        value.readDueMs = reader.uint64('readDueMs');
+        break;
+      case 90: {
+        const outerEnd = reader.enter('readFailure');
+        value.readFailure = readCheckFailure(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, backupChecksFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Attempts in a row that had no result. */
+export interface CheckFailure {
+  readonly count: number;
+  readonly atMs: number;
+  readonly error: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CheckFailure of `fields`, with defaults for the rest. */
+export function newCheckFailure(fields: Partial<CheckFailure> = {}): CheckFailure {
+  const value: CheckFailure = {
+    count: fields.count ?? 0,
+    atMs: fields.atMs ?? 0,
+    error: fields.error ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCheckFailure(value: CheckFailure): Uint8Array {
+  const writer = new Writer();
+  writeCheckFailure(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCheckFailure(bytes: Uint8Array): CheckFailure {
+  return readCheckFailure(new Reader(bytes, 'CheckFailure'));
+}
+
+export function writeCheckFailure(writer: Writer, value: CheckFailure): void {
+  if (value.count !== 0) writer.uint32(8, value.count, 'CheckFailure.count');
+  if (value.atMs !== 0) writer.uint64(16, value.atMs, 'CheckFailure.atMs');
+  if (value.error !== '') writer.string(26, value.error);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checkFailureFields: readonly number[] = [1, 2, 3];
+
+export function readCheckFailure(reader: Reader): CheckFailure {
+  const value: Draft<CheckFailure> = {
+    count: 0,
+    atMs: 0,
+    error: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.count = reader.uint32('count');
+        break;
+      case 16:
+        value.atMs = reader.uint64('atMs');
+        break;
+      case 26:
+        value.error = reader.string('error');
+        break;
+      default:
+        unknown = reader.skip(tag, checkFailureFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CheckedRepository {
+  /** `volume`, `cluster`, `images` or `trees`. */
+  readonly kind: string;
+  /** A digest of the location and the password, and for a directory of the node. Findings from another place do not compare. */
+  readonly place: string;
+  /** restic's id of the repository. */
+  readonly repositoryId: string;
+  readonly damage: RepositoryDamage | undefined;
+  /** The latest backup cannot be restored. */
+  readonly affectsLatest: boolean;
+  /** What has disappeared from the location, for users. It stays until `shoal volume repair`. */
+  readonly loss: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CheckedRepository of `fields`, with defaults for the rest. */
+export function newCheckedRepository(fields: Partial<CheckedRepository> = {}): CheckedRepository {
+  const value: CheckedRepository = {
+    kind: fields.kind ?? '',
+    place: fields.place ?? '',
+    repositoryId: fields.repositoryId ?? '',
+    damage: fields.damage,
+    affectsLatest: fields.affectsLatest ?? false,
+    loss: fields.loss ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCheckedRepository(value: CheckedRepository): Uint8Array {
+  const writer = new Writer();
+  writeCheckedRepository(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCheckedRepository(bytes: Uint8Array): CheckedRepository {
+  return readCheckedRepository(new Reader(bytes, 'CheckedRepository'));
+}
+
+export function writeCheckedRepository(writer: Writer, value: CheckedRepository): void {
+  if (value.kind !== '') writer.string(10, value.kind);
+  if (value.place !== '') writer.string(18, value.place);
+  if (value.repositoryId !== '') writer.string(26, value.repositoryId);
+  if (value.damage !== undefined) {
+    const mark = writer.begin(34);
+    writeRepositoryDamage(writer, value.damage);
+    writer.finish(mark);
+  }
+  if (value.affectsLatest) writer.bool(40, value.affectsLatest);
+  if (value.loss !== '') writer.string(50, value.loss);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const checkedRepositoryFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readCheckedRepository(reader: Reader): CheckedRepository {
+  const value: Draft<CheckedRepository> = {
+    kind: '',
+    place: '',
+    repositoryId: '',
+    damage: undefined,
+    affectsLatest: false,
+    loss: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.kind = reader.string('kind');
+        break;
+      case 18:
+        value.place = reader.string('place');
+        break;
+      case 26:
+        value.repositoryId = reader.string('repositoryId');
+        break;
+      case 34: {
+        const outerEnd = reader.enter('damage');
+        value.damage = readRepositoryDamage(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 40:
+        value.affectsLatest = reader.bool('affectsLatest');
+        break;
+      case 50:
+        value.loss = reader.string('loss');
+        break;
+      default:
+        unknown = reader.skip(tag, checkedRepositoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RepositoryDamage {
+  /** The first 8 digits of the snapshots that lack data, oldest first. Of very many, only the newest are listed. */
+  readonly snapshots: readonly string[];
+  /** Files whose content does not match their name, as paths in the repository. */
+  readonly corruptFiles: readonly string[];
+  /** Why the repository still refers to lost or corrupt files, for users. Backups do not upload their data again meanwhile. */
+  readonly obstacle: string;
+  /** The storage has refused to delete a file. */
+  readonly appendOnly: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RepositoryDamage of `fields`, with defaults for the rest. */
+export function newRepositoryDamage(fields: Partial<RepositoryDamage> = {}): RepositoryDamage {
+  const value: RepositoryDamage = {
+    snapshots: fields.snapshots ?? noItems,
+    corruptFiles: fields.corruptFiles ?? noItems,
+    obstacle: fields.obstacle ?? '',
+    appendOnly: fields.appendOnly ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRepositoryDamage(value: RepositoryDamage): Uint8Array {
+  const writer = new Writer();
+  writeRepositoryDamage(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRepositoryDamage(bytes: Uint8Array): RepositoryDamage {
+  return readRepositoryDamage(new Reader(bytes, 'RepositoryDamage'));
+}
+
+export function writeRepositoryDamage(writer: Writer, value: RepositoryDamage): void {
+  for (const item of value.snapshots) writer.string(10, item);
+  for (const item of value.corruptFiles) writer.string(18, item);
+  if (value.obstacle !== '') writer.string(26, value.obstacle);
+  if (value.appendOnly) writer.bool(32, value.appendOnly);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const repositoryDamageFields: readonly number[] = [1, 2, 3, 4];
+
+export function readRepositoryDamage(reader: Reader): RepositoryDamage {
+  const value: Draft<RepositoryDamage> = {
+    snapshots: noItems,
+    corruptFiles: noItems,
+    obstacle: '',
+    appendOnly: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.snapshots = reader.added('snapshots', value.snapshots, reader.string('snapshots'));
+        break;
+      case 18:
+        value.corruptFiles = reader.added('corruptFiles', value.corruptFiles, reader.string('corruptFiles'));
+        break;
+      case 26:
+        value.obstacle = reader.string('obstacle');
+        break;
+      case 32:
+        value.appendOnly = reader.bool('appendOnly');
+        break;
+      default:
+        unknown = reader.skip(tag, repositoryDamageFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -4032,6 +4438,8 @@ export interface BackupRepositorySpec {
   readonly masterPassword: string;
   /** The cron pattern of the backups of the cluster's own state. Empty without a schedule. */
   readonly clusterSchedule: string;
+  /** Turns off the daily reading of a part of the stored data. */
+  readonly skipsReading: boolean;
   /** The cron pattern and the retention of the volumes without their own. An empty retention keeps all. */
   readonly defaultSchedule: string;
   readonly defaultKeep: string;
@@ -4052,6 +4460,7 @@ export function newBackupRepositorySpec(fields: Partial<BackupRepositorySpec> = 
     environment: fields.environment ?? noEntries,
     masterPassword: fields.masterPassword ?? '',
     clusterSchedule: fields.clusterSchedule ?? '',
+    skipsReading: fields.skipsReading ?? false,
     defaultSchedule: fields.defaultSchedule ?? '',
     defaultKeep: fields.defaultKeep ?? '',
     locationSinceMs: fields.locationSinceMs ?? 0,
@@ -4078,6 +4487,7 @@ export function writeBackupRepositorySpec(writer: Writer, value: BackupRepositor
   writer.stringMap(18, value.environment);
   if (value.masterPassword !== '') writer.string(26, value.masterPassword);
   if (value.clusterSchedule !== '') writer.string(34, value.clusterSchedule);
+  if (value.skipsReading) writer.bool(1360, value.skipsReading);
   if (value.defaultSchedule !== '') writer.string(1602, value.defaultSchedule);
   if (value.defaultKeep !== '') writer.string(1610, value.defaultKeep);
   if (value.locationSinceMs !== 0) writer.uint64(1616, value.locationSinceMs, 'BackupRepositorySpec.locationSinceMs');
@@ -4086,7 +4496,7 @@ export function writeBackupRepositorySpec(writer: Writer, value: BackupRepositor
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupRepositorySpecFields: readonly number[] = [1, 2, 3, 4, 200, 201, 202, 230, 231];
+const backupRepositorySpecFields: readonly number[] = [1, 2, 3, 4, 170, 200, 201, 202, 230, 231];
 
 export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
   const value: Draft<BackupRepositorySpec> = {
@@ -4094,6 +4504,7 @@ export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
     environment: noEntries,
     masterPassword: '',
     clusterSchedule: '',
+    skipsReading: false,
     defaultSchedule: '',
     defaultKeep: '',
     locationSinceMs: 0,
@@ -4115,6 +4526,9 @@ export function readBackupRepositorySpec(reader: Reader): BackupRepositorySpec {
         break;
       case 34:
         value.clusterSchedule = reader.string('clusterSchedule');
+        break;
+      case 1360:
+        value.skipsReading = reader.bool('skipsReading');
         break;
       case 1602:
         value.defaultSchedule = reader.string('defaultSchedule');

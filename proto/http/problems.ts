@@ -12,6 +12,7 @@ export const problemKinds = {
   'volume-waiting': 'critical',
   'service-down': 'critical',
   'route-failing': 'critical',
+  'backup-damaged': 'critical',
   'quorum-at-risk': 'warning',
   'node-down': 'warning',
   'node-warning': 'warning',
@@ -40,6 +41,7 @@ export const problemKinds = {
   'volume-anonymous': 'warning',
   'backup-failed': 'warning',
   'backup-overdue': 'warning',
+  'backup-unverified': 'warning',
   'notify-failed': 'warning',
   'drained-node-down': 'warning',
 } as const;

@@ -3,6 +3,7 @@
 // and a field that a released daemon lacks must be optional.
 import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type * as restores from './cluster-restore.ts';
+import type { RepairRequest } from './backup-checks.ts';
 import type { ClusterSummary } from './cluster-summary.ts';
 import type { DoctorReport } from './doctor-report.ts';
 import type { ServiceExplanation } from './explanation.ts';
@@ -270,6 +271,13 @@ export const shoalRoutes = {
   'GET /shoal/volumes/backup': reader as Route<backups.BackupStatus, OfVolume>,
   /** Requests a backup of a volume. */
   'POST /shoal/volumes/backup': operator as Route<backups.BackupStatus, OfVolume>,
+  /** Restores a snapshot of a volume, or of `:cluster`, into scratch space. The last of the JSON lines has `Result` or `Error`. */
+  'POST /shoal/volumes/verify': operator as Route<
+    Uint8Array,
+    { query: { name: string; snapshot?: string } }
+  >,
+  /** Checks the backups, and takes a new one if the latest is damaged. The last of the JSON lines has `Result` or `Error`. */
+  'POST /shoal/volumes/repair': admin as Post<RepairRequest, Uint8Array>,
   /** Lists a volume's snapshots, oldest first. */
   'GET /shoal/volumes/snapshots': reader as Route<readonly backups.VolumeSnapshot[], OfVolume>,
   /** Replaces a volume's data with a snapshot. */

@@ -8,6 +8,8 @@ export interface BackupRepositoryInfo {
   readonly Default?: DefaultSchedule | undefined;
   /** The backups of the cluster's own state. */
   readonly Cluster: BackupStatus;
+  /** Whether a part of the stored data is read each day. */
+  readonly ReadData?: boolean | undefined;
 }
 
 /** A field that is absent keeps its stored value. */
@@ -19,6 +21,8 @@ export interface SetRepositoryRequest {
   readonly ReplacePassword?: boolean | undefined;
   /** Takes the location from another cluster, which then stops writing there. */
   readonly TakeOver?: boolean | undefined;
+  /** False turns off the daily reading of a part of the stored data. */
+  readonly ReadData?: boolean | undefined;
   /** The stored one is kept only for the same location. */
   readonly Environment?: Readonly<Record<string, string>> | undefined;
   /** A cron pattern in UTC, or empty for none. */
@@ -83,6 +87,8 @@ export interface BackupStatus {
   readonly StateBehind?: boolean | undefined;
   /** True if the latest attempt stored no snapshot. */
   readonly Failed: boolean;
+  /** Absent before the first check. */
+  readonly Verification?: BackupVerification | undefined;
   /** What went wrong in the latest attempt, or empty. */
   readonly Error: string;
 }
@@ -96,6 +102,17 @@ export interface BackupPauseInfo {
   readonly Text: string;
 }
 
+export interface BackupVerification {
+  /** Of the latest backup. It is `pending` until a check has covered that backup. */
+  readonly State: 'verified' | 'pending' | 'damaged';
+  /** When a check last found the backup intact that was the latest then. */
+  readonly Time?: string | undefined;
+  /** What is damaged, also in older snapshots, or empty. */
+  readonly Damage: string;
+  /** Why the latest check had no result, or empty. */
+  readonly Error: string;
+}
+
 export interface VolumeSnapshot {
   readonly ID: string;
   readonly Time: string;
@@ -106,6 +123,8 @@ export interface VolumeSnapshot {
   readonly Content: 'files' | 'command';
   /** In a list, set on the newest snapshot if that is far smaller than the one before. */
   readonly Warning?: string | undefined;
+  /** True if a check has found that the snapshot lacks data. */
+  readonly Damaged?: boolean | undefined;
 }
 
 export interface RestoreRequest {

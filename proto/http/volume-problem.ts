@@ -9,6 +9,8 @@ export interface VolumeProblem {
     | 'unprotected'
     | 'diverged'
     | 'operation-failed'
+    | 'backup-damaged'
+    | 'backup-unverified'
     | 'backup-failed'
     | 'backup-overdue';
   /** The volume's name or the host path. Empty if the problem is not about one volume. */

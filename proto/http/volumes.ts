@@ -1,4 +1,4 @@
-import type { BackupPauseInfo } from './volume-backups.ts';
+import type { BackupPauseInfo, BackupVerification } from './volume-backups.ts';
 
 /** Times are RFC 3339. */
 export interface ClusterVolume {
@@ -16,6 +16,8 @@ export interface ClusterVolume {
   readonly Copies: readonly VolumeCopyInfo[];
   /** The latest move, restore or backup with stopped tasks. */
   readonly Operation?: VolumeOperationInfo | undefined;
+  /** Of the backups. Absent before their first check. */
+  readonly Verification?: BackupVerification | undefined;
   /** The latest backup that succeeded. */
   readonly LastBackup?:
     | {

@@ -12,6 +12,7 @@ import { Facts } from '../../components/facts.tsx';
 import { LoadError } from '../../components/list-card.tsx';
 import { TimeAgo, TimeUntil } from '../../components/time-ago.tsx';
 import { useFirst } from '../../components/use-first.tsx';
+import { Verified } from '../../components/verified.tsx';
 import { bytes, capitalize } from '../../model/format.ts';
 import { volumePollMs } from '../../model/volumes.ts';
 
@@ -57,20 +58,24 @@ export function BackupsCard({ name }: { readonly name: string }): VNode {
               Next: status.DueAt && <TimeUntil time={status.DueAt} />,
               Keeps: status.Keep,
               Last: status.Last ? <TimeAgo time={status.Last.Time} /> : 'never',
+              Verified: status.Last && <Verified verification={status.Verification} />,
               Pause: status.Last?.Pause?.Text,
             }}
           />
-          <Snapshots name={name} newest={status.Last?.Snapshot ?? ''} />
+          <Snapshots
+            name={name}
+            version={`${status.Last?.Snapshot} ${status.Verification?.Damage}`}
+          />
         </>
       )}
     </Card>
   );
 }
 
-/** Listing reads the repository, so it happens again only after a backup. */
-function Snapshots({ name, newest }: { readonly name: string; readonly newest: string }): VNode {
+/** Listing reads the repository, so it happens again only after a backup or a change of the damage. */
+function Snapshots({ name, version }: { readonly name: string; readonly version: string }): VNode {
   const path = `/shoal/volumes/snapshots?${new URLSearchParams({ name })}`;
-  const { data, error } = useLoaded(newest, (client, signal) =>
+  const { data, error } = useLoaded(version, (client, signal) =>
     client.get<readonly VolumeSnapshot[]>(path, signal),
   );
   const [shown, more] = useFirst(data?.toReversed() ?? [], 10);
@@ -89,11 +94,12 @@ function Snapshots({ name, newest }: { readonly name: string; readonly newest: s
           </tr>
         </thead>
         <tbody>
-          {shown.map(({ ID, Time, Size, Node, Content }) => (
+          {shown.map(({ ID, Time, Size, Node, Content, Damaged }) => (
             <tr key={ID}>
               <td>
                 <span class="mono">{ID.slice(0, 8)}</span>{' '}
                 {Content === 'command' && <span class="tag">command output</span>}
+                {Damaged === true && <Badge health={{ tone: 'bad', label: 'Damaged' }} />}
               </td>
               <td>
                 <TimeAgo time={Time} />

@@ -17,6 +17,7 @@ import type {
   SetRepositoryResponse,
   VolumeSnapshot,
 } from '../../../proto/http/volume-backups.ts';
+import { isSnapshotDamaged } from '../../homes/backup-checks.ts';
 import { backupRepository, retentionInForce, storedBackups } from '../../homes/backups.ts';
 import { homeNode, isReporting } from '../../homes/copies.ts';
 import { whyReadOnly } from '../../homes/location-owner.ts';
@@ -44,6 +45,7 @@ import type { CaParts } from '../cluster/ca-update.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitChange, type SubmitParts } from '../submit.ts';
 import { backupStatus, snapshotView } from './backup-views.ts';
+import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import { defaultScheduleView, lowerToDefault } from './default-schedule.ts';
 import { withOwner } from './location-ownership.ts';
 import { clusterBackupRequest, clusterBackupStatus } from './cluster-backup-request.ts';
@@ -90,6 +92,7 @@ export class BackupControl implements VolumeBackupApi {
       Location: shownLocation(location),
       Environment: [...environment.keys()].toSorted(),
       Default: defaultScheduleView(this.#view),
+      ReadData: !requireStorage(this.#view).skipsReading,
       Cluster: {
         ...backupStatus(backupRepository(this.#view)?.backups),
         Schedule: clusterSchedule,
@@ -180,6 +183,7 @@ export class BackupControl implements VolumeBackupApi {
     const all = await this.#list(this.#readerOf(name), name, signal);
     return all.map((one) => ({
       ...snapshotView(one),
+      Damaged: isSnapshotDamaged(volumeRow(this.#view, name)?.backups, one.id) || undefined,
       Warning: one === all.at(-1) ? shrinkWarning(name, all, one) : undefined,
     }));
   }
@@ -197,9 +201,10 @@ export class BackupControl implements VolumeBackupApi {
     const name = cleanPath(given);
     const node = this.#readerOf(name);
     const snapshots = await this.#list(node, name, signal);
-    const { id } = findSnapshot(snapshots, { name, ref, content: 'command' });
+    const snapshot = findSnapshot(snapshots, { name, ref, content: 'command' });
+    refuseDamagedNewest(this.#view, { name, ref }, snapshot, snapshots);
     const jobs = NodeJobs.ofVolume(this.#jobParts, jobNodeOf(node), name);
-    return await jobs.run(async (client) => client.dump(id, reading), signal);
+    return await jobs.run(async (client) => client.dump(snapshot.id, reading), signal);
   }
 
   get #view(): StoreView {

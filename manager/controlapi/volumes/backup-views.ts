@@ -1,8 +1,14 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { newBackupState, type BackupState } from '../../../proto/gen/objects.ts';
-import type { BackupStatus, VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
+import type {
+  BackupStatus,
+  BackupVerification,
+  VolumeSnapshot,
+} from '../../../proto/http/volume-backups.ts';
 import { describePause } from '../../homes/backup-pause.ts';
+import { isLatestDamaged } from '../../homes/backup-checks.ts';
+import { describeDamage } from '../../homes/backup-damage.ts';
 
 export function backupStatus(state: BackupState = newBackupState({})): BackupStatus {
   const { success } = state;
@@ -20,6 +26,7 @@ export function backupStatus(state: BackupState = newBackupState({})): BackupSta
     Failed: state.failures > 0,
     Error: state.error,
     NotPruned: state.skippedHousekeeping?.reason,
+    Verification: verificationView(state),
   };
 }
 
@@ -30,5 +37,16 @@ export function snapshotView(snapshot: BackupSnapshot): VolumeSnapshot {
     Node: snapshot.hostname,
     Size: snapshot.sizeBytes,
     Content: snapshot.fileName === '' ? 'files' : 'command',
+  };
+}
+
+function verificationView({ checks, success }: BackupState): BackupVerification | undefined {
+  if (checks === undefined) return undefined;
+  const undamaged = checks.snapshot === success?.snapshot ? 'verified' : 'pending';
+  return {
+    State: isLatestDamaged(checks) ? 'damaged' : undamaged,
+    Time: checks.verifiedAtMs === 0 ? undefined : formatRfc3339(checks.verifiedAtMs),
+    Damage: describeDamage(checks),
+    Error: checks.failure?.error ?? '',
   };
 }

@@ -16,6 +16,7 @@ import { snapshotView } from './backup-views.ts';
 import { refused } from './checks.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
 import type { VolumeParts } from './survey.ts';
+import { refuseDamagedNewest } from './damaged-snapshot.ts';
 
 /** How long the listing of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;
@@ -49,6 +50,7 @@ export class RestoreStarter {
     const { node, consequences } = planRestore(proposer.view, target);
     const snapshots = await this.#snapshots(node, request, context.signal);
     const snapshot = findSnapshot(snapshots, { name, ref, content: 'files' });
+    refuseDamagedNewest(proposer.view, { name, ref }, snapshot, snapshots);
     await this.#checkSpace(node, name, snapshot, context.signal);
     const id = request.DryRun ? '' : newSetId();
     if (!request.DryRun) {

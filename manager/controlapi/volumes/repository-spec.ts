@@ -44,6 +44,8 @@ export function repositorySpec(
     location,
     environment: request.Environment ? checkedEnvironment(request.Environment) : kept,
     masterPassword: checkedPassword(request, context),
+    skipsReading:
+      request.ReadData === undefined ? stored?.skipsReading === true : !request.ReadData,
     ...checkedSchedules(request, context),
     locationSinceMs:
       isMoved && hasFeature(context, 'risks') ? context.nowMs : (stored?.locationSinceMs ?? 0),

@@ -133,6 +133,7 @@ function volumeView(
     Copies,
     Operation: row?.operation && operationView(view, row.operation),
     LastBackup: backupStatus(row?.backups).Last,
+    Verification: backupStatus(row?.backups).Verification,
   };
 }
 

@@ -43,6 +43,7 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
           ...spec
         }: BackupRepositorySpec) =>
           levelNeeded({
+            backupCare: spec.skipsReading,
             clusterRestores: spec.takenOverAtMs > 0 || spec.otherOwner !== '',
             risks: defaultSchedule !== '' || defaultKeep !== '' || locationSinceMs > 0,
           }),
@@ -54,8 +55,8 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         property: 'backups',
         versionProperty: 'statusVersion',
         isDeletable: true,
-        levelOf: ({ success }: BackupState) =>
-          levelNeeded({ risks: Boolean(success?.storageHost) }),
+        levelOf: ({ success, checks }: BackupState) =>
+          levelNeeded({ risks: Boolean(success?.storageHost), backupCare: checks !== undefined }),
       },
       {
         facet: Facet.lifecycle,

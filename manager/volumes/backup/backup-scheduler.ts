@@ -31,6 +31,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRunner } from '../operation.ts';
 import type { VolumeKeeperParts } from '../volume-keeper.ts';
+import { CheckScheduler } from './check-scheduler.ts';
 import { backUpCluster, type ClusterBackupParts } from './cluster-backup.ts';
 import { LeaderWriter, type Write } from '../leader-writer.ts';
 import { VolumeBackups } from './volume-backups.ts';
@@ -42,6 +43,7 @@ const backupRunMs = 86_400_000;
 
 /** The longest sleep, so that a step of the wall clock delays no backup for long. */
 const sleepMaxMs = 60_000;
+const checkSleepMaxMs = 3_600_000;
 /** A scheduled backup waits this long after a move or a restore, so that the tasks have started and the client has seen its end. */
 const settleMs = 30_000;
 
@@ -69,15 +71,22 @@ export class BackupScheduler {
   readonly #parts: BackupSchedulerParts;
   readonly #writer: LeaderWriter;
   readonly #volumes: VolumeBackups;
+  readonly #checks: CheckScheduler;
   readonly #changed = new Wakeup();
   readonly #running = new Set<string>();
 
   constructor(parts: BackupSchedulerParts, term: number) {
     this.#parts = parts;
     this.#writer = new LeaderWriter(parts, term, 'backups');
+    this.#checks = new CheckScheduler({
+      ...parts,
+      changed: this.#changed,
+      write: (compute, signal) => this.#writer.write(compute, signal),
+    });
     this.#volumes = new VolumeBackups({
       ...parts,
       writer: this.#writer,
+      checks: this.#checks,
       volumesChanged: this.#changed,
       newOperationId: parts.newSetId,
     });
@@ -95,7 +104,9 @@ export class BackupScheduler {
       group.spawn('backup schedule', async (inner) => {
         while (!inner.aborted) {
           for (const target of this.#targets()) await this.#storeSchedule(target, inner);
-          await this.#sleepUntil(this.#startDue(group), inner);
+          const backupAtMs = this.#startDue(group);
+          const idle = this.#targets().flatMap(({ name }) => (this.#running.has(name) ? [] : name));
+          await this.#sleepUntil(backupAtMs, this.#checks.startDue(group, idle), inner);
         }
       });
       await group.settle();
@@ -168,9 +179,11 @@ export class BackupScheduler {
     return Math.max(atMs, last.endedAtMs + settleMs);
   }
 
-  async #sleepUntil(atMs: number, signal: AbortSignal): Promise<void> {
+  async #sleepUntil(backupAtMs: number, checkAtMs: number, signal: AbortSignal): Promise<void> {
+    const atMs = Math.min(backupAtMs, checkAtMs);
+    const maxMs = backupAtMs === Infinity ? checkSleepMaxMs : sleepMaxMs;
     if (atMs === Infinity) return await this.#changed.wait(signal);
-    const durationMs = Math.min(Math.max(atMs - this.#writer.nowMs, 1), sleepMaxMs);
+    const durationMs = Math.min(Math.max(atMs - this.#writer.nowMs, 1), maxMs);
     await withDeadline({ clock: this.#parts.clock, durationMs, signal }, (inner) =>
       this.#changed.wait(inner),
     );
@@ -205,7 +218,7 @@ export class BackupScheduler {
     try {
       return await withDeadline({ clock, durationMs: backupRunMs, signal, error }, (inner) =>
         volume === undefined
-          ? backUpCluster(this.#parts, inner)
+          ? this.#checks.checked(name, () => backUpCluster(this.#parts, inner), inner)
           : this.#volumes.take(volume, inner),
       );
     } catch (cause) {

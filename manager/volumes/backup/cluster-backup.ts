@@ -2,6 +2,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { clusterTarget, type Taken } from '../../homes/backups.ts';
 import { reportedHost } from '../../homes/own-storage.ts';
+import { damagedContents } from '../../homes/backup-damage.ts';
 import { contentsInUse } from '../../releases/contents.ts';
 import { stateMark } from '../../releases/stored-state.ts';
 import { ownNodeRetryMs, storeContents, type ContentParts } from './content-backup.ts';
@@ -32,7 +33,11 @@ export async function backUpCluster(
   const mark = stateMark(view);
   const state = await parts.takeBackup(signal);
   const contents = contentsInUse(view);
-  const [first, ...others] = await storeContents(parts, { contents, again: [] }, signal);
+  const [first, ...others] = await storeContents(
+    parts,
+    { contents, again: damagedContents(view) },
+    signal,
+  );
   const content = async function* (): AsyncGenerator<Uint8Array> {
     yield state;
   };

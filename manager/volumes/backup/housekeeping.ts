@@ -25,6 +25,13 @@ export async function runHousekeeping(
   { target, keep, series }: Housekeeping,
   signal: AbortSignal,
 ): Promise<HousekeepingOutcome> {
+  // The retention could keep a damaged snapshot in place of an intact one, and restic refuses to prune.
+  if (
+    storedBackups(parts.proposer.view, target)?.state.checks?.repositories.some(
+      ({ damage }) => damage,
+    )
+  )
+    return { skippedHousekeeping: { reason: 'the repository is damaged', sinceMs: 0 } };
   const name = target === clusterTarget ? '' : target;
   const job = {
     name,

@@ -41,6 +41,8 @@ const claimRetries = { firstMs: 1000, maxMs: 3_600_000 };
 const readingJobs: ReadonlySet<string> = new Set<NonNullable<BackupJob['job']>['kind']>([
   'list',
   'dump',
+  'readData',
+  'testRestore',
   'stage',
   'swap',
   'discard',

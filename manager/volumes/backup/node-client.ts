@@ -15,11 +15,16 @@ import {
   type BackUpVolumeJob,
   type HousekeepingJob,
   type ImportVolumeJob,
+  type Inspection,
+  type InspectRepositoryJob,
   type LoadImageJob,
+  type ReadDataJob,
   type ResticRepository,
   type RestoreVolumeJob,
   type StoreFileJob,
   type StoreImageJob,
+  type TestRestoreJob,
+  type TreeDifference,
 } from '../../../proto/gen/backups.ts';
 
 /** Room for about 100,000 snapshots. */
@@ -67,6 +72,21 @@ export class NodeBackupClient {
     signal: AbortSignal,
   ): Promise<BackupResult> {
     return await this.#run({ kind: step, value: newRestoreVolumeJob(job) }, signal);
+  }
+
+  async inspect(job: InspectRepositoryJob, signal: AbortSignal): Promise<Inspection> {
+    const { inspection } = await this.#run({ kind: 'inspect', value: job }, signal);
+    if (inspection === undefined) throw new ShoalError('internal', 'the check had no result');
+    return inspection;
+  }
+
+  /** Returns the files that seem corrupt. */
+  async readData(job: ReadDataJob, signal: AbortSignal): Promise<readonly string[]> {
+    return (await this.#run({ kind: 'readData', value: job }, signal)).suspectFiles;
+  }
+
+  async testRestore(job: TestRestoreJob, signal: AbortSignal): Promise<TreeDifference | undefined> {
+    return (await this.#run({ kind: 'testRestore', value: job }, signal)).difference;
   }
 
   /** Streams the only file of a snapshot, such as a command's output. */

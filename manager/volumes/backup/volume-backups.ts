@@ -7,6 +7,7 @@ import {
   VolumeOperationKind,
   VolumeOperationState,
 } from '../../../proto/gen/objects.ts';
+import { distrustsParent } from '../../homes/backup-checks.ts';
 import {
   backupSources,
   retentionInForce,
@@ -23,6 +24,7 @@ import type { StoreView } from '../../store/view.ts';
 import type { OperationRun } from '../operation.ts';
 import type { LeaderWriter, Write } from '../leader-writer.ts';
 import { runHousekeeping, type HousekeepingOutcome } from './housekeeping.ts';
+import type { CheckScheduler } from './check-scheduler.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 import { isUp } from '../../store/task-state.ts';
 import { whichVanished } from '../../homes/vanished.ts';
@@ -35,6 +37,7 @@ const retryForMs = 10_000;
 
 export interface VolumeBackupsParts extends NodeJobParts {
   readonly writer: LeaderWriter;
+  readonly checks: Pick<CheckScheduler, 'checked'>;
   /** Is notified when a volume's row changes. */
   readonly volumesChanged: Wakeup;
   readonly newOperationId: () => string;
@@ -53,7 +56,7 @@ export class VolumeBackups {
   /** Takes a backup, or waits for the one with stopped tasks that an earlier leader began. Then runs the housekeeping. */
   async take(volume: VolumeRow, signal: AbortSignal): Promise<Taken> {
     const isManual = this.#isManual(volume);
-    const result = await this.#backUp(volume, signal).catch(async (error: unknown) => {
+    const result = await this.#backUpChecked(volume, signal).catch(async (error: unknown) => {
       if (!signal.aborted && leavesGarbage(volume, error))
         await this.#tidy(volume.id, { expires: false }, signal);
       throw error;
@@ -94,6 +97,15 @@ export class VolumeBackups {
     return this.#parts.proposer.view;
   }
 
+  /** The check comes before the retention, so that a snapshot which lacks data pushes no other out. */
+  #backUpChecked(volume: VolumeRow, signal: AbortSignal): Promise<BackupResult> {
+    const take = async (): Promise<BackupResult & Pick<Taken, 'snapshot'>> => {
+      const result = await this.#backUp(volumeRow(this.#view, volume.id) ?? volume, signal);
+      return { ...result, snapshot: result.snapshots[0]?.id ?? '' };
+    };
+    return this.#parts.checks.checked(volume.id, take, signal);
+  }
+
   async #backUp(volume: VolumeRow, signal: AbortSignal): Promise<BackupResult> {
     const begun = activeOperation(volume);
     if (begun !== undefined) return await this.#awaitOperation(volume.id, begun.id, signal);
@@ -119,7 +131,12 @@ export class VolumeBackups {
     const [series, isManual] = [seriesOf(volume), this.#isManual(volume)];
     const job = { name, lineage, generation, hadData, series, isManual, ...fields };
     const jobs = NodeJobs.ofVolume(this.#parts, home, name);
-    return jobs.run((client) => client.backUp(job, signal), signal, retryForMs);
+    const withoutParent = distrustsParent(volume.backups);
+    return jobs.run(
+      (client) => client.backUp({ ...job, withoutParent }, signal),
+      signal,
+      retryForMs,
+    );
   }
 
   /** Returns the id of the new operation, which is not stored if another one came first. */

@@ -55,6 +55,7 @@ function readRepository(fields: JsonFields<keyof SetRepositoryRequest>): SetRepo
     Password: optional('Password'),
     TakeOver: fields.flag('TakeOver'),
     ReplacePassword: fields.flag('ReplacePassword'),
+    ReadData: fields.has('ReadData') ? fields.flag('ReadData') : undefined,
     Environment: fields.has('Environment')
       ? Object.fromEntries(fields.textMap('Environment'))
       : undefined,

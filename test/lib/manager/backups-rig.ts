@@ -14,6 +14,7 @@ import {
 } from '../../../proto/gen/backups.ts';
 import { newCopyRecord } from '../../../proto/gen/objects.ts';
 import { context, ControlRig } from './control-rig.ts';
+import { fakeInspection } from './fake-inspection.ts';
 import { HomesRig, volumeSpec } from './homes-rig.ts';
 import { KeptLog } from '../fakes/kept-log.ts';
 import { noCa } from '../fakes/no-signer.ts';
@@ -193,6 +194,7 @@ export class BackupsRig extends HomesRig {
     const stored = this.repositories.get(location) ?? { password, snapshots: [] };
     if (stored.password !== password) throw new ShoalError('permissionDenied', 'wrong password');
     if (kind === 'check' || kind === 'backUp') this.repositories.set(location, stored);
+    if (kind === 'inspect') return { inspection: fakeInspection(stored, value) };
     if (kind !== 'backUp' && kind !== 'storeFile') return { snapshots: stored.snapshots };
     if (value.pass === BackupPass.passWarm) return { warmSnapshotId: 'warm' };
     const snapshot = newBackupSnapshot({

@@ -8,6 +8,7 @@ import type {
   StoredSnapshot,
 } from '../../../worker/volumes/backup/port.ts';
 import type { NodeCopies, Staged } from './node-copies.ts';
+import type { RepositoryChecker } from '../../../worker/volumes/backup/check-port.ts';
 
 /** The snapshots of each repository, by its location. All nodes reach it at all times. */
 export type BackupStorage = Map<string, Snapshot[]>;
@@ -67,6 +68,21 @@ export function simRepository(parts: RepositoryParts, location: string): Reposit
     },
     prune: async () => undefined,
     dump: notSimulated,
+  };
+}
+
+/** The simulated storage loses nothing. */
+export function simChecker(storage: BackupStorage, location: string): RepositoryChecker {
+  const none = new Set<string>();
+  const flags = { hasCorruptIndex: false, hasCorruptTree: false, hasUnlistedPacks: false };
+  return {
+    identify: async () => (storage.has(location) ? location : ''),
+    scan: async () => ({ ...flags, lostPacks: none, lostBlobs: none, suspectFiles: none }),
+    corruptAmong: async () => [],
+    snapshotsUsing: async () => none,
+    setAside: notSimulated,
+    rebuildIndex: notSimulated,
+    testRestore: notSimulated,
   };
 }
 

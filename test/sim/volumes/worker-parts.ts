@@ -8,6 +8,7 @@ import type { SimOptions } from '../runner/options.ts';
 import { override } from '../planted/override.ts';
 import {
   RestoreFiles,
+  simChecker,
   simContainers,
   simRepository,
   type BackupStorage,
@@ -52,6 +53,8 @@ export function volumeParts(
     volumeCopier: new SimCopier(node.volumes, clock, random.fork('copier')),
     backupPorts: {
       repository: ({ location }) => held(simRepository(restic, location), life, delay),
+      checker: ({ location }) => held(simChecker(storage, location), life, delay),
+      clearScratch: async () => undefined,
       containers: simContainers,
       files: held(files, life, delay),
     },

@@ -13,6 +13,7 @@ import {
   type ResticRepository,
 } from '../../../proto/gen/backups.ts';
 import { Housekeeper } from './housekeeper.ts';
+import { isCheckJob, runCheckJob, type CheckJob } from './check-jobs.ts';
 import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
 import type { Repository } from './port.ts';
 import {
@@ -69,13 +70,16 @@ export class BackupServer implements StreamHandler {
   async #removeLeftovers(signal: AbortSignal): Promise<void> {
     await this.#withEngine(() => this.#restore.removeLeftovers(signal), signal);
     await this.#withEngine(() => this.#archives.removeLeftovers(signal), signal);
+    await this.#parts.clearScratch();
   }
 
   async serve(stream: ByteStream, request: Uint8Array): Promise<void> {
     const { repository: access, job } = decodeBackupJob(request);
     if (access === undefined || job === undefined)
       throw new ShoalError('notImplemented', 'the node does not know this kind of backup job');
-    const result = await this.#run(access, job, stream);
+    const result = await (isCheckJob(job)
+      ? runCheckJob(this.#parts, access, job, stream.signal)
+      : this.#run(access, job, stream));
     if (result === undefined) return;
     const hasStored = ['backUp', 'storeFile'].includes(job.kind) && result.snapshots.length > 0;
     const storageHost = hasStored ? await this.#parts.storageHostOf(access.location) : '';
@@ -99,7 +103,7 @@ export class BackupServer implements StreamHandler {
 
   async #run(
     access: ResticRepository,
-    job: NonNullable<BackupJob['job']>,
+    job: Exclude<BackupJob['job'], CheckJob | undefined>,
     stream: ByteStream,
   ): Promise<BackupResult | undefined> {
     const { signal } = stream;

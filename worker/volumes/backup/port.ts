@@ -1,12 +1,16 @@
 // What backups need from the host. Every method throws `ShoalError`s with a message for users that holds no secret.
 import type { HostVolume } from '../../../common/ports/volume-host.ts';
 import type { ResticRepository } from '../../../proto/gen/backups.ts';
+import type { RepositoryChecker } from './check-port.ts';
 
 export interface BackupPorts {
   /** Nothing is contacted until a method of the result is called. */
   readonly repository: (access: ResticRepository) => Repository;
   /** See `BackupResult.storageHost`. It never throws. */
   readonly storageHostOf: (location: string) => Promise<string>;
+  readonly checker: (access: ResticRepository) => RepositoryChecker;
+  /** Removes the scratch space of an earlier daemon's checks. */
+  readonly clearScratch: () => Promise<void>;
   readonly containers: BackupContainers;
   readonly files: BackupFiles;
   readonly archives: Archives;

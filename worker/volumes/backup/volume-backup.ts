@@ -105,7 +105,9 @@ export class VolumeBackup {
     const { signal } = run.hold;
     const all = await openOrCreate(run.repository, signal);
     // A pending snapshot of an earlier run may have missed writes through `mmap`, so it is no parent.
-    const lastId = validOnly(all).findLast((each) => factOf(each, 'file') === '')?.id ?? '';
+    const lastId =
+      validOnly(job.withoutParent ? [] : all).findLast((each) => factOf(each, 'file') === '')?.id ??
+      '';
     if (job.pass === BackupPass.passWarm)
       return newBackupResult({ warmSnapshotId: await this.#warmPass(run, lastId) });
     const { idMapping } = await this.#parts.copies.host.storage(signal);

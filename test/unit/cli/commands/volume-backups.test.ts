@@ -87,8 +87,8 @@ test.each([
 
 test('snapshots shows the age of each', async () => {
   const command = (context) => runVolumeSnapshots(context, { name: 'pg', flags: {} }, signal);
-  expect((await run(command, [[snapshot]])).out).toMatch(
-    /\n4f1c09ab +2026-01-01T07:00:00Z \(5 hours ago\) +n1 +1MiB +files\n$/,
+  expect((await run(command, [[{ ...snapshot, Damaged: true }]])).out).toMatch(
+    /\n4f1c09ab +2026-01-01T07:00:00Z \(5 hours ago\) +n1 +1MiB +files +yes\n$/,
   );
 });
 

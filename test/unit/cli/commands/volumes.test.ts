@@ -78,9 +78,9 @@ test('ls and inspect', async () => {
     '/shoal/volumes': [[cache, backedUp]],
   });
   expect(ls.out).toMatchInlineSnapshot(`
-    "NAME      HOME      POLICY      SIZE      SERVICES   OTHER COPIES                 LAST BACKUP
-    cache     -         per-node    unknown   a, b       n4 (per-node, unreachable)   -
-    pg        n1        exclusive   1GiB      db         n2 (stale), n3 (diverged)    9 hours ago
+    "NAME      HOME      POLICY      SIZE      SERVICES   OTHER COPIES                 LAST BACKUP   VERIFIED
+    cache     -         per-node    unknown   a, b       n4 (per-node, unreachable)   -             -
+    pg        n1        exclusive   1GiB      db         n2 (stale), n3 (diverged)    9 hours ago   never
     "
   `);
   const failed = moving({ State: 'failed', Error: 'n2 is full', EndedAt: '2026-01-01T11:55:00Z' });
@@ -97,6 +97,7 @@ test('ls and inspect', async () => {
     Services     db
     Size         1GiB
     Last backup  -
+    Verified     -
     Operation    move to n2, failed 5 minutes ago: n2 is full
 
     NODE      STATE      SIZE      LAST CHANGE   NOTE

@@ -3,17 +3,24 @@ import type { EngineConnection } from '../../../../common/platform/engine/transp
 import type { BackupPorts } from '../../backup/port.ts';
 import { EngineBackupContainers } from './backup-containers.ts';
 import { HostBackupFiles } from './backup-files.ts';
+import { ResticChecker } from './restic-checker.ts';
+import { ResticRunner } from './restic-runner.ts';
 import { Restic } from './restic.ts';
 import { storageHostOf } from './storage-host.ts';
+import { ScratchSpace } from './scratch-space.ts';
 import { TarArchives } from './tar-archives.ts';
 
-/** The real ports of backups. `directory` is created when first needed, and holds no secret. */
+/** The real ports of backups. `directory` is created when first needed. */
 export function hostBackupPorts(engine: EngineConnection, directory: string): BackupPorts {
   const markerDirectory = join(directory, 'paused');
   const options = { cacheDirectory: join(directory, 'cache'), seenLocks: new Map() };
+  const scratch = new ScratchSpace(join(directory, 'scratch'));
+  const checks = { scratch, corruptDirectory: join(directory, 'corrupt') };
   return {
-    repository: (access) => new Restic(access, options),
     storageHostOf,
+    repository: (access) => new Restic(access, options),
+    checker: (access) => new ResticChecker(new ResticRunner(access, options), checks),
+    clearScratch: () => scratch.removeLeftovers(),
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),
     archives: new TarArchives(),

@@ -1,6 +1,7 @@
 import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
+import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 
@@ -87,6 +88,11 @@ export class ResticProcess implements AsyncDisposable {
   /** The error output so far. */
   get stderr(): string {
     return this.#stderr;
+  }
+
+  /** Calls `listener` with each line of the error output, which may hold secrets. */
+  onErrorLine(listener: (line: string) => void): void {
+    createInterface({ input: this.#child.stderr }).on('line', listener);
   }
 
   /** Resolves once restic has ended and its output was read. @throws the reason given to `stop` */

@@ -18,12 +18,16 @@ const shortReadsMax = 5;
  */
 export async function restoreSnapshot(
   runner: ResticRunner,
-  { id, target }: { readonly id: string; readonly target: string },
+  {
+    id,
+    target,
+    flags = [],
+  }: { readonly id: string; readonly target: string; readonly flags?: readonly string[] },
   signal: AbortSignal,
 ): Promise<void> {
   const help = await runner.run(['restore', '--help'], signal);
   const sparse = help.stdout.includes('--sparse') ? ['--sparse'] : [];
-  const args = ['restore', id, '--no-lock', '--quiet', '--target', target, ...sparse];
+  const args = ['restore', id, '--no-lock', '--quiet', '--target', target, ...sparse, ...flags];
   await using restic = runner.start(args, signal);
   restic.stdin.end();
   restic.stdout.resume();

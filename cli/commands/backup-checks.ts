@@ -1,0 +1,94 @@
+import type { OutcomeLine, RepairResult, VerifyResult } from '../../proto/http/backup-checks.ts';
+import { renderVerified } from '../render/backup-checks.ts';
+import { printable } from '../render/text.ts';
+import { shortSnapshot } from '../render/volume-backups.ts';
+import { jsonLines } from './build/engine.ts';
+import { confirm } from './confirm.ts';
+import { CliError, usageError, type ApiRequest, type CommandContext } from './context.ts';
+import { printJson } from './resources.ts';
+import { routeRequest } from './shoal-api.ts';
+
+export interface CheckFlags {
+  readonly cluster?: boolean;
+  readonly json?: boolean;
+  readonly yes?: boolean;
+}
+
+interface CheckArguments {
+  readonly name: string | undefined;
+  readonly snapshot?: string | undefined;
+  readonly flags: CheckFlags;
+}
+
+/** `volume verify` */
+export async function runVolumeVerify(
+  context: CommandContext,
+  given: CheckArguments,
+  signal: AbortSignal,
+): Promise<void> {
+  const { name, shown } = targetOf(given);
+  const request = routeRequest('POST /shoal/volumes/verify', {
+    query: { name, snapshot: given.snapshot ?? '' },
+  });
+  context.err(`Checking the backups of ${shown}, and restoring one into scratch space...\n`);
+  const result = await outcomeOf<VerifyResult>(context, request, signal);
+  if (result.Damage !== '')
+    context.err(`WARNING: ${printable(result.Damage)}: see "shoal status"\n`);
+  if (given.flags.json === true) printJson(context, result);
+  else context.out(renderVerified(result, context.clock.wallMs()));
+}
+
+/** `volume repair` */
+export async function runVolumeRepair(
+  context: CommandContext,
+  given: CheckArguments,
+  signal: AbortSignal,
+): Promise<void> {
+  const { name: Name, shown } = targetOf(given);
+  const repair = async (Remove?: readonly string[]): Promise<RepairResult> => {
+    const request = routeRequest('POST /shoal/volumes/repair', { body: { Name, Remove } });
+    const result = await outcomeOf<RepairResult>(context, request, signal);
+    if (result.Snapshot !== '')
+      context.out(`Stored snapshot ${printable(shortSnapshot(result.Snapshot))} of ${shown}.\n`);
+    return result;
+  };
+  context.err(`Checking the backups of ${shown}...\n`);
+  const { Damage, Damaged } = await repair();
+  if (Damage !== '') {
+    const removal = `These snapshots will be removed, including their intact files: ${Damaged.join(', ')}.`;
+    const consequences = [
+      `The latest backup is intact, but ${Damage}.`,
+      ...(Damaged.length > 0 ? [removal] : []),
+    ];
+    const question = Damaged.length > 0 ? 'Remove them?' : 'Accept the loss?';
+    await confirm(context, { consequences, question, yes: given.flags.yes }, signal);
+    const { Damage: left } = await repair(Damaged);
+    if (left !== '')
+      throw new CliError(printable(`there is more damage, so run the command again: ${left}`));
+  }
+  context.out(`The backups of ${shown} have no known damage.\n`);
+}
+
+function targetOf({ name, flags }: CheckArguments): {
+  readonly name: string;
+  readonly shown: string;
+} {
+  if ((name === undefined) !== (flags.cluster === true))
+    throw usageError('give either a volume or --cluster');
+  return name === undefined
+    ? { name: ':cluster', shown: 'the cluster' }
+    : { name, shown: printable(name) };
+}
+
+async function outcomeOf<Result>(
+  { api }: CommandContext,
+  request: ApiRequest,
+  signal: AbortSignal,
+): Promise<Result> {
+  const lines = jsonLines(await api.stream(request, signal)) as AsyncIterable<OutcomeLine<Result>>;
+  for await (const line of lines) {
+    if (line.Error !== undefined) throw new CliError(printable(line.Error));
+    if (line.Result !== undefined) return line.Result;
+  }
+  throw new CliError('the connection ended before the result: run the command again');
+}

@@ -1,0 +1,228 @@
+import type { Log } from '../../../common/ports/log.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import type { Wakeup } from '../../../common/run/wakeup.ts';
+import type { BackupChecks } from '../../../proto/gen/objects.ts';
+import {
+  afterRead,
+  checksAtOnce,
+  dataParts,
+  isLatestDamaged,
+  needsProof,
+  nextCheckMs,
+  nextReadMs,
+  withFailure,
+} from '../../homes/backup-checks.ts';
+import { damageRemedy, describeDamage } from '../../homes/backup-damage.ts';
+import { backupRepository, storedBackups, type Taken } from '../../homes/backups.ts';
+import { activeOperation } from '../../homes/changes.ts';
+import { whyReadOnly } from '../../homes/location-owner.ts';
+import { volumeRow } from '../../homes/users.ts';
+import { isRestoring } from '../../store/cluster-restore.ts';
+import type { StoreView } from '../../store/view.ts';
+import {
+  canCheck,
+  checkingNode,
+  RepositoryChecks,
+  successAtLocation,
+  type RepositoryChecksParts,
+} from './repository-checks.ts';
+
+/** The checks, and the readings, that run at once. They take no backup's place. */
+const maxRuns = 2;
+const runMs = 86_400_000;
+
+export interface CheckSchedulerParts extends RepositoryChecksParts {
+  /** This manager's node. */
+  readonly nodeId: string;
+  readonly log: Log;
+  /** Is notified when a run has ended. */
+  readonly changed: Wakeup;
+}
+
+type Work = 'check' | 'read';
+
+/** Checks new backups, and between backups checks and reads the repositories, during one leader term. */
+export class CheckScheduler {
+  readonly #parts: CheckSchedulerParts;
+  /** By target. */
+  readonly #running: Readonly<Record<Work, Map<string, TaskGroup>>> = {
+    check: new Map(),
+    read: new Map(),
+  };
+
+  constructor(parts: CheckSchedulerParts) {
+    this.#parts = parts;
+  }
+
+  /**
+   * Takes a backup, and checks it if a check is due. A snapshot that lacks data is taken again once.
+   * @throws ShoalError `failedPrecondition` if the snapshot cannot be restored
+   */
+  async checked<Result extends Pick<Taken, 'snapshot'>>(
+    target: string,
+    take: () => Promise<Result>,
+    signal: AbortSignal,
+  ): Promise<Result> {
+    this.#running.check.get(target)?.abort(new ShoalError('cancelled', 'a backup has begun'));
+    for (let isRepeat = false; ; isRepeat = true) {
+      const taken = await this.#take(target, take, signal);
+      const checks = this.#checksOf(target);
+      if (checks === undefined || !checksAtOnce(checks.stored, checks.nowMs)) return taken;
+      const result = await this.#checkNew(checks, taken.snapshot, signal);
+      if (!isLatestDamaged(result)) return taken;
+      const isStuck = result?.repositories.some(
+        (each) => each.affectsLatest && each.damage?.obstacle,
+      );
+      if (isRepeat || isStuck === true)
+        throw new ShoalError(
+          'failedPrecondition',
+          `${describeDamage(result)}. To fix it, ${damageRemedy(result, target)}`,
+        );
+    }
+  }
+
+  /** Starts what is due for targets that no backup is working on, the longest overdue first. Returns when more is due. */
+  startDue(group: TaskGroup, targets: readonly string[]): number {
+    if (isRestoring(this.#view) || whyReadOnly(this.#view) !== undefined) return Infinity;
+    const waiting = targets
+      .flatMap((target) => this.#checksOf(target) ?? [])
+      .flatMap((checks) =>
+        (['check', 'read'] as const).map((work) => ({
+          checks,
+          work,
+          atMs: this.#dueMs(checks, work),
+        })),
+      )
+      .filter(({ atMs }) => atMs < Infinity)
+      .toSorted((left, right) => left.atMs - right.atMs);
+    for (const { checks, work, atMs } of waiting) {
+      if (atMs > checks.nowMs) return atMs;
+      const running = this.#running[work];
+      if (running.size >= maxRuns) continue;
+      const own = new TaskGroup(group.signal);
+      running.set(checks.target, own);
+      group.spawn('backup check', async () => {
+        await using run = own;
+        await this.#run(checks, work, run.signal).catch((error: unknown) => {
+          if (!run.signal.aborted) throw error;
+        });
+        running.delete(checks.target);
+        this.#parts.changed.notify();
+      });
+    }
+    return Infinity;
+  }
+
+  get #view(): StoreView {
+    return this.#parts.proposer.view;
+  }
+
+  /** Undefined while a manager or the node runs a release without checks. */
+  #checksOf(target: string): RepositoryChecks | undefined {
+    const node = checkingNode(this.#view, target, this.#parts.nodeId);
+    if (node === undefined || !canCheck(this.#view, node)) return undefined;
+    return new RepositoryChecks(this.#parts, target, node);
+  }
+
+  #dueMs({ target, stored }: RepositoryChecks, work: Work): number {
+    const view = this.#view;
+    const state = storedBackups(view, target)?.state;
+    if (state === undefined || this.#running[work].has(target)) return Infinity;
+    if (this.#isOutdated(stored)) return work === 'check' ? 0 : Infinity;
+    if (activeOperation(volumeRow(view, target)) !== undefined) return Infinity;
+    if (successAtLocation(view, target) === undefined) return Infinity;
+    if (work === 'check') return nextCheckMs(state, volumeRow(view, target)?.operation);
+    return backupRepository(view)?.spec.skipsReading === true ? Infinity : nextReadMs(state);
+  }
+
+  /** True for results from a former location. */
+  #isOutdated(checks: BackupChecks | undefined): boolean {
+    const atMs = checks?.atMs || checks?.failure?.atMs || Infinity;
+    return atMs < (backupRepository(this.#view)?.spec.locationSinceMs ?? 0);
+  }
+
+  /** Damage can also make a backup fail, so such a failure makes a check due. */
+  async #take<Result>(
+    target: string,
+    take: () => Promise<Result>,
+    signal: AbortSignal,
+  ): Promise<Result> {
+    try {
+      return await take();
+    } catch (error) {
+      if (
+        isShoalError(error) &&
+        ['storageFailed', 'corrupt', 'permissionDenied'].includes(error.code)
+      )
+        await this.#checksOf(target)?.update(
+          'backup check requested',
+          (checks) => ({ ...checks, suspect: true }),
+          signal,
+        );
+      throw error;
+    }
+  }
+
+  /** Undefined if the check has no result. The backup then counts, unverified, unless there is known damage. */
+  async #checkNew(
+    checks: RepositoryChecks,
+    snapshot: string,
+    signal: AbortSignal,
+  ): Promise<BackupChecks | undefined> {
+    try {
+      return await checks.check({ taken: snapshot }, signal);
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error)) throw error;
+      await this.#storeFailure(checks, 'check', error, signal);
+      if (!needsProof(checks.stored)) return undefined;
+      const message = `the repository is damaged, and the new snapshot could not be checked: ${error.message}`;
+      throw new ShoalError('failedPrecondition', message);
+    }
+  }
+
+  async #run(checks: RepositoryChecks, work: Work, signal: AbortSignal): Promise<void> {
+    if (this.#isOutdated(checks.stored))
+      return await checks.update('backup checks reset', () => undefined, signal);
+    const error = (): Error => new ShoalError('timeout', 'the check did not end within a day');
+    try {
+      await withDeadline(
+        { clock: this.#parts.clock, durationMs: runMs, signal, error },
+        async (inner) => {
+          await (work === 'check' ? checks.check({}, inner) : readNextPart(checks, inner));
+        },
+      );
+    } catch (cause) {
+      if (signal.aborted || !isShoalError(cause)) throw cause;
+      await this.#storeFailure(checks, work, cause, signal);
+    }
+  }
+
+  async #storeFailure(
+    checks: RepositoryChecks,
+    work: Work,
+    error: ShoalError,
+    signal: AbortSignal,
+  ): Promise<void> {
+    this.#parts.log.at('warn', 'a check of backups failed', { name: checks.target, work, error });
+    const field = work === 'check' ? 'failure' : 'readFailure';
+    const failure = withFailure(checks.stored?.[field], error.message, checks.nowMs);
+    // A lost pack can make the reading fail.
+    const change = (stored: BackupChecks): BackupChecks => ({
+      ...stored,
+      [field]: failure,
+      suspect: stored.suspect || work === 'read',
+    });
+    await checks.update('backup check failed', change, signal);
+  }
+}
+
+async function readNextPart(checks: RepositoryChecks, signal: AbortSignal): Promise<void> {
+  const count = checks.stored?.partsRead ?? 0;
+  const suspects = await checks.read({ part: (count % dataParts) + 1, parts: dataParts }, signal);
+  if (suspects.size > 0) await checks.check({ suspects }, signal);
+  const change = (stored: BackupChecks): BackupChecks =>
+    stored.partsRead === count ? afterRead(stored, checks.nowMs) : stored;
+  await checks.update('backup data read', change, signal);
+}

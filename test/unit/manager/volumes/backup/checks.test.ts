@@ -1,0 +1,182 @@
+import { describe, expect, it } from 'vitest';
+
+import { ShoalError } from '../../../../../common/pure/errors.ts';
+import { volumeSamples } from '../../../../../manager/metrics/volume-samples.ts';
+import { backupProblems } from '../../../../../manager/problems/backup-problems.ts';
+import { admin, BackupsRig } from '../../../../lib/manager/backups-rig.ts';
+
+const hourMs = 3_600_000;
+const dayMs = 24 * hourMs;
+const location = 's3:host/bucket/volume-data';
+
+/** A volume on n2 with one backup. */
+async function backedUp(labels = {}, levelMax = 4) {
+  const rig = new BackupsRig();
+  rig.nodeDescription('n2', { levelMax });
+  await rig.setRepository();
+  await rig.deploy(labels);
+  await rig.backUp();
+  return rig;
+}
+
+const problems = (rig) =>
+  backupProblems(rig.view, rig.clock.wallMs()).map(({ Kind, Message }) => `${Kind}: ${Message}`);
+const stateOf = async (rig) => (await rig.backups.status(admin, 'data')).Verification?.State;
+const jobsOf = (rig, step) => rig.jobs.filter((job) => job.step === step);
+
+/** Damages every snapshot, and each new one until a check has rebuilt the index. */
+function loseData(rig, fields = {}) {
+  const repository = rig.repositories.get(location);
+  Object.assign(repository, { hasWrongIndex: true, ...fields });
+}
+
+async function outcome(rig, method, request) {
+  const lines = Array.fromAsync(await rig.api.backupChecks[method](admin, request, admin.signal));
+  await rig.pass(30_000);
+  return (await lines).at(-1);
+}
+
+describe('the checks of backups', () => {
+  it('check a backup at once, and one within the hour when the hour is over', async () => {
+    const rig = await backedUp();
+    expect(await stateOf(rig)).toBe('verified');
+    await rig.backUp();
+    await rig.changeLeader(hourMs - 1000);
+    expect(await stateOf(rig)).toBe('pending');
+    await rig.pass(1000);
+    expect(await stateOf(rig)).toBe('verified');
+    expect(jobsOf(rig, 'inspect')).toHaveLength(2);
+    expect([...volumeSamples(rig.view)].at(-1).value).toBe(rig.clock.wallMs() / 1000);
+  });
+
+  it.each(['pause', 'stop'])(
+    'take a backup again that lacks lost data, in the mode %s',
+    async (mode) => {
+      const rig = await backedUp({ mode, keep: '1' });
+      await rig.pass(2 * hourMs);
+      loseData(rig);
+      rig.takeSteps();
+      expect(await rig.backUp()).toMatchObject({
+        Failed: false,
+        Last: { Snapshot: expect.stringMatching(/^3/) },
+        Verification: { State: 'verified' },
+      });
+      expect(rig.jobs.findLast((job) => 'pass' in job).withoutParent).toBe(true);
+      expect(rig.takeSteps()).not.toContain('housekeeping@n2');
+      expect((await rig.backups.snapshots(admin, 'data')).map(({ Damaged }) => Damaged)).toEqual([
+        true,
+        true,
+        undefined,
+      ]);
+      expect(problems(rig)).toEqual([
+        'backup-damaged: the backups of volume data are damaged: 2 other snapshots need data that the storage has lost or corrupted',
+      ]);
+    },
+  );
+
+  it('fail every backup that append-only storage leaves unrestorable', async () => {
+    const rig = await backedUp();
+    await rig.pass(2 * hourMs);
+    loseData(rig, { refusesRepair: true });
+    const failed = {
+      Failed: true,
+      Error: expect.stringContaining('allow deleting at the storage'),
+    };
+    expect([await rig.backUp(), await rig.backUp()]).toMatchObject([failed, failed]);
+    expect((await outcome(rig, 'repair', { Name: 'data', Remove: ['1aaaaaaa'] })).Error).toContain(
+      'allow deleting',
+    );
+    await rig.setRepository({ Location: 's3:host/other' });
+    await rig.backUp();
+    expect(problems(rig)).toEqual([]);
+  });
+
+  it('find damage between backups, which a repair ends', async () => {
+    const rig = await backedUp();
+    loseData(rig);
+    await rig.pass(dayMs);
+    expect(await stateOf(rig)).toBe('damaged');
+    await expect(rig.restore()).rejects.toThrow('snapshot 1aaaaaaa is damaged');
+    const { Result } = await outcome(rig, 'repair', { Name: 'data' });
+    expect(Result).toMatchObject({ Snapshot: expect.stringMatching(/^2/), Damaged: ['1aaaaaaa'] });
+    expect((await outcome(rig, 'verify', { name: 'data', ref: '1' })).Error).toContain(
+      'snapshot 1aaaaaaa cannot be restored',
+    );
+    await outcome(rig, 'repair', { Name: 'data', Remove: Result.Damaged });
+    expect(problems(rig)).toEqual([]);
+    expect((await outcome(rig, 'verify', { name: 'data', ref: '' })).Result).toMatchObject({
+      Node: 'n2',
+      Damage: '',
+    });
+  });
+
+  it.each([
+    ['the repository', (repository) => (repository.id = 'new')],
+    [
+      'snapshot 1aaaaaaa',
+      (repository) => (repository.snapshots[0] = { ...repository.snapshots[0], id: 'older' }),
+    ],
+  ])('report that %s has expired, although the next backup is intact', async (what, expire) => {
+    const rig = await backedUp();
+    await rig.pass(2 * hourMs);
+    expire(rig.repositories.get(location));
+    await rig.backUp();
+    await rig.pass(dayMs);
+    expect(problems(rig)).toEqual([expect.stringContaining(`${what} has disappeared`)]);
+    await outcome(rig, 'repair', { Name: 'data', Remove: [] });
+    expect(problems(rig)).toEqual([]);
+  });
+
+  it('end the problem when a lost repository is back', async () => {
+    const rig = await backedUp();
+    const repository = rig.repositories.get(location);
+    rig.repositories.set(location, { ...repository, id: '', snapshots: [] });
+    await rig.changeLeader(dayMs);
+    expect(await stateOf(rig)).toBe('damaged');
+    rig.repositories.set(location, repository);
+    await rig.changeLeader(dayMs);
+    expect(problems(rig)).toEqual([]);
+  });
+
+  it('take an outage for no damage, and report it if it lasts', async () => {
+    const rig = await backedUp();
+    await rig.pass(2 * hourMs);
+    rig.hooks.inspect = () => Promise.reject(new ShoalError('storageFailed', 'no route'));
+    expect(await rig.backUp()).toMatchObject({ Failed: false, Verification: { State: 'pending' } });
+    expect(problems(rig)).toEqual([]);
+    await rig.pass(hourMs);
+    expect(problems(rig)).toEqual([expect.stringMatching(/^backup-unverified: .*no route/)]);
+    rig.hooks = {};
+    await rig.pass(2 * hourMs);
+    expect(problems(rig)).toEqual([]);
+  });
+
+  it('read every part within 28 days, whoever leads, unless that is turned off', async () => {
+    const rig = await backedUp();
+    for (let week = 0; week < 4; week += 1) await rig.changeLeader(7 * dayMs);
+    expect(jobsOf(rig, 'readData').map(({ part, parts }) => `${part}/${parts}`)).toEqual(
+      Array.from({ length: 28 }, (_, index) => `${index + 1}/28`),
+    );
+    await rig.setRepository({ ReadData: false });
+    await rig.setRepository();
+    await rig.changeLeader(7 * dayMs);
+    expect(jobsOf(rig, 'readData')).toHaveLength(28);
+  });
+
+  it('delay no backup', async () => {
+    const rig = await backedUp();
+    rig.hooks.inspect = rig.hooks.readData = (signal) => rig.clock.sleep(hourMs, signal);
+    await rig.changeLeader(dayMs);
+    rig.hooks = {};
+    expect(await rig.backUp()).toMatchObject({ Served: 2, Verification: { State: 'verified' } });
+  });
+
+  it('send no job to a node of 0.3.0', async () => {
+    const rig = await backedUp({}, 3);
+    await rig.changeLeader(dayMs);
+    expect([await stateOf(rig), jobsOf(rig, 'inspect')]).toEqual([undefined, []]);
+    await expect(outcome(rig, 'verify', { name: 'data', ref: '' })).rejects.toThrow(
+      'node n2 runs an older release',
+    );
+  });
+});
