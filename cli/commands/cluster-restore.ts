@@ -43,7 +43,11 @@ export async function runClusterRestore(
   { location, flags }: { readonly location: string; readonly flags: LocationFlags & NodeFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  const { swarmState } = await getInfo(context, signal);
+  const { swarmState, isManager } = await getInfo(context, signal);
+  if (swarmState === 'active' && !isManager)
+    throw new CliError(
+      'this node is already part of a swarm, as a worker: restore on a blank machine, or continue a restore on a manager',
+    );
   if (swarmState === 'inactive' || flags.dryRun === true) {
     const request = {
       ...(await readRestoreRequest(context, { location, flags }, signal)),
@@ -101,7 +105,9 @@ export async function startRestore(
   signal: AbortSignal,
 ): Promise<void> {
   const call = { ...routeRequest('POST /shoal/restore/start', { body }), isSlow: true };
-  const started = (await context.api.call(call, signal)) as ResponseOf<'POST /shoal/restore/start'>;
+  const started = (await context.api.call(call, signal).catch((error: unknown) => {
+    throw error instanceof CliError && !(error instanceof DaemonError) ? lostDaemon(error) : error;
+  })) as ResponseOf<'POST /shoal/restore/start'>;
   context.err('state: restored\n');
   if (!started.AutoLock) return;
   context.out('Autolock is on. ');
@@ -135,8 +141,7 @@ export async function watchRestore(context: CommandContext, signal: AbortSignal)
     } catch (error) {
       if (!(error instanceof CliError) || (error instanceof DaemonError && error.status < 500))
         throw error;
-      if (clock.nowMs() - answeredAtMs > outageMs)
-        throw new CliError(`${error.message}\nRun the same command again to continue the restore.`);
+      if (clock.nowMs() - answeredAtMs > outageMs) throw lostDaemon(error);
       const line = `waiting for the daemon: ${error.message}`;
       return { lines: new Map([['daemon', line]]), result: undefined };
     }
@@ -149,4 +154,8 @@ export async function watchRestore(context: CommandContext, signal: AbortSignal)
   }
   const taken = timeWithAge(TakenAt, clock.wallMs());
   context.out(`Restored the cluster from the backup of ${taken}. All services run.\n`);
+}
+
+function lostDaemon({ message }: CliError): CliError {
+  return new CliError(`${message}\nRun the same command again to continue the restore.`);
 }

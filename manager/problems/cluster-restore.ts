@@ -1,5 +1,10 @@
 import { restoreProgress } from '../releases/restore-progress.ts';
-import { clusterRestore, isRestoring } from '../store/cluster-restore.ts';
+import {
+  clusterRestore,
+  isFormerNode,
+  isHeldByRestore,
+  isRestoring,
+} from '../store/cluster-restore.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** A restore that has not ended. What it could not bring back remains a problem of that volume or service. */
@@ -17,4 +22,10 @@ export function restoreFindings({ view, nowMs }: ProblemSources): readonly Findi
       sinceMs: restore.startedAtMs,
     },
   ];
+}
+
+/** True for a lost node or a waiting service, which the restore will deal with. Their usual remedies would do harm. */
+export function isLeftToRestore({ view }: ProblemSources, { subject }: Finding): boolean {
+  if (subject.Type === 'node') return isFormerNode(view, subject.ID);
+  return subject.Type === 'service' && isHeldByRestore(view, subject.ID);
 }

@@ -4,7 +4,7 @@ import { problemId, problemKinds, type Problem } from '../../proto/http/problems
 import { compareText } from '../store/order.ts';
 import { anonymousVolumeFindings } from './anonymous-volumes.ts';
 import { certificateFindings } from './certificates.ts';
-import { restoreFindings } from './cluster-restore.ts';
+import { isLeftToRestore, restoreFindings } from './cluster-restore.ts';
 import { treeFindings } from './file-trees.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { networkFindings } from './networks.ts';
@@ -54,7 +54,10 @@ export class ProblemList {
       ...(yield* mapInSteps(checks, (check) => check(sources))),
       yield* anonymousVolumeFindings(sources),
     ];
-    const findings = found.flat().toSorted(compareFindings);
+    const findings = found
+      .flat()
+      .filter((one) => !isLeftToRestore(sources, one))
+      .toSorted(compareFindings);
     yield;
     const suggested = new Set(
       suggests ? findings.filter(({ suggest }) => suggest).slice(0, suggestionsMax) : [],
