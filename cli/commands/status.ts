@@ -45,13 +45,14 @@ export async function runStatus(
   const answer = await context.api.call({ method: 'GET', path: '/info' }, signal);
   const info = readInfo(answer);
   const isAsked = info.swarmState === 'active' && info.isManager;
-  const [lists, listed, risks] = isAsked
+  const [lists, listed, risks, isRehearsal] = isAsked
     ? await Promise.all([
         orRefusal(askSwarm(context, flags, signal)),
         orRefusal(unlessOld(callRoute(context, 'GET /shoal/problems', {}, signal))),
         askRisks(context, signal),
+        askRehearsal(context, signal),
       ])
-    : [noLists, undefined, undefined];
+    : [noLists, undefined, undefined, undefined];
   const { nodes, services, tasks, volumeProblems } = lists instanceof DaemonError ? noLists : lists;
   const refusal = [lists, listed].find((one) => one instanceof DaemonError);
   const known = listed instanceof DaemonError ? undefined : listed;
@@ -66,12 +67,14 @@ export async function runStatus(
       VolumeProblems: volumeProblems,
       Problems: problems,
       Risks: risks,
+      Rehearsal: isRehearsal,
     });
   } else {
     const views = {
       nodes: nodes.map(readNode),
       services: services.map(readService),
       tasks: tasks.map(readTask),
+      isRehearsal,
     };
     const isKnown = known !== undefined && refusal === undefined;
     context.out(renderStatus({ info, ...views, problems, risks, volumeProblems, nowMs, isKnown }));
@@ -140,6 +143,15 @@ async function askRisks(
   if (!(answer instanceof DaemonError)) return answer;
   context.err(`cannot list the risks: ${printable(answer.message)}\n`);
   return undefined;
+}
+
+/** Undefined unless the cluster comes from a restore. */
+async function askRehearsal(
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<boolean | undefined> {
+  const answer = await orRefusal(callRoute(context, 'GET /shoal/restore', {}, signal));
+  return answer instanceof DaemonError ? undefined : answer.Rehearsal;
 }
 
 /** Returns undefined if the daemon is of an older release and lacks the route. */

@@ -14,6 +14,9 @@ import { copyFacts } from './volume-changes.ts';
 /** Maximum number of problems that `status` lists; the rest are only counted. */
 const problemsMax = 20;
 
+const rehearsalNote =
+  'This cluster is a rehearsal: it takes no backups, and runs no cron job, notifier or ACME order.\n';
+
 /**
  * The data that `status` fetches from the daemon. The lists are empty on a node that is not a
  * manager.
@@ -24,6 +27,7 @@ export interface StatusView {
   readonly services: readonly ServiceView[];
   /** At least the tasks of the services whose update is unfinished. */
   readonly tasks: readonly TaskView[];
+  readonly isRehearsal: boolean | undefined;
   readonly problems: readonly Problem[];
   readonly risks: readonly Risk[] | undefined;
   /** They have the sizes of the copies that a user has to choose from. */
@@ -38,6 +42,7 @@ export interface StatusView {
 export function renderStatus(status: StatusView): string {
   const sections = [
     renderFacts(status),
+    status.isRehearsal === true ? rehearsalNote : '',
     status.services.length === 0 ? '' : renderServices(status),
     renderProblems(status),
     renderRisks(status.risks ?? []),

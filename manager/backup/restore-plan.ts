@@ -25,6 +25,7 @@ import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted, listed } from '../timeline/names.ts';
 import { shrinkWarning, snapshotText } from '../volumes/backup/shrunk-snapshot.ts';
+import { rehearsalWarnings } from './rehearsal.ts';
 import type { Survey, SurveyedVolume } from './survey.ts';
 
 /** The request, and what the restoring node has found out. */
@@ -54,7 +55,7 @@ export function describeRestore(survey: Survey, setting: RestoreSetting): Cluste
       ...stateWarnings(survey),
       ...survey.volumes.flatMap((volume) => volumeWarnings(view, volume, setting)),
       ...nodeWarnings(view, setting),
-      ...(setting.rehearse ? [] : survivorWarnings(view, setting)),
+      ...(setting.rehearse ? rehearsalWarnings : survivorWarnings(view, setting)),
     ],
     Refusals: refusals(survey, setting),
   };

@@ -35,7 +35,7 @@ export interface Restorer {
   readonly newSetId: () => SetId;
 }
 
-interface Change {
+export interface Change {
   readonly claims: readonly Claim[];
   readonly ops: readonly Op[];
 }

@@ -3,6 +3,7 @@ import { mapInSteps, type Steps } from '../../common/pure/steps.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { riskId, riskKinds, type Risk } from '../../proto/http/risks.ts';
 import { backupCoverage } from '../homes/backup-coverage.ts';
+import { isRehearsal } from '../store/cluster-restore.ts';
 import { compareText } from '../store/order.ts';
 import type { StoreView } from '../store/view.ts';
 import { clusterBackupRisks, volumeBackupRisks } from './backups.ts';
@@ -30,6 +31,8 @@ export function* findRisks(
   view: StoreView,
   nowMs: number,
 ): Steps<ReadonlyMap<string, RiskFinding>> {
+  // A rehearsal holds only copies, and takes no backups.
+  if (isRehearsal(view)) return new Map();
   const sources = { view, nowMs, volumes: backupCoverage(view) };
   const found = yield* mapInSteps(checks, (check) => check(sources));
   const byId = new Map<string, RiskFinding>();

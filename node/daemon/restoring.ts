@@ -3,18 +3,19 @@ import type { Disk } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
 import type { RestoreRequest } from '../../common/ports/node-control.ts';
 import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
-import { ShoalError } from '../../common/pure/errors.ts';
 import { newId, type NodeId, type SetId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
+import { nodeAddresses, separateFromOriginal } from '../../manager/backup/rehearsal.ts';
 import { beginRestore, type RestoreOrder } from '../../manager/backup/restore-record.ts';
 import {
   applyChanges,
   loadBackupState,
   takeOver,
   type BackupState,
+  type Restorer,
 } from '../../manager/backup/restore.ts';
 import { encodeSnapshot } from '../../manager/backup/take.ts';
-import { issueNode } from '../../manager/ca/authority.ts';
+import { createAuthority, issueNode } from '../../manager/ca/authority.ts';
 import { trustOf } from '../../manager/ca/issuing.ts';
 import { toPem } from '../../manager/ca/pem.ts';
 import { driverOptions } from '../../manager/consensus/options.ts';
@@ -22,6 +23,7 @@ import { Storage } from '../../manager/consensus/storage.ts';
 import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
 import { newRaftId } from '../../manager/membership/raft-ids.ts';
 import { laterIncarnation } from '../../manager/bootstrap/recovery.ts';
+import { refuseOriginalAddress } from '../../manager/ca/join-address.ts';
 import { parseBackup } from '../../manager/store/backup.ts';
 import type { Store } from '../../manager/store/store.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
@@ -64,8 +66,8 @@ export async function planRestore(
   const { clock, entropy } = parts;
   const interfaces = parts.interfaces();
   const { snapshot, takenAtMs } = parseBackup(request.backup);
-  const state = await loadBackupState(snapshot, clock, signal);
-  const { id: clusterId, lifecycle } = state.cluster;
+  const loaded = await loadBackupState(snapshot, clock, signal);
+  const { lifecycle } = loaded.cluster;
   const listen = parseListenAddress(request.listenAddress, interfaces);
   const advertise = chooseAdvertiseAddress(request.advertiseAddress, listen, interfaces);
   checkDataPath(request.dataPathAddress, lifecycle.dataPathPort, interfaces);
@@ -75,24 +77,25 @@ export async function planRestore(
   const wallMs = clock.wallMs();
   const incarnation = laterIncarnation(lifecycle.incarnation, wallMs);
   const managerAddress = hostPortText(advertise);
-  const self = { nodeId, raftId, managerAddress, incarnation, wallMs };
   const { availability } = request;
   const newSetId = (): SetId => newId(random);
-  takeOver(state, { ...self, nodeAddress: advertise.host, availability, newSetId });
-  if (request.order !== undefined) {
-    if (request.order.setting.rehearse)
-      throw new ShoalError('notImplemented', 'this version cannot rehearse a restore');
-    const sets = beginRestore(state.store.view, request.order, self);
+  const place = { managerAddress, nodeAddress: advertise.host };
+  const self = { ...place, nodeId, raftId, incarnation, wallMs, availability, newSetId };
+  takeOver(loaded, self);
+  const sets = request.order ? beginRestore(loaded.store.view, request.order, self) : [];
+  if (sets.length > 0)
     applyChanges(
-      state.store,
+      loaded.store,
       sets.map((ops) => ({ claims: [], ops })),
-      { ...self, newSetId },
+      self,
     );
-  }
+  const state = request.order?.setting.rehearse
+    ? await asRehearsal({ entropy, random }, loaded, { ...self, dataPath: request.dataPathAddress })
+    : loaded;
   const identity: Identity = {
     ...(await issueCredentials(state, self)),
     nodeId,
-    clusterId,
+    clusterId: state.cluster.id,
     role: 'manager',
     raftId,
     founderRaftId: raftId,
@@ -106,6 +109,18 @@ export async function planRestore(
     managers: [{ nodeId, address: managerAddress, raftId }],
   };
   return { identity, store: state.store, takenAtMs };
+}
+
+async function asRehearsal(
+  { entropy, random }: Pick<RestoreParts, 'entropy' | 'random'>,
+  state: BackupState,
+  self: Restorer & { readonly dataPath: string },
+): Promise<BackupState> {
+  const original = nodeAddresses(state.store.view, self.nodeId);
+  refuseOriginalAddress(original, [self.nodeAddress, self.dataPath]);
+  const { X509Signer } = await import('../../manager/ca/signer/x509-signer.ts');
+  const authority = await createAuthority(new X509Signer(), entropy, self.wallMs);
+  return separateFromOriginal(state, self, { ...authority, clusterId: newId(random) });
 }
 
 /** Starts the node's log with a snapshot of the restored state. Durable once it resolves. @throws what the disk throws */

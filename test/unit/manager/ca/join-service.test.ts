@@ -32,6 +32,7 @@ import { newNodeSpec, NodeAvailability, NodeRole } from '../../../../proto/gen/s
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { nodeId, StoreProposer } from '../../../lib/manager/store-proposer.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { markRehearsal } from '../../../lib/manager/rehearsal.ts';
 
 const digest = 'd'.repeat(50);
 const workerToken = `SWMTKN-1-${digest}-${'w'.repeat(25)}`;
@@ -160,6 +161,13 @@ const dropped = (reason: 'notLeader' | 'tooBusy' | 'diskFull' | 'stopping'): Set
   reason,
 });
 const moved: SetOutcome = { kind: 'refused', refusal: { kind: 'missing', table: 0, key: '' } };
+
+test('a rehearsal admits no node with an address of the original', async () => {
+  markRehearsal(proposer.fixture, { originalAddresses: ['10.0.0.5'] });
+  await expect(join({ address: '10.0.0.5' })).rejects.toThrow('a rehearsal cannot use it');
+  const { nodeId: id } = await join();
+  await expect(renew(id, { address: '10.0.0.5', port: 2377 })).rejects.toThrow('a rehearsal');
+});
 
 describe('the token', () => {
   test('of a worker makes a worker, whatever else is asked for', async () => {
