@@ -275,7 +275,7 @@ const groups = {
     labels: {
       replaces: {
         name: 'shoal.replaces',
-        values: 'host names, ids and addresses of lost nodes, separated by commas',
+        values: 'host names, ids, addresses and labels of lost nodes, separated by commas',
       },
     },
   },

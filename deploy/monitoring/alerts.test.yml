@@ -375,6 +375,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="job-stuck", service="web"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="restore-unfinished"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-home-unavailable", volume="pg"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-unprotected", volume="pg"}
@@ -438,6 +440,12 @@ tests:
           - exp_labels: { severity: warning, kind: job-stuck, service: web }
             exp_annotations:
               summary: A run of job web does not finish. Run shoal status.
+      - alertname: ShoalRestoreUnfinished
+        eval_time: 15m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: restore-unfinished }
+            exp_annotations:
+              summary: The restore of the cluster has not finished. Run shoal status.
       - alertname: ShoalVolumeUnavailable
         eval_time: 2m
         exp_alerts:

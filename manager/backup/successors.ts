@@ -48,13 +48,18 @@ export function chooseSuccessors(
 /** The successor's spec with the labels that it lacks, and with the names by which constraints know the lost node. */
 export function inheritedSpec(successor: NodeRow, lost: NodeRow): NodeSpec {
   const passed = [...lost.spec.labels].filter(
-    ([name]) => name !== keepVolumesLabel && name !== rebootLabel,
+    ([name]) => ![keepVolumesLabel, rebootLabel, replacesLabel].includes(name),
   );
+  const conflicts = passed
+    .filter(([name, value]) => (successor.spec.labels.get(name) ?? value) !== value)
+    .map((label) => label.join('='))
+    .filter((text) => !text.includes(','));
   const names = [
     ...replacedBy(successor),
     nodeName(lost),
     lost.id,
     lost.status.address,
+    ...conflicts,
     ...replacedBy(lost),
   ];
   const replaces = [...new Set(names)].filter(Boolean).join(',');

@@ -68,15 +68,22 @@ export function constraintValue(key: string, node: NodeRow): string | undefined 
   return lower === 'node.ip' ? node.status.address : valuesOf(lower, key, node)?.[0];
 }
 
-/** The host names, ids and addresses of the lost nodes whose place this node has taken in a restore. */
+/** The host names, ids, addresses and conflicting `LABEL=VALUE` pairs of the lost nodes whose place this node has taken in a restore. */
 export function replacedBy({ spec }: NodeRow): readonly string[] {
   return spec.labels.get(replacesLabel)?.toLowerCase().split(',') ?? [];
 }
 
+function isInherited({ key, operator, value }: Constraint, node: NodeRow): boolean {
+  const lower = key.toLowerCase();
+  const isLabel = lower.startsWith(nodeLabelPrefix);
+  if (operator !== '==' || !(isLabel || identityKeys.has(lower))) return false;
+  const entry = isLabel ? `${lower.slice(nodeLabelPrefix.length)}=${value}` : value;
+  return replacedBy(node).includes(entry.toLowerCase());
+}
+
 function matches(constraint: Constraint, node: NodeRow): boolean {
   const key = constraint.key.toLowerCase();
-  const isPin = constraint.operator === '==' && identityKeys.has(key);
-  if (isPin && replacedBy(node).includes(constraint.value.toLowerCase())) return true;
+  if (node.spec.labels.has(replacesLabel) && isInherited(constraint, node)) return true;
   if (key === 'node.ip') return matchesAddress(constraint, node.status.address);
   const found = valuesOf(key, constraint.key, node);
   if (found === undefined) return false;

@@ -42,7 +42,7 @@ export class RestoreRig extends ReleasesRig {
   folders = {};
   /** What `restoreContents` returns. */
   missing = [];
-  #clock = new VirtualClock();
+  readonly #clock = new VirtualClock();
   #leader;
   #snapshots = 0;
   readonly #time = { sleep: async () => undefined, wallMs: () => this.fixture.wallMs };

@@ -40,7 +40,9 @@ async function run(given, answers, file?) {
     readFile: async () => Buffer.from('pw'),
   };
   const flags = { ...(!file && { from: '/b', passwordFile: 'pw' }), ...given };
-  const error = await runRestore(context, { file, flags }, signal).catch(({ message }) => message);
+  const error = await runRestore(context, { file, flags }, signal).catch(
+    (thrown: unknown) => thrown.message,
+  );
   return { ...seen, error };
 }
 

@@ -19,6 +19,7 @@ const after = (name, condition) => ({ depends_on: { [name]: { condition, require
 
 async function backedUp(services = { db }) {
   const rig = new RestoreRig();
+  rig.nodeSpec('n1', { labels: new Map([['disk', 'hdd']]) });
   rig.nodeSpec('n2', { labels: new Map([['disk', 'ssd']]) });
   await rig.deployWith(services);
   rig.backUp('data');
