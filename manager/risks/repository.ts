@@ -20,7 +20,7 @@ export function repositoryRisks(sources: RiskSources): readonly RiskFinding[] {
       kind: 'repository-in-cluster',
       subject: clusterSubject,
       instance: nameChecksum(row.spec.location),
-      cause: `the backups would be lost with the data, because they go to ${place}`,
+      cause: `the backups would be lost with a node, because they go to ${place}`,
       remedy: `choose storage outside the cluster: run "${setLocation}" ${yourStorage}`,
     },
   ];
