@@ -1083,6 +1083,8 @@ export interface HousekeepingJob {
   readonly series: string;
   /** The leader's wall time. No snapshot expires if the node's differs much. */
   readonly nowMs: number;
+  /** Snapshots of the series that expire whatever `keep` says. */
+  readonly expiredIds: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1094,6 +1096,7 @@ export function newHousekeepingJob(fields: Partial<HousekeepingJob> = {}): House
     keep: fields.keep,
     series: fields.series ?? '',
     nowMs: fields.nowMs ?? 0,
+    expiredIds: fields.expiredIds ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1119,10 +1122,11 @@ export function writeHousekeepingJob(writer: Writer, value: HousekeepingJob): vo
   }
   if (value.series !== '') writer.string(26, value.series);
   if (value.nowMs !== 0) writer.uint64(32, value.nowMs, 'HousekeepingJob.nowMs');
+  for (const item of value.expiredIds) writer.string(1762, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const housekeepingJobFields: readonly number[] = [1, 2, 3, 4];
+const housekeepingJobFields: readonly number[] = [1, 2, 3, 4, 220];
 
 export function readHousekeepingJob(reader: Reader): HousekeepingJob {
   const value: Draft<HousekeepingJob> = {
@@ -1130,6 +1134,7 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
     keep: undefined,
     series: '',
     nowMs: 0,
+    expiredIds: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1149,6 +1154,9 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
         break;
       case 32:
         value.nowMs = reader.uint64('nowMs');
+        break;
+      case 1762:
+        value.expiredIds = reader.added('expiredIds', value.expiredIds, reader.string('expiredIds'));
         break;
       default:
         unknown = reader.skip(tag, housekeepingJobFields, unknown);
@@ -1561,6 +1569,8 @@ export interface StoreFileJob {
   readonly fileName: string;
   /** As in `BackUpVolumeJob`. */
   readonly series: string;
+  /** Becomes `BackupSnapshot.needs`. */
+  readonly needs: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1570,6 +1580,7 @@ export function newStoreFileJob(fields: Partial<StoreFileJob> = {}): StoreFileJo
   const value: StoreFileJob = {
     fileName: fields.fileName ?? '',
     series: fields.series ?? '',
+    needs: fields.needs ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1589,15 +1600,17 @@ export function decodeStoreFileJob(bytes: Uint8Array): StoreFileJob {
 export function writeStoreFileJob(writer: Writer, value: StoreFileJob): void {
   if (value.fileName !== '') writer.string(10, value.fileName);
   if (value.series !== '') writer.string(18, value.series);
+  if (value.needs !== '') writer.string(1762, value.needs);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const storeFileJobFields: readonly number[] = [1, 2];
+const storeFileJobFields: readonly number[] = [1, 2, 220];
 
 export function readStoreFileJob(reader: Reader): StoreFileJob {
   const value: Draft<StoreFileJob> = {
     fileName: '',
     series: '',
+    needs: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1608,6 +1621,9 @@ export function readStoreFileJob(reader: Reader): StoreFileJob {
         break;
       case 18:
         value.series = reader.string('series');
+        break;
+      case 1762:
+        value.needs = reader.string('needs');
         break;
       default:
         unknown = reader.skip(tag, storeFileJobFields, unknown);
@@ -1932,6 +1948,10 @@ export interface BackupSnapshot {
   readonly fileName: string;
   /** The id under which it counted while a lock kept restic from tagging it, or empty. */
   readonly formerId: string;
+  /** As in `BackUpVolumeJob`. Empty from a node of 0.3.0. */
+  readonly series: string;
+  /** For the cluster's state: the starts of the hashes of its file trees and images, joined by dots. Empty if unknown. */
+  readonly needs: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1945,6 +1965,8 @@ export function newBackupSnapshot(fields: Partial<BackupSnapshot> = {}): BackupS
     sizeBytes: fields.sizeBytes ?? 0,
     fileName: fields.fileName ?? '',
     formerId: fields.formerId ?? '',
+    series: fields.series ?? '',
+    needs: fields.needs ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1968,10 +1990,12 @@ export function writeBackupSnapshot(writer: Writer, value: BackupSnapshot): void
   if (value.sizeBytes !== 0) writer.uint64(32, value.sizeBytes, 'BackupSnapshot.sizeBytes');
   if (value.fileName !== '') writer.string(42, value.fileName);
   if (value.formerId !== '') writer.string(1442, value.formerId);
+  if (value.series !== '') writer.string(1762, value.series);
+  if (value.needs !== '') writer.string(1770, value.needs);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSnapshotFields: readonly number[] = [1, 2, 3, 4, 5, 180];
+const backupSnapshotFields: readonly number[] = [1, 2, 3, 4, 5, 180, 220, 221];
 
 export function readBackupSnapshot(reader: Reader): BackupSnapshot {
   const value: Draft<BackupSnapshot> = {
@@ -1981,6 +2005,8 @@ export function readBackupSnapshot(reader: Reader): BackupSnapshot {
     sizeBytes: 0,
     fileName: '',
     formerId: '',
+    series: '',
+    needs: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2003,6 +2029,12 @@ export function readBackupSnapshot(reader: Reader): BackupSnapshot {
         break;
       case 1442:
         value.formerId = reader.string('formerId');
+        break;
+      case 1762:
+        value.series = reader.string('series');
+        break;
+      case 1770:
+        value.needs = reader.string('needs');
         break;
       default:
         unknown = reader.skip(tag, backupSnapshotFields, unknown);

@@ -6,6 +6,7 @@ import { damagedContents } from '../../homes/backup-damage.ts';
 import { contentsInUse } from '../../releases/contents.ts';
 import { stateMark } from '../../releases/stored-state.ts';
 import { ownNodeRetryMs, storeContents, type ContentParts } from './content-backup.ts';
+import { expireContents, needsOf } from './content-expiry.ts';
 import { runHousekeeping } from './housekeeping.ts';
 import { NodeJobs, requireStorage } from './node-jobs.ts';
 import { clusterRepository } from './repositories.ts';
@@ -44,7 +45,7 @@ export async function backUpCluster(
   // A new cluster at the same location must not age out the snapshots of the lost one.
   const series = view.clusterId() ?? '';
   const stored = await jobs.run(
-    (client) => client.storeFile({ fileName, series }, content(), signal),
+    (client) => client.storeFile({ fileName, series, needs: needsOf(contents) }, content(), signal),
     signal,
     ownNodeRetryMs,
   );
@@ -62,6 +63,7 @@ export async function backUpCluster(
     storageHost: reportedHost(view, stored),
     state: mark,
     ...tidied,
+    ...(tidied.skippedHousekeeping ? {} : await expireContents(parts, jobs, signal)),
   };
   if (first === undefined) return taken;
   const more = others.length === 0 ? '' : ` (and ${others.length} more)`;

@@ -14,6 +14,8 @@ export interface Housekeeping {
   /** Undefined keeps all snapshots. */
   readonly keep: Partial<KeepPolicy> | undefined;
   readonly series: string;
+  /** Snapshots that expire whatever `keep` says. */
+  readonly expiredIds?: readonly string[];
 }
 
 export type HousekeepingOutcome = Pick<Taken, 'skippedHousekeeping' | 'warning'>;
@@ -22,7 +24,7 @@ export type HousekeepingOutcome = Pick<Taken, 'skippedHousekeeping' | 'warning'>
 export async function runHousekeeping(
   parts: NodeJobParts,
   jobs: NodeJobs,
-  { target, keep, series }: Housekeeping,
+  { target, keep, series, expiredIds = [] }: Housekeeping,
   signal: AbortSignal,
 ): Promise<HousekeepingOutcome> {
   // The retention could keep a damaged snapshot in place of an intact one, and restic refuses to prune.
@@ -36,6 +38,7 @@ export async function runHousekeeping(
   const job = {
     name,
     series,
+    expiredIds,
     keep: keep && newKeepPolicy(keep),
     nowMs: Math.floor(parts.clock.wallMs()),
   };

@@ -7,7 +7,9 @@ import {
   decodeBackupResult,
   encodeBackupJob,
   newBackUpVolumeJob,
+  newHousekeepingJob,
   newRestoreVolumeJob,
+  newStoreFileJob,
   newStoreImageJob,
   type BackupJob,
   type BackupResult,
@@ -61,8 +63,8 @@ export class NodeBackupClient {
   }
 
   /** @throws ShoalError `notImplemented` from a node of 0.3.0, which removes nothing */
-  async housekeeping(job: HousekeepingJob, signal: AbortSignal): Promise<BackupResult> {
-    return await this.#run({ kind: 'housekeeping', value: job }, signal);
+  async housekeeping(job: Partial<HousekeepingJob>, signal: AbortSignal): Promise<BackupResult> {
+    return await this.#run({ kind: 'housekeeping', value: newHousekeepingJob(job) }, signal);
   }
 
   /** Runs one step of a restore: `stage`, then `swap` once the tasks have stopped, or `discard` after a failure. */
@@ -98,11 +100,11 @@ export class NodeBackupClient {
 
   /** Stores `content` as a snapshot of one file. If `content` throws, no snapshot counts. */
   async storeFile(
-    file: StoreFileJob,
+    file: Partial<StoreFileJob>,
     content: AsyncIterable<Uint8Array>,
     signal: AbortSignal,
   ): Promise<BackupResult> {
-    return await this.#upload({ kind: 'storeFile', value: file }, content, signal);
+    return await this.#upload({ kind: 'storeFile', value: newStoreFileJob(file) }, content, signal);
   }
 
   /** Stages the files of a tar archive for `restore('swap')`. If `archive` throws, nothing is staged. */

@@ -126,6 +126,8 @@ export class ContentsRig {
     const snapshots = this.location[location];
     if (snapshots === undefined) throw new ShoalError('storageFailed', 'no answer');
     if (kind === 'dump') return snapshots.find(({ id }) => id === value.snapshot).bytes;
+    if (kind === 'housekeeping')
+      this.location[location] = snapshots.filter(({ id }) => !value.expiredIds.includes(id));
     if (kind === 'loadImage' && this.canSend)
       this.store.change(holdingChange(this.store.view, { ...value, nodeId, held: true }));
     if (!kind.startsWith('store')) return encodeBackupResult(newBackupResult({ snapshots }));

@@ -120,7 +120,7 @@ export class BackupServer implements StreamHandler {
         return await this.#backup.run(repository, job.value, signal);
       case 'forget':
       case 'housekeeping': {
-        const timed = { nowMs: this.#parts.clock.wallMs(), ...job.value };
+        const timed = { nowMs: this.#parts.clock.wallMs(), expiredIds: [], ...job.value };
         return await this.#housekeeper.run(repository, access.location, timed, signal);
       }
       case 'stage':
@@ -140,7 +140,10 @@ export class BackupServer implements StreamHandler {
       case 'storeFile': {
         await openOrCreate(repository, signal);
         const source = { fileName: job.value.fileName, content: () => chunksOf(stream) };
-        const tags = factTags('series', job.value.series);
+        const tags = [
+          ...factTags('series', job.value.series),
+          ...factTags('needs', job.value.needs),
+        ];
         return resultOf(await storeFile(repository, source, tags, signal));
       }
       case 'storeImage':

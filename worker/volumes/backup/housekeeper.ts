@@ -60,7 +60,7 @@ export class Housekeeper {
   async #tidy(
     repository: Repository,
     location: string,
-    { keep, series, nowMs }: HousekeepingJob,
+    { keep, series, nowMs, expiredIds }: HousekeepingJob,
     signal: AbortSignal,
   ): Promise<BackupResult> {
     const all = await repository.snapshots(signal);
@@ -73,6 +73,7 @@ export class Housekeeper {
       (each) => series === '' || factOf(each, 'series') === asTagValue(series),
     );
     const expired = new Set(keep === undefined ? [] : expiredSnapshots(own, keep, nowMs));
+    for (const each of own) if (expiredIds.includes(each.id)) expired.add(each);
     if (expired.size > 0) {
       if (Math.abs(this.#parts.clock.wallMs() - nowMs) > clockSlackMs)
         throw new ShoalError(

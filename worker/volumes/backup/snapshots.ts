@@ -20,7 +20,7 @@ const lateTag = 'tagged-late';
 const markerWaitMs = 60_000;
 
 /** What a snapshot's `NAME=VALUE` tags record. `ids` is the engine's user namespace mapping. */
-type Fact = 'bytes' | 'file' | 'for' | 'ids' | 'series';
+type Fact = 'bytes' | 'file' | 'for' | 'ids' | 'needs' | 'series';
 
 /** Returns no tag for an empty value. restic splits tags at commas. */
 export function factTags(name: Fact, value: string): readonly string[] {
@@ -67,7 +67,16 @@ export function describeSnapshot(snapshot: StoredSnapshot): BackupSnapshot {
   const bytes = factOf(snapshot, 'bytes');
   const sizeBytes = /^\d{1,15}$/.test(bytes) ? Number(bytes) : 0;
   const formerId = snapshot.tags.includes(lateTag) ? snapshot.originalId : '';
-  return { id, formerId, timeMs, hostname, sizeBytes, fileName: factOf(snapshot, 'file') };
+  return {
+    id,
+    formerId,
+    timeMs,
+    hostname,
+    sizeBytes,
+    fileName: factOf(snapshot, 'file'),
+    series: factOf(snapshot, 'series'),
+    needs: factOf(snapshot, 'needs'),
+  };
 }
 
 /** Returns all snapshots, after creating the repository if there is none. */

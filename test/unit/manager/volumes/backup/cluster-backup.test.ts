@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import { clusterTarget, storedBackups } from '../../../../../manager/homes/backups.ts';
+import { newBackupSnapshot } from '../../../../../proto/gen/backups.ts';
+import { newBackupSuccess } from '../../../../../proto/gen/objects.ts';
 import { ContentsRig } from '../../../../lib/manager/contents-rig.ts';
 
 test('only the leader gets the state and the trees, and the first working holder stores a new image', async () => {
@@ -24,4 +27,38 @@ test('an image that cannot be stored is a warning, and does not hold up the othe
     "the cluster's state is stored, but image lost:1 is not: no node holds it (and 1 more)",
   );
   expect(rig.jobs).toContain('worker storeImage /b/images c');
+});
+
+test("only the cluster's own trees and images expire, once no stored state can need them", async () => {
+  const dayMs = 86_400_000;
+  const rig = new ContentsRig().tree('web');
+  await rig.backUp();
+  const { state, put } = storedBackups(rig.store.view, clusterTarget);
+  rig.store.change({
+    ops: [put({ ...state, success: newBackupSuccess({ atMs: rig.clock.wallMs() }) })],
+  });
+  await rig.clock.advance(5 * dayMs);
+  const aged = (id, days, fields = {}) =>
+    newBackupSnapshot({
+      id,
+      fileName: id,
+      series: 'c',
+      timeMs: rig.clock.wallMs() - days * dayMs,
+      ...fields,
+    });
+  rig.location['/b/cluster'].push(
+    aged('of 0.3.0', 20),
+    aged('of another cluster', 5, { series: 'd', needs: 'x.shared' }),
+  );
+  const kept = [
+    aged('early', 19),
+    aged('shared', 5),
+    aged('foreign', 5, { series: 'd' }),
+    aged('recent', 1),
+  ];
+  rig.location['/b/images'].push(aged('unused', 5), ...kept);
+  rig.location['/b/trees'].push(aged('unused', 5));
+  await rig.backUp();
+  expect(rig.location['/b/images']).toEqual(kept);
+  expect(rig.location['/b/trees'].map(({ bytes }) => String(bytes))).toEqual(['web']);
 });
