@@ -182,6 +182,7 @@ const groups = {
       },
       mode: { name: 'shoal.backup.mode', values: ['pause', 'stop', 'command'] },
       command: { name: 'shoal.backup.command', values: 'a shell command' },
+      load: { name: 'shoal.backup.load', values: 'a shell command' },
     },
   },
   hostOptions: {

@@ -1,13 +1,16 @@
 import { limits } from '../../common/pure/limits.ts';
+import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { RestoreStage, Table, type ClusterRestore } from '../../proto/gen/objects.ts';
 import { describeContent } from '../releases/contents.ts';
 import type { RestoreScope } from '../releases/restore-progress.ts';
 import { clusterRestore, isRestoring } from '../store/cluster-restore.ts';
 import type { StoreEvent } from '../store/events.ts';
+import type { NodeJobParts } from '../volumes/backup/node-jobs.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../volumes/leader-writer.ts';
 import type { VolumeKeeperParts } from '../volumes/volume-keeper.ts';
 import type { MissingContent } from './contents.ts';
+import { DumpLoader } from './dump-loader.ts';
 import { changeRestore, nextRestoreStep } from './restore-steps.ts';
 
 const pollMs = 200;
@@ -16,7 +19,7 @@ const contentRetriesMs = [2000, 10_000, 20_000];
 const gapsMax = 20;
 
 export interface RestoreDriverParts
-  extends LeaderWriterParts, Pick<VolumeKeeperParts, 'subscribe'> {
+  extends LeaderWriterParts, Omit<NodeJobParts, 'proposer'>, Pick<VolumeKeeperParts, 'subscribe'> {
   readonly restoreContents: (signal: AbortSignal) => Promise<readonly MissingContent[]>;
 }
 
@@ -38,12 +41,20 @@ export class RestoreDriver {
       if (events?.some(({ table }) => table === Table.backupRepositories) ?? true) changed.notify();
     };
     const unsubscribe = subscribe(wake, wake);
+    const dumps = new DumpLoader(this.#parts, this.#writer);
     try {
-      while (!signal.aborted) {
+      await using loads = new TaskGroup(signal);
+      while (!loads.signal.aborted) {
+        if (await this.#write((scope) => dumps.nextStep(scope, newSetId), signal)) continue;
+        dumps.startCommands(loads);
         if (await this.#write((scope) => nextRestoreStep(scope, newSetId), signal)) continue;
         if (clusterRestore(proposer.view)?.stage === RestoreStage.stageContents)
           await this.#restoreContents(signal);
-        else if (isRestoring(proposer.view)) await clock.sleep(pollMs, signal);
+        else if (
+          isRestoring(proposer.view) ||
+          clusterRestore(proposer.view)?.volumes.some(({ load }) => load)
+        )
+          await clock.sleep(pollMs, signal);
         else await changed.wait(signal);
       }
     } finally {

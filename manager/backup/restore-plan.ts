@@ -7,6 +7,7 @@ import { MountType, NodeRole } from '../../proto/gen/specs.ts';
 import type { ClusterRestorePlan, RestorePart } from '../../proto/http/cluster-restore.ts';
 import { shownLocation } from '../controlapi/volumes/repository-spec.ts';
 import { nodeName } from '../homes/copies.ts';
+import { dumpGap, pendingDumpOf } from '../homes/dumps.ts';
 import { isBound } from '../homes/mounts.ts';
 import { describeVolume, homedPaths, isHostPath } from '../homes/policy.ts';
 import { isRestorable, restoreGap } from '../homes/unrestored.ts';
@@ -47,7 +48,7 @@ export function describeRestore(survey: Survey, setting: RestoreSetting): Cluste
     Snapshot: survey.snapshot.id,
     Parts: partsOfPlan(survey),
     Missing: [
-      ...survey.volumes.flatMap(missingVolume),
+      ...survey.volumes.flatMap((volume) => missingVolume(survey, volume)),
       ...missingContents(survey),
       ...servicesWithMounts(view).flatMap((service) => dataWithoutHome(view, service)),
     ],
@@ -101,12 +102,26 @@ function partsOfPlan({ snapshot, state, contents, volumes }: Survey): readonly R
   ];
 }
 
-function missingVolume({ entry, error }: SurveyedVolume): readonly string[] {
+function missingVolume(
+  { state, volumes }: Survey,
+  { entry, error }: SurveyedVolume,
+): readonly string[] {
   if (entry.wasEmpty)
     return [
       `${describeVolume(entry.name)} has no backup, and had no data of its own when the state was backed up: it starts as a new volume`,
     ];
   if (isRestorable(entry)) return [];
+  const dump = pendingDumpOf(
+    state.store.view,
+    entry.name,
+    volumes.map((one) => one.entry),
+  );
+  if (dump !== undefined) {
+    const gap = dump.newest === entry ? dumpGap(state.store.view, dump) : undefined;
+    return gap
+      ? [`${gap.reason}, so it waits with the services that can reach it: ${gap.remedy}`]
+      : [];
+  }
   const { reason, remedy } = restoreGap(entry, { node: 'NODE', error });
   return [`${reason}${error && ` (${error})`}, so its services wait: ${remedy}`];
 }

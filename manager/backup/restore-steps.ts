@@ -18,6 +18,7 @@ import { isBound } from '../homes/mounts.ts';
 import { awaitsRestore, successorOf } from '../homes/unrestored.ts';
 import { slotsBoundTo, slotsUsing, volumeGroup, volumeRow } from '../homes/users.ts';
 import { conditionOf } from '../releases/condition.ts';
+import { awaitedDumps } from '../releases/dump-clients.ts';
 import {
   presentNodes,
   restoreProgress,
@@ -45,7 +46,8 @@ const settleMs = 5000;
 /** The next change set, or undefined while the restore waits. The driver itself ends `stageContents`. */
 export function nextRestoreStep(scope: RestoreScope, newId: () => string): Write | undefined {
   const { stage } = scope.restore;
-  if (stage === RestoreStage.stageEnded) return undefined;
+  if (stage === RestoreStage.stageEnded)
+    return scope.restore.heldServiceIds.length === 0 ? undefined : startServices(scope);
   if (stage === RestoreStage.stageNodes) return nameSuccessors(scope);
   const step = replaceNode(scope) ?? beginVolume(scope, newId);
   if (step !== undefined || stage === RestoreStage.stageContents) return step;
@@ -161,7 +163,7 @@ function restoreVolume(
 }
 
 /** The node of the services' other volumes; or else the successor, unless only another node suits the services. */
-function destinationOf(view: StoreView, row: VolumeRow): NodeRow | undefined {
+export function destinationOf(view: StoreView, row: VolumeRow): NodeRow | undefined {
   const group = volumeGroup(view, row);
   const [tied] = group
     .flatMap(({ id }) => slotsBoundTo(view, id))
@@ -187,14 +189,24 @@ function busyVolumes({ view, restore }: RestoreScope): readonly RestoredVolume[]
 function startServices(scope: RestoreScope): Write | undefined {
   const { view, restore } = scope;
   const groupOf = ({ id, current }: ServiceRow): string => stackOf(current.spec) || id;
-  const users = busyVolumes(scope).flatMap(({ name }) => slotsUsing(view, name));
+  const users = busyVolumes(scope)
+    .filter(({ load }) => load === undefined)
+    .flatMap(({ name }) => slotsUsing(view, name));
   const busy = new Set(users.map(({ service }) => groupOf(service)));
   const heldServiceIds = restore.heldServiceIds.filter((id) => {
     const service = view.service(asId<'service'>(id));
-    return service !== undefined && (busy.has(groupOf(service)) || awaitsOthers(scope, service));
+    return (
+      service !== undefined &&
+      (busy.has(groupOf(service)) || awaitsDump(view, id) || awaitsOthers(scope, service))
+    );
   });
   if (heldServiceIds.length === restore.heldServiceIds.length) return undefined;
   return changeRestore(scope, 'the restore let services start', { heldServiceIds });
+}
+
+function awaitsDump(view: StoreView, serviceId: string): boolean {
+  const service = view.service(asId<'service'>(serviceId));
+  return service !== undefined && awaitedDumps(view, service).length > 0;
 }
 
 /** A job that has completed does not run again, but passes on the wait for its own dependencies. */
@@ -235,6 +247,7 @@ function endStage(scope: RestoreScope): Write | undefined {
     (states.has('failed') && waitedMs < settleMs)
   )
     return undefined;
-  const change = { stage: RestoreStage.stageEnded, heldServiceIds: [] };
+  const heldServiceIds = restore.heldServiceIds.filter((id) => awaitsDump(scope.view, id));
+  const change = { stage: RestoreStage.stageEnded, heldServiceIds };
   return changeRestore(scope, 'the restore of the cluster ended', change);
 }

@@ -2,7 +2,12 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { BackupSnapshot, ResticRepository } from '../../proto/gen/backups.ts';
-import { newRestoredVolume, Table, type RestoredVolume } from '../../proto/gen/objects.ts';
+import {
+  newDumpLoad,
+  newRestoredVolume,
+  Table,
+  type RestoredVolume,
+} from '../../proto/gen/objects.ts';
 import { seriesOf } from '../homes/backups.ts';
 import { copyOn, homeNode } from '../homes/copies.ts';
 import { describeVolume, isHostPath } from '../homes/policy.ts';
@@ -18,21 +23,16 @@ import { loadBackupState, type BackupState } from './restore.ts';
 /** Repositories of volumes that are listed at the same time. */
 const maxListings = 4;
 
-export interface SeriesSnapshot extends BackupSnapshot {
-  /** The cluster's id for a state, and `seriesOf` for a volume. */
-  readonly series: string;
-}
-
 export interface LocationReader extends Omit<ContentLocation, 'list'> {
   readonly clock: Clock;
   /** The snapshots that count, oldest first. Undefined if there is no repository. */
-  readonly list: (repository: ResticRepository) => Promise<readonly SeriesSnapshot[] | undefined>;
+  readonly list: (repository: ResticRepository) => Promise<readonly BackupSnapshot[] | undefined>;
   /** The only file of a snapshot. */
   readonly read: (repository: ResticRepository, snapshot: BackupSnapshot) => Promise<Uint8Array>;
 }
 
 interface StoredState {
-  readonly snapshot: SeriesSnapshot;
+  readonly snapshot: BackupSnapshot;
   readonly backup: Uint8Array;
   readonly state: BackupState;
 }
@@ -40,15 +40,15 @@ interface StoredState {
 export interface SurveyedVolume {
   readonly row: VolumeRow;
   readonly entry: RestoredVolume;
-  readonly snapshots: readonly SeriesSnapshot[];
-  readonly chosen: SeriesSnapshot | undefined;
+  readonly snapshots: readonly BackupSnapshot[];
+  readonly chosen: BackupSnapshot | undefined;
   /** Why its repository could not be listed, or no text. */
   readonly error: string;
 }
 
 export interface Survey extends StoredState {
   /** The newest snapshot of each other cluster at the location. */
-  readonly otherClusters: readonly SeriesSnapshot[];
+  readonly otherClusters: readonly BackupSnapshot[];
   readonly volumes: readonly SurveyedVolume[];
   readonly contents: readonly StoredContent[];
 }
@@ -76,7 +76,7 @@ export async function surveyLocation(
   return { ...stored, otherClusters, volumes, contents };
 }
 
-async function listStates(reader: LocationReader): Promise<readonly SeriesSnapshot[]> {
+async function listStates(reader: LocationReader): Promise<readonly BackupSnapshot[]> {
   const all = await reader
     .list(clusterRepository(reader.storage, reader.sha256))
     .catch((error: unknown) => {
@@ -95,7 +95,7 @@ async function listStates(reader: LocationReader): Promise<readonly SeriesSnapsh
   );
 }
 
-function namedState(all: readonly SeriesSnapshot[], ref: string): SeriesSnapshot {
+function namedState(all: readonly BackupSnapshot[], ref: string): BackupSnapshot {
   const [found, other] = all.filter(({ id }) => id.startsWith(ref));
   if (other !== undefined) refuse(`several snapshots start with ${ref}: give more digits`);
   const newest = all.slice(-10).toReversed().map(snapshotText).join(', ');
@@ -104,7 +104,7 @@ function namedState(all: readonly SeriesSnapshot[], ref: string): SeriesSnapshot
 
 async function readState(
   { storage, sha256, read, clock }: LocationReader,
-  { snapshot, all }: { readonly snapshot: SeriesSnapshot; readonly all: readonly SeriesSnapshot[] },
+  { snapshot, all }: { readonly snapshot: BackupSnapshot; readonly all: readonly BackupSnapshot[] },
   signal: AbortSignal,
 ): Promise<StoredState> {
   try {
@@ -168,7 +168,7 @@ async function surveyVolumes(
 function chooseSnapshot(
   view: StoreView,
   row: VolumeRow,
-  snapshots: readonly SeriesSnapshot[],
+  snapshots: readonly BackupSnapshot[],
 ): SurveyedVolume {
   const chosen = snapshots.findLast(({ series }) => series === seriesOf(row));
   const copy = copyOn(homeNode(view, row), row.id);
@@ -181,6 +181,8 @@ function chooseSnapshot(
     name: row.id,
     snapshot: chosen?.id ?? '',
     isDump: chosen !== undefined && chosen.fileName !== '',
+    load: chosen?.fileName ? newDumpLoad() : undefined,
+    timeMs: chosen?.timeMs ?? 0,
     wasEmpty: hadNoData && snapshots.length === 0,
     hasOthers: chosen === undefined && snapshots.length > 0,
   });

@@ -28,6 +28,7 @@ import { describeVolume, isHostPath } from './policy.ts';
 import { asksForReboot } from './reboot.ts';
 import { hasVanished, vanishedText } from './vanished.ts';
 import { backupRepository } from './backups.ts';
+import { dumpGap, pendingDumpOf } from './dumps.ts';
 import { awaitsRestore, restoreGap, successorOf, unrestored } from './unrestored.ts';
 
 /** Why a volume keeps a task from running. */
@@ -81,7 +82,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     volume,
     kind: 'home-unavailable',
     reason: `${describeVolume(volume)} is on ${name}, ${state}`,
-    remedy: `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}give up its data with "${recoverCommand(volume)}"`,
+    remedy: `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}give up its data with "${recoverCommand(row)}"`,
   });
   const ofRestore = clusterRestoreHold(view, row);
   if (ofRestore !== undefined) return ofRestore;
@@ -110,7 +111,7 @@ export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | unde
         ? `use an older copy with ${recover(nodeName(node), 'stale')}`
         : `use the files that ${nodeName(node)} has now with "shoal volume adopt ${volume} ${nodeName(node)}"`,
     );
-  const hasBackup = !isHostPath(volume) && backupRepository(view) !== undefined;
+  const hasBackup = backupRepository(view) !== undefined;
   const remedy = [
     ...(isHostPath(volume) ? ['mount its disk or put the files back'] : []),
     ...(hasBackup ? [`restore a backup with ${recover(home, 'backup')}`] : []),
@@ -136,6 +137,13 @@ function clusterRestoreHold(view: StoreView, row: VolumeRow): VolumeHold | undef
   if (entry === undefined) return undefined;
   if (activeOperation(row) !== undefined) return operationHold(view, row);
   if (twinsOfLostHome(view, row).length > 0) return undefined;
+  const dump = pendingDumpOf(view, row.id);
+  if (dump !== undefined) {
+    const stuck = dumpGap(view, dump);
+    return stuck
+      ? { volume: row.id, kind: 'home-unavailable', ...stuck }
+      : transientHold(row.id, 'waits for its restore');
+  }
   const error = entry.attempts === 0 ? '' : (row.operation?.error ?? '');
   if (awaitsRestore(view, row))
     return transientHold(
@@ -243,7 +251,9 @@ function busyHold(volume: string, node: NodeRow, container: string): VolumeHold 
   };
 }
 
-function recoverCommand(volume: string): string {
+function recoverCommand({ id: volume, backups }: VolumeRow): string {
+  if (isHostPath(volume) && backups?.success !== undefined)
+    return `shoal volume recover ${volume} --to NODE --from backup`;
   return isHostPath(volume)
     ? `shoal volume adopt ${volume} NODE`
     : `shoal volume recover ${volume} --to NODE --from backup|stale|empty`;

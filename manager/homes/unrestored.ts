@@ -13,7 +13,8 @@ import { describeVolume, isHostPath } from './policy.ts';
 /** A restart of a node's daemon or an outage of the storage fails an attempt too. */
 const attemptsMax = 4;
 /** Failures that another attempt would only repeat. */
-const lasting = /cancelled|damaged|diverged|disk is full| free\b|not installed|userns/;
+const lasting =
+  /cancelled|damaged|diverged|disk is full| free\b|never overwrites|not installed|userns/;
 
 /** The volume's entry in the restore, while its home is still a lost node. */
 export function unrestored(view: StoreView, row: VolumeRow): RestoredVolume | undefined {
@@ -40,8 +41,8 @@ export function awaitsRestore(view: StoreView, row: VolumeRow): boolean {
   return id === entry.operationId && entry.attempts < attemptsMax && !lasting.test(error);
 }
 
-export function isRestorable({ name, snapshot, isDump }: RestoredVolume): boolean {
-  return snapshot !== '' && !isDump && !isHostPath(name);
+export function isRestorable({ snapshot, isDump }: RestoredVolume): boolean {
+  return snapshot !== '' && !isDump;
 }
 
 /** Why the restore cannot bring the volume back by itself, and how to continue on `node`. */
@@ -74,7 +75,7 @@ export function restoreGap(
     ? `put the files there and run "shoal volume adopt ${name} ${node}"`
     : `load your own copy with "shoal volume import --overwrite --node ${node} ${name} PATH"`;
   return {
-    reason: snapshot === '' ? `${what} has no backup` : `${what} must be restored with restic`,
+    reason: `${what} has no backup`,
     remedy: `${own}, or start without the data with "${recover} empty"`,
   };
 }

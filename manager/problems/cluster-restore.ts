@@ -1,3 +1,5 @@
+import { dumpGap, pendingDumps } from '../homes/dumps.ts';
+import { describeVolume } from '../homes/policy.ts';
 import { restoreProgress } from '../releases/restore-progress.ts';
 import {
   clusterRestore,
@@ -5,12 +7,13 @@ import {
   isHeldByRestore,
   isRestoring,
 } from '../store/cluster-restore.ts';
+import type { StoreView } from '../store/view.ts';
 import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** A restore that has not ended. What it could not bring back remains a problem of that volume or service. */
 export function restoreFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
   const restore = clusterRestore(view);
-  if (restore === undefined || !isRestoring(view)) return [];
+  if (restore === undefined || !isRestoring(view)) return dumpFindings(view);
   const { Steps } = restoreProgress({ view, restore, nowMs });
   const step = Steps.find(({ State }) => State === 'working');
   return [
@@ -22,6 +25,22 @@ export function restoreFindings({ view, nowMs }: ProblemSources): readonly Findi
       sinceMs: restore.startedAtMs,
     },
   ];
+}
+
+/** Services may wait for a dump after the restore has ended. */
+function dumpFindings(view: StoreView): readonly Finding[] {
+  return pendingDumps(view).map((dump) => {
+    const { name } = dump.newest;
+    const { reason = `the dump of ${describeVolume(name)} is being loaded`, remedy = 'wait' } =
+      dumpGap(view, dump) ?? {};
+    const cause = `the services that can reach ${dump.service.current.spec.name} wait, because ${reason}`;
+    return {
+      kind: 'restore-unfinished',
+      subject: { Type: 'volume', ID: name, Name: name },
+      cause,
+      remedy,
+    };
+  });
 }
 
 /** True for a lost node or a waiting service, which the restore will deal with. Their usual remedies would do harm. */

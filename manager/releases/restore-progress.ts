@@ -10,6 +10,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import type { ClusterRestoreProgress, RestoreStep } from '../../proto/http/cluster-restore.ts';
 import { homeName, isReporting } from '../homes/copies.ts';
+import { dumpGap, pendingDumpOf } from '../homes/dumps.ts';
 import { volumeHoldOf } from '../homes/gate.ts';
 import { holdText, lostHomeHold } from '../homes/holds.ts';
 import { describeVolume } from '../homes/policy.ts';
@@ -20,6 +21,7 @@ import type { StoreView } from '../store/view.ts';
 import { counted, nodeNameOf } from '../timeline/names.ts';
 import { conditionOf } from './condition.ts';
 import { contentsOfService, describeContent, holdersOfContent } from './contents.ts';
+import { awaitedDumps } from './dump-clients.ts';
 
 export interface RestoreScope {
   readonly view: StoreView;
@@ -105,6 +107,12 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): Verdict {
     return hold.kind === 'transient' ? working(text) : failed(text);
   }
   const [{ operation }, home] = [row, homeName(view, row)];
+  const dump = pendingDumpOf(view, entry.name);
+  const gap = dump && dumpGap(view, dump);
+  if (gap !== undefined) return failed(`${gap.reason}: ${gap.remedy}`);
+  if (dump !== undefined)
+    return working(`loading its dump${dump.load.error && ` again (${dump.load.error})`}`);
+  if (entry.isLoaded) return done(`loaded on ${home} from its dump`);
   const isRestored =
     operation?.kind === VolumeOperationKind.operationRestore &&
     operation.state === VolumeOperationState.operationDone &&
@@ -116,7 +124,12 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): Verdict {
 
 export function serviceVerdict(scope: RestoreScope, service: ServiceRow): Verdict {
   const { view, restore, nowMs } = scope;
-  if (restore.heldServiceIds.includes(service.id)) return working('waiting');
+  if (restore.heldServiceIds.includes(service.id)) {
+    const stuck = awaitedDumps(view, service).find((dump) => dumpGap(view, dump));
+    return stuck
+      ? failed(`waits for the dump of ${describeVolume(stuck.newest.name)}`)
+      : working('waiting');
+  }
   const { state, message } = conditionOf(view, service, { sinceRevision: restore.revision, nowMs });
   if (state === 'ready' || state === 'done')
     return done(state === 'done' ? 'completed' : 'running');

@@ -1,5 +1,6 @@
 import { BackupLabel } from '../../common/pure/labels.ts';
 import { backupLabel } from '../homes/backup-labels.ts';
+import { postgresLoad } from '../homes/dumps.ts';
 import { describeVolume } from '../homes/policy.ts';
 import { databaseAt } from './backups.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
@@ -19,13 +20,14 @@ export function pauseRisks({ view, volumes }: RiskSources): readonly RiskFinding
     const isKnown = databaseAt(view, one) === 'PostgreSQL';
     const how = labelRemedy(view, spec, {
       [BackupLabel.command]: isKnown ? postgresDump : 'COMMAND',
+      [BackupLabel.load]: isKnown ? postgresLoad : 'LOAD',
       ...(backupLabel(spec, BackupLabel.mode) !== '' && { [BackupLabel.mode]: 'command' }),
     });
     return {
       kind: 'long-pause',
       ...aboutVolume(volume),
       cause: `the last backup of ${describeVolume(volume.id)} paused service ${spec.name} for ${Math.round(durationMs / 1000)} s${reason && ` (${reason})`}`,
-      remedy: `a dump by ${BackupLabel.command} needs no pause, but you load it yourself after a loss: ${how}${isKnown ? '' : ' (COMMAND prints the dump)'}`,
+      remedy: `a dump by ${BackupLabel.command} needs no pause: ${how}${isKnown ? '' : ' (COMMAND prints the dump, and LOAD reads it)'}`,
     };
   });
 }

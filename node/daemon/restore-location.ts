@@ -22,7 +22,7 @@ import type { NodeRow } from '../../manager/store/rows.ts';
 import type { BackupStorage } from '../../manager/volumes/backup/repositories.ts';
 import type { ResticRepository } from '../../proto/gen/backups.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
-import { describeSnapshot, factOf, validOnly } from '../../worker/volumes/backup/snapshots.ts';
+import { describeSnapshot, validOnly } from '../../worker/volumes/backup/snapshots.ts';
 import { Restic } from '../../worker/volumes/platform/backup/restic.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { readHostPort } from './addresses.ts';
@@ -89,10 +89,7 @@ export class RestoreLocation {
       clock,
       list: async (access) => {
         const all = await open(access).snapshots(signal);
-        return (
-          all &&
-          validOnly(all).map((one) => ({ ...describeSnapshot(one), series: factOf(one, 'series') }))
-        );
+        return all && validOnly(all).map(describeSnapshot);
       },
       read: (access, { id, fileName }) => buffer(open(access).dump(id, fileName, signal)),
     };

@@ -60,7 +60,8 @@ export type BackupJobJob =
   | { readonly kind: 'readData'; readonly value: ReadDataJob }
   | { readonly kind: 'testRestore'; readonly value: TestRestoreJob }
   | { readonly kind: 'housekeeping'; readonly value: HousekeepingJob }
-  | { readonly kind: 'loadImage'; readonly value: LoadImageJob };
+  | { readonly kind: 'loadImage'; readonly value: LoadImageJob }
+  | { readonly kind: 'loadDump'; readonly value: LoadDumpJob };
 
 export interface BackupJob {
   /** The node uses it for this job and stores nothing of it. */
@@ -200,13 +201,19 @@ export function writeBackupJob(writer: Writer, value: BackupJob): void {
       writer.finish(mark);
       break;
     }
+    case 'loadDump': {
+      const mark = writer.begin(1770);
+      writeLoadDumpJob(writer, value.job.value);
+      writer.finish(mark);
+      break;
+    }
     case undefined:
       break;
   }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220];
+const backupJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 160, 161, 170, 171, 172, 180, 220, 221];
 
 export function readBackupJob(reader: Reader): BackupJob {
   const value: Draft<BackupJob> = {
@@ -322,6 +329,12 @@ export function readBackupJob(reader: Reader): BackupJob {
       case 1762: {
         const outerEnd = reader.enter('loadImage');
         value.job = { kind: 'loadImage', value: readLoadImageJob(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1770: {
+        const outerEnd = reader.enter('loadDump');
+        value.job = { kind: 'loadDump', value: readLoadDumpJob(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -1271,6 +1284,8 @@ export interface RestoreVolumeJob {
   readonly onlyEmpty: boolean;
   /** Stages this `ReplacedContent` of the volume instead of a snapshot, and uses no repository. */
   readonly replacedId: string;
+  /** Stages an empty directory instead of the snapshot, for `LoadDumpJob`. */
+  readonly asEmpty: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1287,6 +1302,7 @@ export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): Res
     labels: fields.labels ?? noEntries,
     onlyEmpty: fields.onlyEmpty ?? false,
     replacedId: fields.replacedId ?? '',
+    asEmpty: fields.asEmpty ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1313,10 +1329,11 @@ export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): 
   writer.stringMap(58, value.labels);
   if (value.onlyEmpty) writer.bool(1280, value.onlyEmpty);
   if (value.replacedId !== '') writer.string(1522, value.replacedId);
+  if (value.asEmpty) writer.bool(1760, value.asEmpty);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190];
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220];
 
 export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
   const value: Draft<RestoreVolumeJob> = {
@@ -1329,6 +1346,7 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
     labels: noEntries,
     onlyEmpty: false,
     replacedId: '',
+    asEmpty: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1360,6 +1378,9 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
         break;
       case 1522:
         value.replacedId = reader.string('replacedId');
+        break;
+      case 1760:
+        value.asEmpty = reader.bool('asEmpty');
         break;
       default:
         unknown = reader.skip(tag, restoreVolumeJobFields, unknown);
@@ -1765,6 +1786,81 @@ export function readLoadImageJob(reader: Reader): LoadImageJob {
         break;
       default:
         unknown = reader.skip(tag, loadImageJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Waits until the task's server has started, and runs `sh -c command` in it with a backup command's output as its input. */
+export interface LoadDumpJob {
+  readonly snapshot: string;
+  readonly taskId: string;
+  readonly command: string;
+  /** The wait after the server has opened its port. */
+  readonly delayMs: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LoadDumpJob of `fields`, with defaults for the rest. */
+export function newLoadDumpJob(fields: Partial<LoadDumpJob> = {}): LoadDumpJob {
+  const value: LoadDumpJob = {
+    snapshot: fields.snapshot ?? '',
+    taskId: fields.taskId ?? '',
+    command: fields.command ?? '',
+    delayMs: fields.delayMs ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLoadDumpJob(value: LoadDumpJob): Uint8Array {
+  const writer = new Writer();
+  writeLoadDumpJob(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLoadDumpJob(bytes: Uint8Array): LoadDumpJob {
+  return readLoadDumpJob(new Reader(bytes, 'LoadDumpJob'));
+}
+
+export function writeLoadDumpJob(writer: Writer, value: LoadDumpJob): void {
+  if (value.snapshot !== '') writer.string(10, value.snapshot);
+  if (value.taskId !== '') writer.string(18, value.taskId);
+  if (value.command !== '') writer.string(26, value.command);
+  if (value.delayMs !== 0) writer.uint32(32, value.delayMs, 'LoadDumpJob.delayMs');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const loadDumpJobFields: readonly number[] = [1, 2, 3, 4];
+
+export function readLoadDumpJob(reader: Reader): LoadDumpJob {
+  const value: Draft<LoadDumpJob> = {
+    snapshot: '',
+    taskId: '',
+    command: '',
+    delayMs: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.snapshot = reader.string('snapshot');
+        break;
+      case 18:
+        value.taskId = reader.string('taskId');
+        break;
+      case 26:
+        value.command = reader.string('command');
+        break;
+      case 32:
+        value.delayMs = reader.uint32('delayMs');
+        break;
+      default:
+        unknown = reader.skip(tag, loadDumpJobFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

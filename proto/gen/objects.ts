@@ -4816,6 +4816,11 @@ export interface RestoredVolume {
   readonly operationId: string;
   /** Without `snapshot`: the repository could not be read, or has only snapshots of other data. */
   readonly hasOthers: boolean;
+  /** Present while a dump has yet to be loaded, also after the restore has ended. */
+  readonly load: DumpLoad | undefined;
+  readonly isLoaded: boolean;
+  /** When the snapshot was taken. */
+  readonly timeMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4830,6 +4835,9 @@ export function newRestoredVolume(fields: Partial<RestoredVolume> = {}): Restore
     attempts: fields.attempts ?? 0,
     operationId: fields.operationId ?? '',
     hasOthers: fields.hasOthers ?? false,
+    load: fields.load,
+    isLoaded: fields.isLoaded ?? false,
+    timeMs: fields.timeMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4854,10 +4862,17 @@ export function writeRestoredVolume(writer: Writer, value: RestoredVolume): void
   if (value.attempts !== 0) writer.uint32(40, value.attempts, 'RestoredVolume.attempts');
   if (value.operationId !== '') writer.string(50, value.operationId);
   if (value.hasOthers) writer.bool(56, value.hasOthers);
+  if (value.load !== undefined) {
+    const mark = writer.begin(1762);
+    writeDumpLoad(writer, value.load);
+    writer.finish(mark);
+  }
+  if (value.isLoaded) writer.bool(1768, value.isLoaded);
+  if (value.timeMs !== 0) writer.uint64(1776, value.timeMs, 'RestoredVolume.timeMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoredVolumeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const restoredVolumeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 220, 221, 222];
 
 export function readRestoredVolume(reader: Reader): RestoredVolume {
   const value: Draft<RestoredVolume> = {
@@ -4868,6 +4883,9 @@ export function readRestoredVolume(reader: Reader): RestoredVolume {
     attempts: 0,
     operationId: '',
     hasOthers: false,
+    load: undefined,
+    isLoaded: false,
+    timeMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -4894,8 +4912,112 @@ export function readRestoredVolume(reader: Reader): RestoredVolume {
       case 56:
         value.hasOthers = reader.bool('hasOthers');
         break;
+      case 1762: {
+        const outerEnd = reader.enter('load');
+        value.load = readDumpLoad(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 1768:
+        value.isLoaded = reader.bool('isLoaded');
+        break;
+      case 1776:
+        value.timeMs = reader.uint64('timeMs');
+        break;
       default:
         unknown = reader.skip(tag, restoredVolumeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Each attempt empties the volumes of a task with a restore operation, and then runs `shoal.backup.load` in the new task. */
+export interface DumpLoad {
+  /** Of the current attempt. Empty between attempts. */
+  readonly operationId: string;
+  /** The command may have begun, so a new leader starts another attempt. */
+  readonly isRunning: boolean;
+  /** The home's copy comes from an attempt, so the next one may replace it. */
+  readonly isOwnCopy: boolean;
+  readonly failures: number;
+  readonly error: string;
+  /** The service's force counter and command in the last attempt. When they change, the failures no longer count. */
+  readonly triedWith: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DumpLoad of `fields`, with defaults for the rest. */
+export function newDumpLoad(fields: Partial<DumpLoad> = {}): DumpLoad {
+  const value: DumpLoad = {
+    operationId: fields.operationId ?? '',
+    isRunning: fields.isRunning ?? false,
+    isOwnCopy: fields.isOwnCopy ?? false,
+    failures: fields.failures ?? 0,
+    error: fields.error ?? '',
+    triedWith: fields.triedWith ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDumpLoad(value: DumpLoad): Uint8Array {
+  const writer = new Writer();
+  writeDumpLoad(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDumpLoad(bytes: Uint8Array): DumpLoad {
+  return readDumpLoad(new Reader(bytes, 'DumpLoad'));
+}
+
+export function writeDumpLoad(writer: Writer, value: DumpLoad): void {
+  if (value.operationId !== '') writer.string(10, value.operationId);
+  if (value.isRunning) writer.bool(16, value.isRunning);
+  if (value.isOwnCopy) writer.bool(24, value.isOwnCopy);
+  if (value.failures !== 0) writer.uint32(32, value.failures, 'DumpLoad.failures');
+  if (value.error !== '') writer.string(42, value.error);
+  if (value.triedWith !== '') writer.string(50, value.triedWith);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dumpLoadFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readDumpLoad(reader: Reader): DumpLoad {
+  const value: Draft<DumpLoad> = {
+    operationId: '',
+    isRunning: false,
+    isOwnCopy: false,
+    failures: 0,
+    error: '',
+    triedWith: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.operationId = reader.string('operationId');
+        break;
+      case 16:
+        value.isRunning = reader.bool('isRunning');
+        break;
+      case 24:
+        value.isOwnCopy = reader.bool('isOwnCopy');
+        break;
+      case 32:
+        value.failures = reader.uint32('failures');
+        break;
+      case 42:
+        value.error = reader.string('error');
+        break;
+      case 50:
+        value.triedWith = reader.string('triedWith');
+        break;
+      default:
+        unknown = reader.skip(tag, dumpLoadFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -214,7 +214,7 @@ function offerOf(volume: Candidate, all: readonly VolumeSnapshot[]): Offer | und
   return snapshot && { ...volume, snapshot };
 }
 
-/** A dump needs the running service, and Shoal never overwrites a host path. */
+/** A dump needs the running service, and the user chooses a host path's node. */
 function isRestorable({ Name, snapshot }: Offer): boolean {
   return snapshot.Content === 'files' && !Name.startsWith('/');
 }
@@ -223,7 +223,7 @@ function remedy({ Name, Held, snapshot }: Offer): string {
   const id = shortSnapshot(snapshot.ID);
   if (snapshot.Content === 'command')
     return `load the output of "shoal volume dump ${Name} ${id}" into the service`;
-  if (Name.startsWith('/')) return `run "restic restore ${id}" on its node`;
-  if (Held) return `run "shoal volume recover ${Name} --to NODE --from backup --snapshot ${id}"`;
+  if (Held || Name.startsWith('/'))
+    return `run "shoal volume recover ${Name} --to NODE --from backup --snapshot ${id}"`;
   return `run "shoal volume restore ${Name} ${id}"`;
 }

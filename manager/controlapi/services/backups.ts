@@ -136,5 +136,12 @@ function backupWarnings(view: StoreView, spec: ServiceSpec, names: readonly stri
   }
   if (command !== '' && mode !== 'command')
     warnings.push(`label ${BackupLabel.command} has no effect with ${BackupLabel.mode}=${mode}`);
+  const hasLoad = backupLabel(spec, BackupLabel.load) !== '';
+  if (mode === 'command' && !hasLoad)
+    warnings.push(
+      `without the label ${BackupLabel.load}, "shoal restore --from" cannot load the output of ${BackupLabel.command}: set it to the command that reads the dump, such as "psql -U postgres"`,
+    );
+  if (command === '' && hasLoad)
+    warnings.push(`label ${BackupLabel.load} has no effect without ${BackupLabel.command}`);
   return warnings;
 }

@@ -23,11 +23,9 @@ export function checkBackupLabels(spec: ServiceSpec, context: Omit<CronContext, 
     refuse(spec, BackupLabel.mode);
   if (mode === 'command' && command === '')
     refuse(spec, BackupLabel.mode, `needs the label ${BackupLabel.command}`);
-  if (command.length > commandLengthMax || command.includes('\0')) {
-    refuse(
-      spec,
-      BackupLabel.command,
-      `must be at most ${commandLengthMax} characters, without a NUL`,
-    );
+  for (const label of [BackupLabel.command, BackupLabel.load]) {
+    const text = backupLabel(spec, label);
+    if (text.length > commandLengthMax || text.includes('\0'))
+      refuse(spec, label, `must be at most ${commandLengthMax} characters, without a NUL`);
   }
 }

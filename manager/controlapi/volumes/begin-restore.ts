@@ -7,6 +7,7 @@ import type { RestoreRequest, RestoreResponse } from '../../../proto/http/volume
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { readVolume } from '../../homes/changes.ts';
 import { nodeName } from '../../homes/copies.ts';
+import { isHostPath } from '../../homes/policy.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { reasonWith } from '../../timeline/reasons.ts';
@@ -51,7 +52,8 @@ export class RestoreStarter {
     const snapshots = await this.#snapshots(node, request, context.signal);
     const snapshot = findSnapshot(snapshots, { name, ref, content: 'files' });
     refuseDamagedNewest(proposer.view, { name, ref }, snapshot, snapshots);
-    await this.#checkSpace(node, name, snapshot, context.signal);
+    // A host path may be on another disk than the volumes.
+    if (!isHostPath(name)) await this.#checkSpace(node, name, snapshot, context.signal);
     const id = request.DryRun ? '' : newSetId();
     if (!request.DryRun) {
       await submitChange(this.#parts, context, (view) => {

@@ -21,7 +21,7 @@ import {
   standingOf,
 } from '../../homes/copies.ts';
 import { isBound } from '../../homes/mounts.ts';
-import { isHostPath } from '../../homes/policy.ts';
+import { cleanPath, isHostPath } from '../../homes/policy.ts';
 import { slotsUsing, volumeGroup, volumeRow } from '../../homes/users.ts';
 import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import { createOp } from '../../store/ops.ts';
@@ -53,9 +53,7 @@ export interface RestorePlan {
 /** @throws ShoalError `failedPrecondition` with the way out, `invalidArgument`, `conflict`, `notFound` */
 export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan {
   const { name } = target;
-  if (isHostPath(name))
-    refuse(`Shoal never overwrites a host path: restore ${name} with restic itself`);
-  checkVolumeName(name);
+  if (!isHostPath(name)) checkVolumeName(name);
   const row = volumeRow(view, name);
   if (activeOperation(row) !== undefined)
     throw new ShoalError('conflict', `volume ${name} is busy: see "shoal volume inspect ${name}"`);
@@ -65,6 +63,7 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   const services = [...new Set(slots.map(({ service }) => service.current.spec.name))].join(', ');
   const holders = row ? [row.home.nodeId] : copiesOf(view, name).map((copy) => copy.node.id);
   const isInPlace = holders.length === 1 && holders[0] === node.id;
+  if (isHostPath(name)) return planPath(view, { name, node, isInPlace });
   const consequences = isInPlace
     ? [
         `The content of volume ${name} on ${nodeName(node)} is replaced. ${fateText(view, node)}`,
@@ -74,6 +73,23 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   if (slots.some(({ uses }) => uses.some((use) => use.name === name && !isBound(use))))
     consequences.push('Per-node tasks on other nodes keep their own copies.');
   return { name, node, isInPlace, consequences };
+}
+
+/** The node has the last word, because it reports only the paths that have been a home. */
+function planPath(view: StoreView, plan: Omit<RestorePlan, 'consequences'>): RestorePlan {
+  const { name, node, isInPlace } = plan;
+  const to = nodeName(node);
+  if (name !== cleanPath(name))
+    throw new ShoalError('invalidArgument', `give the host path as ${cleanPath(name)}`);
+  if (copyOn(node, name)?.empty === false)
+    refuse(
+      `Shoal never overwrites a host path, and ${name} has files on ${to}: stop its services, and move the directory away first`,
+    );
+  const consequences = [
+    `The files are written to ${name} on ${to}, unless it has any. If a disk belongs there, mount it first.`,
+    ...(isInPlace ? [] : recoveryConsequences(view, volumeRow(view, name), plan)),
+  ];
+  return { ...plan, consequences };
 }
 
 /** True if the node keeps what a restore replaces, and the managers can bring that back. */

@@ -47,6 +47,7 @@ const readingJobs: ReadonlySet<string> = new Set<NonNullable<BackupJob['job']>['
   'swap',
   'discard',
   'loadImage',
+  'loadDump',
 ]);
 
 interface LocationGuardParts extends LeaderWriterParts {

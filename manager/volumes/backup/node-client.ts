@@ -19,6 +19,7 @@ import {
   type ImportVolumeJob,
   type Inspection,
   type InspectRepositoryJob,
+  type LoadDumpJob,
   type LoadImageJob,
   type ReadDataJob,
   type ResticRepository,
@@ -140,6 +141,10 @@ export class NodeBackupClient {
 
   async storeImage(image: Partial<StoreImageJob>, signal: AbortSignal): Promise<BackupResult> {
     return await this.#run({ kind: 'storeImage', value: newStoreImageJob(image) }, signal);
+  }
+
+  async loadDump(job: LoadDumpJob, signal: AbortSignal): Promise<void> {
+    await this.#run({ kind: 'loadDump', value: job }, signal);
   }
 
   async loadImage(image: LoadImageJob, signal: AbortSignal): Promise<void> {

@@ -7,6 +7,7 @@ import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { activeOperation } from '../../homes/changes.ts';
 import { slotsUsing, volumeRow } from '../../homes/users.ts';
 import { nodeNameOf } from '../../timeline/names.ts';
+import { clusterRestore } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRunner } from '../operation.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
@@ -54,6 +55,8 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
         labels,
         onlyEmpty,
         replacedId,
+        asEmpty: false,
+        ...dumpTarget(view, name, operationId),
       };
       try {
         // After the stop, an earlier leader may have swapped. A failure here would hide that.
@@ -70,6 +73,14 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
       }
     }
   };
+}
+
+/** The restore of a cluster empties a volume before it loads a dump. */
+function dumpTarget(view: StoreView, name: string, operationId: string): Partial<RestoreVolumeJob> {
+  const entry = clusterRestore(view)?.volumes.find((one) => one.name === name);
+  return entry?.load?.operationId === operationId
+    ? { asEmpty: true, snapshot: entry.snapshot }
+    : {};
 }
 
 async function adviceAfterDamage(

@@ -15,6 +15,7 @@ import {
   type BackupSource,
   type Taken,
 } from '../../homes/backups.ts';
+import { awaitsLoad } from '../../homes/dumps.ts';
 import { activeOperation, beginOperation, readVolume } from '../../homes/changes.ts';
 import { reportedHost } from '../../homes/own-storage.ts';
 import { tasksMounting, volumeRow } from '../../homes/users.ts';
@@ -55,6 +56,11 @@ export class VolumeBackups {
 
   /** Takes a backup, or waits for the one with stopped tasks that an earlier leader began. Then runs the housekeeping. */
   async take(volume: VolumeRow, signal: AbortSignal): Promise<Taken> {
+    if (awaitsLoad(this.#view, volume))
+      throw new ShoalError(
+        'failedPrecondition',
+        'its dump is not loaded yet, so the backup would lack the data',
+      );
     const isManual = this.#isManual(volume);
     const result = await this.#backUpChecked(volume, signal).catch(async (error: unknown) => {
       if (!signal.aborted && leavesGarbage(volume, error))

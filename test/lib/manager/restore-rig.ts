@@ -17,7 +17,7 @@ import {
 } from '../../../manager/homes/changes.ts';
 import { volumeRow } from '../../../manager/homes/users.ts';
 import { createOp } from '../../../manager/store/ops.ts';
-import { newBackupSnapshot } from '../../../proto/gen/backups.ts';
+import { decodeBackupJob, newBackupSnapshot } from '../../../proto/gen/backups.ts';
 import {
   newAuthority,
   newAuthorityKeys,
@@ -42,10 +42,16 @@ export class RestoreRig extends ReleasesRig {
   folders = {};
   /** What `restoreContents` returns. */
   missing = [];
+  /** The jobs that load a dump, each with the `resolve` and `reject` that end it. */
+  loads = [];
   readonly #clock = new VirtualClock();
   #leader;
   #snapshots = 0;
-  readonly #time = { sleep: async () => undefined, wallMs: () => this.fixture.wallMs };
+  readonly #time = {
+    sleep: async () => undefined,
+    nowMs: () => 0,
+    wallMs: () => this.fixture.wallMs,
+  };
   readonly #blank = this.view.node('n1').status.description;
 
   constructor() {
@@ -149,6 +155,8 @@ export class RestoreRig extends ReleasesRig {
       subscribe,
       newSetId,
       clock,
+      sha256,
+      streams: { openStream: async (target, inner) => this.#load(target, inner) },
       restoreContents: async () => this.missing,
     };
     this.#leader = { stop, ended: new RestoreDriver(parts, this.fixture.term).run(stop.signal) };
@@ -189,6 +197,13 @@ export class RestoreRig extends ReleasesRig {
   async resume(fields = {}) {
     await this.api.clusterRestore.resume(this.caller.context, { Location: '/moved/', ...fields });
     await this.pass();
+  }
+
+  #load({ request }, inner) {
+    const { promise, ...ends } = Promise.withResolvers();
+    inner.addEventListener('abort', () => ends.reject(inner.reason));
+    this.loads.push({ ...decodeBackupJob(request).job.value, ...ends });
+    return { read: () => promise, [Symbol.dispose]: () => undefined };
   }
 
   #store(folder, fields) {

@@ -12,6 +12,7 @@ import {
   type RestoreVolumeJob,
   type ResticRepository,
 } from '../../../proto/gen/backups.ts';
+import { loadDump } from './dump-load.ts';
 import { Housekeeper } from './housekeeper.ts';
 import { isCheckJob, runCheckJob, type CheckJob } from './check-jobs.ts';
 import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
@@ -148,6 +149,8 @@ export class BackupServer implements StreamHandler {
       }
       case 'storeImage':
         return resultOf(await storeImage(this.#parts, repository, job.value, signal));
+      case 'loadDump':
+        return await loadDump(this.#parts, repository, job.value, signal);
       case 'loadImage':
         return await loadImage(this.#parts, repository, job.value, signal);
     }

@@ -14,6 +14,34 @@ export interface BackupPorts {
   readonly containers: BackupContainers;
   readonly files: BackupFiles;
   readonly archives: Archives;
+  readonly paths: PathFiles;
+  /** Runs `sh -c command` in a container. Throws unless it has read all of `input` and exited with 0. */
+  readonly feed: (feeding: Feeding, signal: AbortSignal) => Promise<void>;
+}
+
+export interface Feeding {
+  readonly containerId: string;
+  readonly command: string;
+  readonly input: AsyncIterable<Uint8Array>;
+  /** Gets each line of the command's error output, and may throw. */
+  readonly checkError: (line: string) => void;
+}
+
+export interface PathTarget {
+  readonly name: string;
+  readonly operationId: string;
+}
+
+/** Restores a host path that is absent or holds no file, and refuses any other. Each step can be repeated. */
+export interface PathFiles {
+  /** `fill` writes the new content as the only entry of `target`. */
+  stage(
+    path: PathTarget,
+    sizeBytes: number,
+    fill: (target: string) => Promise<void>,
+  ): Promise<void>;
+  place(path: PathTarget): Promise<void>;
+  discard(path: PathTarget): Promise<void>;
 }
 
 export interface Unpacking {
@@ -125,6 +153,8 @@ export interface StagedRestore {
 
 /** The file operations of backups and restores. A restore works in a directory beside the volume's. */
 export interface BackupFiles {
+  /** Creates an empty directory as the only entry of `target`. */
+  fillEmpty(target: string): Promise<void>;
   /** Gives each file whose ctime is at least `sinceMs` a new one, and returns false if it may have missed any. */
   renewChangeTimes(volume: HostVolume, sinceMs: number, signal: AbortSignal): Promise<boolean>;
   /** Also after its swap, until `discard`. */

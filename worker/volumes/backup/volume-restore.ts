@@ -5,7 +5,7 @@ import type { BackupSnapshot, RestoreVolumeJob } from '../../../proto/gen/backup
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { isLiveAt, usedBy, type CopyRepair, type LocalCopies } from '../local-copies.ts';
 import { isHostPath } from '../users.ts';
-import type { BackupFiles, Repository, StoredSnapshot } from './port.ts';
+import type { BackupFiles, PathFiles, Repository, StoredSnapshot } from './port.ts';
 import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './snapshots.ts';
 import { RestoreSpace } from './restore-space.ts';
 
@@ -15,6 +15,7 @@ const abandonedMs = 1_800_000;
 export interface VolumeRestoreParts {
   readonly copies: LocalCopies;
   readonly files: BackupFiles;
+  readonly paths: PathFiles;
   readonly clock: Clock;
 }
 
@@ -44,6 +45,7 @@ export class VolumeRestore {
     outer: AbortSignal,
   ): Promise<BackupSnapshot> {
     const { copies, files } = this.#parts;
+    if (isHostPath(job.name)) return await this.#stagePath(repository, job, outer);
     // An outdated request must not preempt anything.
     await this.#target(job, outer);
     const options = { activity: 'restoring', preempt: true };
@@ -57,7 +59,7 @@ export class VolumeRestore {
         return describeSnapshot(await readSnapshot(repository, staged.snapshotId, signal));
       const snapshot = await readSnapshot(repository, job.snapshot, signal);
       if (existing !== undefined) await files.discard(existing);
-      await this.#checkFits(snapshot, signal);
+      if (!job.asEmpty) await this.#checkFits(snapshot, signal);
       using _ = await this.#space.reserve(describeSnapshot(snapshot).sizeBytes, signal);
       const volume = existing ?? (await this.#create(job, signal));
       // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.
@@ -65,7 +67,7 @@ export class VolumeRestore {
         job.recover && staged === undefined && volume.record?.state === CopyState.copyIncoming;
       const restore = { operationId: job.operationId, snapshotId: snapshot.id, replacesPartial };
       await files.stage(volume, restore, (target) =>
-        repository.restore(snapshot.id, target, signal),
+        job.asEmpty ? files.fillEmpty(target) : repository.restore(snapshot.id, target, signal),
       );
       return describeSnapshot(snapshot);
     });
@@ -92,6 +94,7 @@ export class VolumeRestore {
 
   async swap(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
     const { copies, files } = this.#parts;
+    if (isHostPath(job.name)) return await this.#placePath(job, outer);
     await this.#stagedTarget(job, outer);
     await copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
       const { volume, isSwapped } = await this.#stagedTarget(job, hold.signal);
@@ -113,9 +116,9 @@ export class VolumeRestore {
   /** Leaves the directory of another operation alone. */
   async discard(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
     const { copies, files } = this.#parts;
-    if (isHostPath(job.name)) return;
     const options = { activity: 'cleaning up after a restore', preempt: false };
     await copies.hold(job.name, options, outer, async ({ signal }) => {
+      if (isHostPath(job.name)) return await this.#parts.paths.discard(job);
       const volume = await copies.host.find(job.name, signal);
       if (volume === undefined) return;
       const operationId = (await files.staged(volume))?.operationId ?? job.operationId;
@@ -146,11 +149,41 @@ export class VolumeRestore {
     this.#stagedSince = since;
   }
 
+  #stagePath(
+    repository: Repository,
+    job: RestoreVolumeJob,
+    outer: AbortSignal,
+  ): Promise<BackupSnapshot> {
+    const { copies, files, paths } = this.#parts;
+    return copies.hold(
+      job.name,
+      { activity: 'restoring', preempt: true },
+      outer,
+      async ({ signal }) => {
+        const stored = await readSnapshot(repository, job.snapshot, signal);
+        if (!job.asEmpty) await this.#checkFits(stored, signal);
+        const snapshot = describeSnapshot(stored);
+        await paths.stage(job, snapshot.sizeBytes, (target) =>
+          job.asEmpty ? files.fillEmpty(target) : repository.restore(snapshot.id, target, signal),
+        );
+        return snapshot;
+      },
+    );
+  }
+
+  #placePath(job: RestoreVolumeJob, outer: AbortSignal): Promise<void> {
+    const { copies, paths } = this.#parts;
+    return copies.hold(job.name, { activity: 'restoring', preempt: true }, outer, async (hold) => {
+      await hold.excludeContainers();
+      await paths.place(job);
+    });
+  }
+
   /** Returns the node's copy, if it has one. Throws for a host path and for an outdated request. */
   async #target(job: RestoreVolumeJob, signal: AbortSignal): Promise<HostVolume | undefined> {
     const { name, lineage, generation } = job;
     if (isHostPath(name))
-      throw refusal(`Shoal never overwrites a host path: restore ${name} with restic itself`);
+      throw refusal(`Shoal never overwrites a host path, so ${name} has no replaced content`);
     const volume = await this.#parts.copies.host.find(name, signal);
     if (volume?.record === undefined) return volume;
     const isRelated = volume.record.lineage === lineage;

@@ -59,7 +59,10 @@ test.each([
   [{ typed: 'y', flags: { yes: true } }, 'WARNING: pg will start EMPTY'],
   [{ typed: 'y', plan: { MayRestore: false } }, 'as an admin'],
   [{ typed: 'y', found: [{ ...snapshot, Content: 'command' }] }, '"shoal volume dump pg 4f1c09ab"'],
-  [{ typed: 'y', plan: { EmptyVolumes: [{ Name: '/srv/pg' }] } }, '"restic restore 4f1c09ab"'],
+  [
+    { typed: 'y', plan: { EmptyVolumes: [{ Name: '/srv/pg' }] } },
+    'recover /srv/pg --to NODE --from backup',
+  ],
 ])('continues with a warning: case %#', async (given, warning) => {
   expect(await deploy(given)).toMatchObject({
     error: undefined,

@@ -1,5 +1,5 @@
 import { execFile } from 'node:child_process';
-import { lstat, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import { chmod, lstat, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { promisify } from 'node:util';
 import { member } from '../../../../common/platform/engine/parse.ts';
@@ -52,6 +52,11 @@ function pathsOf({ directory }: HostVolume): Readonly<Record<PathName, string>> 
 
 /** Each step of a swap is one `rename`, so the names in the work directory tell how far it got. */
 export class HostBackupFiles implements BackupFiles {
+  async fillEmpty(target: string): Promise<void> {
+    await mkdir(join(target, 'empty'));
+    await chmod(join(target, 'empty'), 0o755);
+  }
+
   async renewChangeTimes(
     { directory }: HostVolume,
     sinceMs: number,
@@ -222,22 +227,22 @@ async function writeNote(
   await syncDirectory(work);
 }
 
-async function exists(path: string): Promise<boolean> {
+export async function exists(path: string): Promise<boolean> {
   return (await explained(`read ${path}`, unless(['ENOENT'], lstat(path)))) !== undefined;
 }
 
-async function renameDurably(from: string, to: string): Promise<void> {
+export async function renameDurably(from: string, to: string): Promise<void> {
   await rename(from, to);
   await syncDirectory(dirname(from));
   await syncDirectory(dirname(to));
 }
 
 /** `rm` needs constant memory for any tree, and does not enter mounts. */
-async function removeTree(path: string): Promise<void> {
+export async function removeTree(path: string): Promise<void> {
   await run('rm', ['-rf', '--one-file-system', path]).catch(failedProgram(`remove ${path}`));
 }
 
-function failedProgram(action: string): (cause: unknown) => never {
+export function failedProgram(action: string): (cause: unknown) => never {
   return (cause) => {
     const stderr = member(cause, 'stderr');
     const reason = typeof stderr === 'string' ? stderr.split('\n')[0] : '';

@@ -5,6 +5,8 @@ import { EngineBackupContainers } from './backup-containers.ts';
 import { HostBackupFiles } from './backup-files.ts';
 import { ResticChecker } from './restic-checker.ts';
 import { ResticRunner } from './restic-runner.ts';
+import { feedCommand } from './feed-command.ts';
+import { HostPathFiles } from './path-files.ts';
 import { Restic } from './restic.ts';
 import { storageHostOf } from './storage-host.ts';
 import { ScratchSpace } from './scratch-space.ts';
@@ -24,5 +26,7 @@ export function hostBackupPorts(engine: EngineConnection, directory: string): Ba
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),
     archives: new TarArchives(),
+    paths: new HostPathFiles(join(directory, 'paths')),
+    feed: (feeding, signal) => feedCommand(engine, feeding, signal),
   };
 }

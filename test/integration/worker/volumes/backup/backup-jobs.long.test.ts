@@ -10,6 +10,7 @@ import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../../common/platform/engine/client.ts';
 import type { StreamOpener } from '../../../../../common/ports/streams.ts';
 import type { HostVolume } from '../../../../../common/ports/volume-host.ts';
+import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { taskLabels } from '../../../../../common/pure/task-labels.ts';
 import { FramedStream } from '../../../../../common/run/streams/framed-stream.ts';
 import { memoryConnection } from '../../../../../common/run/streams/memory-connection.ts';
@@ -510,3 +511,44 @@ describe('a restore', { timeout: 120_000 }, () => {
     expect((await host.find('stale', signal))?.record?.state).toBe(CopyState.copyIncoming);
   });
 });
+
+it(
+  'loads a dump once the final server listens, and notices a failed load',
+  { timeout: 120_000 },
+  async () => {
+    const volume = await newVolume('loaded');
+    const id = await startContainer('loaded');
+    const task = { taskId: 'task-loaded', delayMs: 0 };
+    const dump = {
+      name: 'loaded',
+      ...home,
+      ...task,
+      pass: BackupPass.passCommand,
+      command: 'seq 500000',
+    };
+    const snapshot = (await client('loaded').backUp(dump, signal)).snapshots[0]?.id ?? '';
+    const load = (command: string): Promise<void> =>
+      client('loaded').loadDump({ ...task, snapshot, command }, signal);
+    await docker(
+      'exec',
+      '-d',
+      id,
+      'sh',
+      '-c',
+      'httpd -p 127.0.0.1:81; sleep 4; touch /data/up; httpd -p 80',
+    );
+    await load(
+      `test -e /data/up && tail -1 >/data/file; echo 'ERROR:  role "x" already exists' >&2`,
+    );
+    expect(await contentOf(volume)).toBe('500000\n');
+    await expect(load('echo no >&2; exit 3')).rejects.toThrow('exited with code 3: no');
+    await expect(load('true')).rejects.toThrow('did not read the whole dump');
+    await expect(load('cat; echo "ERROR:  duplicate key" >&2')).rejects.toThrow('duplicate key');
+    const input = (async function* (): AsyncGenerator<Uint8Array> {
+      yield Uint8Array.of(10);
+      throw new ShoalError('corrupt', 'cut off');
+    })();
+    const feeding = { containerId: id, command: 'cat', input, checkError: () => undefined };
+    await expect(ports.feed(feeding, signal)).rejects.toThrow('cut off');
+  },
+);

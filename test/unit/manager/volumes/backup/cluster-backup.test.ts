@@ -33,9 +33,9 @@ test("only the cluster's own trees and images expire, once no stored state can n
   const dayMs = 86_400_000;
   const rig = new ContentsRig().tree('web');
   await rig.backUp();
-  const { state, put } = storedBackups(rig.store.view, clusterTarget);
+  const stored = storedBackups(rig.store.view, clusterTarget);
   rig.store.change({
-    ops: [put({ ...state, success: newBackupSuccess({ atMs: rig.clock.wallMs() }) })],
+    ops: [stored.put({ ...stored.state, success: newBackupSuccess({ atMs: rig.clock.wallMs() }) })],
   });
   await rig.clock.advance(5 * dayMs);
   const aged = (id, days, fields = {}) =>

@@ -200,7 +200,7 @@ describe('a restore', () => {
   test.each([
     [{ Snapshot: 'f00' }, 'has no snapshot f00 of data'],
     [{ Name: 'other' }, 'has no snapshot of other'],
-    [{ Name: '/srv/pg' }, 'never overwrites a host path'],
+    [{ Name: '/srv/pg' }, 'has no snapshot of /srv/pg'],
     [{ Name: '../data' }, "is not a volume's name"],
     [{ To: 'n3' }, 'n2, is available'],
   ])('refuses %j', async (fields, message) => {

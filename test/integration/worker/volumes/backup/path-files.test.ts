@@ -1,0 +1,81 @@
+import { execFileSync } from 'node:child_process';
+import {
+  chownSync,
+  mkdirSync,
+  mkdtempSync,
+  readdirSync,
+  readFileSync,
+  rmSync,
+  statSync,
+  symlinkSync,
+  writeFileSync,
+} from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+import { HostPathFiles } from '../../../../../worker/volumes/platform/backup/path-files.ts';
+
+function setUp() {
+  const root = mkdtempSync(join(tmpdir(), 'shoal-paths-'));
+  onTestFinished(() => rmSync(root, { recursive: true }));
+  const name = join(root, 'srv/my data');
+  const left = () =>
+    readdirSync(join(root, 'srv'), { recursive: true }).filter((one) => one.includes('.shoal'));
+  return {
+    name,
+    left,
+    job: { name, operationId: 'op' },
+    paths: new HostPathFiles(join(root, 'notes')),
+  };
+}
+
+async function fill(target) {
+  mkdirSync(join(target, 'top/sub'), { recursive: true, mode: 0o700 });
+  chownSync(join(target, 'top'), 999, 999);
+  for (const file of ['top/file', 'top/sub/file']) writeFileSync(join(target, file), 'restored');
+}
+
+const make = (path) => mkdirSync(path, { recursive: true });
+
+test.for(
+  Object.entries({
+    absent: () => undefined,
+    'only directories': (name) => make(join(name, 'sub')),
+    'a link': (name) => (make(`${name}2`), symlinkSync(`${name}2`, name)),
+    'a new disk': (name) => {
+      make(name);
+      execFileSync('mount', ['-t', 'tmpfs', 'none', name]);
+      onTestFinished(() => void execFileSync('umount', [name]));
+      make(join(name, 'lost+found'));
+    },
+  }),
+)('restores a path that is %s, also when the steps are repeated', async ([, prepare]) => {
+  const { name, job, paths, left } = setUp();
+  prepare(name);
+  for (let count = 0; count < 2; count += 1) {
+    await paths.stage(job, 1, fill);
+    await paths.place(job);
+  }
+  expect(readFileSync(join(name, 'sub/file'), 'utf8')).toBe('restored');
+  expect([statSync(name).uid, statSync(name).mode & 0o777, left()]).toEqual([999, 0o700, []]);
+  await expect(paths.stage({ name, operationId: 'next' }, 1, fill)).rejects.toThrow('has files');
+});
+
+test('restores a single file', async () => {
+  const { name, job, paths } = setUp();
+  await paths.stage(job, 1, async (target) => writeFileSync(join(target, 'db'), 'rows'));
+  await paths.place(job);
+  expect(readFileSync(name, 'utf8')).toBe('rows');
+});
+
+test('keeps a file that appears meanwhile, and leaves nothing after a failure', async () => {
+  const { name, job, paths, left } = setUp();
+  await expect(paths.stage(job, 2 ** 52, fill)).rejects.toThrow('the snapshot needs');
+  expect(left()).toEqual([]);
+  await paths.stage(job, 1, fill);
+  make(name);
+  writeFileSync(join(name, 'file'), 'mine');
+  await expect(paths.place(job)).rejects.toThrow('never overwrites');
+  await paths.discard(job);
+  expect([readFileSync(join(name, 'file'), 'utf8'), left()]).toEqual(['mine', []]);
+});
