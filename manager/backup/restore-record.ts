@@ -1,15 +1,19 @@
 // What the takeover adds to a state that comes from the backup location.
+import type { BackupSnapshot } from '../../proto/gen/backups.ts';
 import type { Op } from '../../proto/gen/changeset.ts';
 import {
+  newBackupSuccess,
   newClusterRestore,
   newFormerNode,
   Table,
   type ClusterRestore,
 } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
-import { clusterTarget, storedBackups } from '../homes/backups.ts';
+import { clusterTarget, retentionInForce, storedBackups } from '../homes/backups.ts';
 import { failOperation } from '../homes/changes.ts';
 import { isDown, nodeName } from '../homes/copies.ts';
+import { formatRetention } from '../homes/retention.ts';
+import { volumeRow } from '../homes/users.ts';
 import { putRestore } from '../store/cluster-restore.ts';
 import { featureLevel } from '../store/levels.ts';
 import { homeOf, putOp } from '../store/ops.ts';
@@ -64,14 +68,12 @@ export function beginRestore(
         { kind: 'backupRepositorySpec', value: spec },
       ),
       putRestore(recordOf(order, { ...self, wallMs: nowMs })),
-      ...dueAgain(view, clusterTarget, nowMs),
+      ...noteBackups(view, clusterTarget, order.survey.snapshot, nowMs),
     ],
-    ...view
-      .rows(Table.volumes)
-      .map((row) => [
-        ...failOperation(row, 'cancelled by the restore of the cluster', nowMs),
-        ...dueAgain(view, row.id, nowMs),
-      ]),
+    ...order.survey.volumes.map(({ row, chosen }) => [
+      ...failOperation(row, 'cancelled by the restore of the cluster', nowMs),
+      ...noteBackups(view, row.id, chosen, nowMs),
+    ]),
   ];
 }
 
@@ -113,10 +115,28 @@ function recordOf({ survey, setting }: RestoreOrder, self: Self): ClusterRestore
   });
 }
 
-/** A backup that fell due while no cluster existed is not late. */
-function dueAgain(view: StoreView, target: string, nowMs: number): readonly Op[] {
+/** The state does not know its own snapshot, nor later ones of volumes. A backup that fell due while no cluster existed is not late. */
+function noteBackups(
+  view: StoreView,
+  target: string,
+  chosen: BackupSnapshot | undefined,
+  nowMs: number,
+): readonly Op[] {
   const stored = storedBackups(view, target);
-  if (stored === undefined || stored.state.dueAtMs === 0 || stored.state.dueAtMs >= nowMs)
-    return [];
-  return [stored.put({ ...stored.state, dueAtMs: nowMs })];
+  if (stored === undefined || (chosen === undefined && stored.state.dueAtMs === 0)) return [];
+  const state = {
+    ...stored.state,
+    dueAtMs: stored.state.dueAtMs && Math.max(stored.state.dueAtMs, nowMs),
+  };
+  if (chosen === undefined || chosen.timeMs <= (state.success?.atMs ?? 0))
+    return [stored.put(state)];
+  const success = newBackupSuccess({
+    snapshot: chosen.id,
+    atMs: chosen.timeMs,
+    sizeBytes: chosen.sizeBytes,
+  });
+  // Without an earlier success, an empty retention would now promise to keep every snapshot.
+  const row = volumeRow(view, target);
+  const keep = row ? formatRetention(retentionInForce(view, row)) : state.keep;
+  return [stored.put({ ...state, success, keep, error: '', failures: 0, failedAtMs: 0 })];
 }

@@ -190,5 +190,5 @@ function chooseSnapshot(
 }
 
 function refuse(message: string): never {
-  throw new ShoalError('failedPrecondition', message);
+  throw new ShoalError('invalidArgument', message);
 }

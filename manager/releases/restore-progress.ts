@@ -1,4 +1,5 @@
 // How far the restore of a whole cluster has come.
+import { Capability } from '../../common/pure/capabilities.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import {
   RestoreStage,
@@ -49,9 +50,12 @@ export function restoreProgress(scope: RestoreScope): ClusterRestoreProgress {
 
 /** The nodes that count for `ClusterRestore.nodes`. Their inventory shows which copies have survived. */
 export function presentNodes(view: StoreView): readonly NodeRow[] {
-  return view
-    .nodes()
-    .filter((node) => isReporting(node) && node.status.description?.volumes !== undefined);
+  const hasVolumes = view.rows(Table.volumes).length > 0;
+  const owesInventory = ({ status: { description } }: NodeRow): boolean =>
+    hasVolumes &&
+    description?.capabilities.includes(Capability.volumes) === true &&
+    description.volumes === undefined;
+  return view.nodes().filter((node) => isReporting(node) && !owesInventory(node));
 }
 
 function stepsOf(scope: RestoreScope): readonly RestoreStep[] {
@@ -78,7 +82,7 @@ function nodesVerdict({ view, restore }: RestoreScope): Verdict {
     const fates = restore.formerNodes.map(({ name, successorId }) =>
       successorId === ''
         ? `${name} has survived`
-        : `${nodeNameOf(view, successorId)} replaces ${name}`,
+        : `${nodeNameOf(view, successorId)} replaces the old ${name}`,
     );
     return done([...new Set(fates)].join(', '));
   }

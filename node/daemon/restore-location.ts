@@ -75,7 +75,7 @@ export class RestoreLocation {
     const survey: Survey = await surveyLocation(this.#reader(storage, signal), snapshot, signal);
     const answering = rehearse ? [] : await answeringManagers(survey.state);
     const { location } = storage;
-    const setting = { location, nodes, rehearse, answering, ...(await this.#disk(signal)) };
+    const setting = { location, nodes, rehearse, answering, ...(await this.#disk(survey, signal)) };
     return { storage, survey, setting };
   }
 
@@ -95,9 +95,13 @@ export class RestoreLocation {
     };
   }
 
-  async #disk(signal: AbortSignal): Promise<Pick<RestoreSetting, 'freeBytes' | 'localVolumes'>> {
+  async #disk(
+    survey: Survey,
+    signal: AbortSignal,
+  ): Promise<Pick<RestoreSetting, 'freeBytes' | 'localVolumes'>> {
     const { engine, clock } = this.#parts;
-    if (engine.volumes === undefined) return { freeBytes: 0, localVolumes: [] };
+    if (engine.volumes === undefined || survey.volumes.length === 0)
+      return { freeBytes: 0, localVolumes: [] };
     const host = new EngineVolumeHost({ engine, volumes: engine.volumes, clock });
     const [{ freeBytes }, volumes] = await Promise.all([host.storage(signal), host.list(signal)]);
     return {

@@ -44,7 +44,10 @@ test('one machine takes over, and services start after their data in the order o
   });
   rig.backUp('wal');
   await rig.restore();
-  expect(backupRepository(rig.view).spec.location).toBe('/moved');
+  expect(backupRepository(rig.view)).toMatchObject({
+    spec: { location: '/moved' },
+    backups: { success: { snapshot: '33333333' } },
+  });
   expect(rig.restoring()).toEqual(['data@new', 'wal@new']);
   await rig.end('data');
   await rig.changeLeader();
@@ -54,7 +57,7 @@ test('one machine takes over, and services start after their data in the order o
   expect(rig.started).toEqual(['db db:1', 'app app:1']);
   expect(await rig.progress()).toMatchObject({
     Ended: true,
-    nodes: 'done: new replaces n1, new replaces n2',
+    nodes: 'done: new replaces the old n1, new replaces the old n2',
     'volume data': 'done: restored on new from snapshot 11111111',
     'service shop_app': 'done: running',
   });

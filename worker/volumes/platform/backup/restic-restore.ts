@@ -1,5 +1,6 @@
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { detailOf, resticError } from './restic-errors.ts';
+import type { ResticProcess } from './restic-process.ts';
 import type { ResticRunner } from './restic-runner.ts';
 
 const watchMs = 200;
@@ -35,13 +36,7 @@ export async function restoreSnapshot(
     // An unfinished line may end in a part of a secret, which could not be recognized.
     const lines = restic.stderr.split('\n').slice(0, -1);
     const damage = damageIn(lines);
-    if (damage !== undefined) {
-      const detail = detailOf(damage, runner.access).replace(
-        / returned error, retrying after [^:]*/,
-        '',
-      );
-      return new ShoalError('corrupt', `snapshot ${id.slice(0, 8)} is damaged (${detail})`);
-    }
+    if (damage !== undefined) return damaged(runner, id, damage);
     const stderr = lines.find((line) => line.startsWith('ignoring error'));
     return stderr === undefined ? undefined : resticError({ code: 1, stderr }, runner.access);
   };
@@ -52,6 +47,19 @@ export async function restoreSnapshot(
   const exit = await restic.exit().finally(() => clearInterval(watch));
   if (exit.code !== 0 || exit.stderr.includes('ignoring error'))
     throw failure() ?? resticError(exit, runner.access);
+}
+
+/** Stops a restic that reads snapshot `id` at the first sign of damage, until the result is disposed of. */
+export function stopAtDamage(runner: ResticRunner, restic: ResticProcess, id: string): Disposable {
+  return setInterval(() => {
+    const damage = damageIn(restic.stderr.split('\n').slice(0, -1));
+    if (damage !== undefined) restic.stop(damaged(runner, id, damage));
+  }, watchMs);
+}
+
+function damaged({ access }: ResticRunner, id: string, line: string): ShoalError {
+  const detail = detailOf(line, access).replace(/ returned error, retrying after [^:]*/, '');
+  return new ShoalError('corrupt', `snapshot ${id.slice(0, 8)} is damaged (${detail})`);
 }
 
 /** The line of restic's error output that shows damage. */

@@ -28,7 +28,7 @@ import {
   type Outcome,
   type ResticOptions,
 } from './restic-runner.ts';
-import { restoreSnapshot } from './restic-restore.ts';
+import { restoreSnapshot, stopAtDamage } from './restic-restore.ts';
 
 /** Keeps a command line well below the kernel's limit. */
 const idsPerCommand = 5000;
@@ -139,6 +139,7 @@ export class Restic implements Repository {
       signal,
     );
     restic.stdin.end();
+    using _watch = stopAtDamage(this.#runner, restic, id);
     try {
       yield* restic.stdout as AsyncIterable<Uint8Array>;
     } catch (error) {
