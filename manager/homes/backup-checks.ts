@@ -172,9 +172,11 @@ function isBack({ kind, before, inspection, taken, stored }: Inspected): boolean
 
 function lossOf({
   before,
-  inspection: { repositoryId, missing, later },
+  inspection: { repositoryId, missing, later, corruptSnapshots },
   stored,
 }: Inspected): string {
+  if (corruptSnapshots > 0)
+    return `the storage has corrupted the files of ${corruptSnapshots} of the snapshots, which are no longer listed`;
   if (before === undefined || before.repositoryId === '') return '';
   if (repositoryId !== before.repositoryId)
     return 'the repository has disappeared from the location, with the snapshots that it held';

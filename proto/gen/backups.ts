@@ -824,6 +824,8 @@ export interface Inspection {
   readonly later: string;
   /** The expected snapshots that lack data. `damage` may list them under a newer id. */
   readonly incomplete: readonly string[];
+  /** How many snapshots the job has taken out of the repository because their own files were corrupt. */
+  readonly corruptSnapshots: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -836,6 +838,7 @@ export function newInspection(fields: Partial<Inspection> = {}): Inspection {
     damage: fields.damage,
     later: fields.later ?? '',
     incomplete: fields.incomplete ?? noItems,
+    corruptSnapshots: fields.corruptSnapshots ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -862,10 +865,11 @@ export function writeInspection(writer: Writer, value: Inspection): void {
   }
   if (value.later !== '') writer.string(34, value.later);
   for (const item of value.incomplete) writer.string(42, item);
+  if (value.corruptSnapshots !== 0) writer.uint32(48, value.corruptSnapshots, 'Inspection.corruptSnapshots');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const inspectionFields: readonly number[] = [1, 2, 3, 4, 5];
+const inspectionFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readInspection(reader: Reader): Inspection {
   const value: Draft<Inspection> = {
@@ -874,6 +878,7 @@ export function readInspection(reader: Reader): Inspection {
     damage: undefined,
     later: '',
     incomplete: noItems,
+    corruptSnapshots: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -896,6 +901,9 @@ export function readInspection(reader: Reader): Inspection {
         break;
       case 42:
         value.incomplete = reader.added('incomplete', value.incomplete, reader.string('incomplete'));
+        break;
+      case 48:
+        value.corruptSnapshots = reader.uint32('corruptSnapshots');
         break;
       default:
         unknown = reader.skip(tag, inspectionFields, unknown);

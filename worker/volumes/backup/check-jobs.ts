@@ -23,6 +23,8 @@ export type CheckJob = Extract<BackupJob['job'], { kind: 'inspect' | 'readData' 
 /** The repository after the attempt at a repair. */
 interface Repaired extends Omit<RepositoryDamage, 'snapshots'> {
   readonly scan: Scan;
+  /** The corrupt files that were taken out. */
+  readonly setAside?: readonly string[];
 }
 
 export function isCheckJob(job: NonNullable<BackupJob['job']>): job is CheckJob {
@@ -86,6 +88,8 @@ async function inspect(
   const currentId = (id: string): string => valid.find((each) => each.originalId === id)?.id ?? id;
   return newInspection({
     repositoryId,
+    corruptSnapshots:
+      repaired.setAside?.filter((file) => file.startsWith('snapshots/')).length ?? 0,
     missing: expected.filter((id) => !ids.includes(currentId(id))),
     incomplete: expected.filter((id) => damaged.includes(currentId(id))),
     later: valid.findLast(({ id, timeMs }) => timeMs > sinceMs && !expected.includes(id))?.id ?? '',
@@ -111,9 +115,10 @@ async function scanAndRepair(
   if (known.appendOnly) return { ...known, corruptFiles, scan };
   let obstacle = 'the index still lists data that cannot be read';
   let appendOnly = false;
+  let setAside: readonly string[] = [];
   try {
     if (corruptFiles.length > 0) await checker.setAside(corruptFiles, signal);
-    corruptFiles = [];
+    [setAside, corruptFiles] = [corruptFiles, []];
     await checker.rebuildIndex(signal);
   } catch (error) {
     if (signal.aborted || !isShoalError(error)) throw error;
@@ -122,7 +127,11 @@ async function scanAndRepair(
   }
   scan = await checker.scan(undefined, signal);
   const remains = hasWrongIndex(scan) || corruptFiles.length > 0;
-  return { ...newRepositoryDamage(remains ? { corruptFiles, obstacle, appendOnly } : {}), scan };
+  return {
+    ...newRepositoryDamage(remains ? { corruptFiles, obstacle, appendOnly } : {}),
+    scan,
+    setAside,
+  };
 }
 
 function hasWrongIndex({ lostPacks, hasCorruptIndex, hasCorruptTree }: Scan): boolean {

@@ -117,7 +117,7 @@ describe('the checks of a repository', { timeout: 180_000 }, () => {
     const [file] = filesIn(`snapshots/${latest.id}*`);
     const expected = [file.slice(-64)];
     corrupt(file);
-    expect((await inspect({ expected })).missing).toEqual(expected);
+    expect(await inspect({ expected })).toMatchObject({ missing: expected, corruptSnapshots: 1 });
     rmSync(at('config'));
     expect(await inspect({ expected })).toMatchObject({ repositoryId: '', missing: expected });
     await expect(inspect({}, { ...local, location: join(root, 'no/disk') })).rejects.toMatchObject({
@@ -159,6 +159,20 @@ describe('the checks of a repository', { timeout: 180_000 }, () => {
     await expect(run('testRestore', { name: 'data', snapshot: old.id })).rejects.toMatchObject({
       code: 'corrupt',
     });
+    expect(readdirSync(join(root, 'volume'))).toEqual(['_data']);
+  });
+
+  it('remove the scratch space of a restore that is interrupted', async () => {
+    const stop = new AbortController();
+    const snapshot = { id: old.id, sizeBytes: 1, fileName: '' };
+    const restore = ports
+      .checker(local)
+      .testRestore(snapshot, { name: 'data', directory }, stop.signal);
+    await expect
+      .poll(() => readdirSync(join(root, 'volume')), { interval: 5, timeout: 30_000 })
+      .toHaveLength(2);
+    stop.abort(new Error('interrupted'));
+    await expect(restore).rejects.toThrow('interrupted');
     expect(readdirSync(join(root, 'volume'))).toEqual(['_data']);
   });
 
