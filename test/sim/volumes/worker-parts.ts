@@ -55,6 +55,7 @@ export function volumeParts(
       repository: ({ location }) => held(simRepository(restic, location), life, delay),
       checker: ({ location }) => held(simChecker(storage, location), life, delay),
       clearScratch: async () => undefined,
+      storageHostOf: async () => '',
       containers: simContainers,
       files: held(files, life, delay),
     },
