@@ -8,6 +8,10 @@ import { CliError, type CommandContext, type OutputFlags } from './context.ts';
 import { follow, type Observation } from './follow.ts';
 import { printJson } from './resources.ts';
 import { callRoute, routeRequest } from './shoal-api.ts';
+import { getVolume } from './volumes.ts';
+
+/** After this long, `volume backup` asks the nodes whether the backup is waiting. */
+const slowMs = 10_000;
 
 interface SnapshotRef {
   readonly name: string;
@@ -23,9 +27,12 @@ export async function runVolumeBackup(
   const query = { name };
   const { Requested } = await callRoute(context, 'POST /shoal/volumes/backup', { query }, signal);
   if (flags.detach === true) return;
+  const startedMs = context.clock.nowMs();
   const observe = async (): Promise<Observation<BackupStatus>> => {
     const status = await callRoute(context, 'GET /shoal/volumes/backup', { query }, signal);
-    const lines = new Map([[name, `${name}: backing up`]]);
+    const isSlow = status.Served < Requested && context.clock.nowMs() - startedMs >= slowMs;
+    const wait = isSlow ? await waitOf(context, name, signal) : undefined;
+    const lines = new Map([[name, printable(`${name}: ${wait ?? 'backing up'}`)]]);
     return { lines, result: status.Served >= Requested ? status : undefined };
   };
   const {
@@ -47,6 +54,15 @@ export async function runVolumeBackup(
     context.out(`The containers were paused for ${printable(Last.Pause.Text)}.\n`);
   context.err(renderBackupCheck(Verification, name));
   if (StateBehind === true) await catchUpState(context, signal);
+}
+
+async function waitOf(
+  context: CommandContext,
+  name: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { Copies } = await getVolume(context, { name, measure: false }, signal);
+  return Copies.map(({ Activity }) => Activity?.Text).find((text) => text?.startsWith('waiting'));
 }
 
 /** `volume snapshots` */

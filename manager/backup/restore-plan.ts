@@ -203,7 +203,7 @@ function volumeWarnings(
   const isLatestGone =
     known !== undefined &&
     chosen.timeMs < known.atMs &&
-    !snapshots.some(({ id }) => id === known.snapshot);
+    !snapshots.some(({ id, formerId }) => [id, formerId].includes(known.snapshot));
   return [
     shrunk !== undefined && `${shrunk}; for another one, ${other('SNAPSHOT')}`,
     isLatestGone &&

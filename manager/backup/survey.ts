@@ -1,6 +1,7 @@
 // Reads a backup location without a cluster, and chooses the snapshots of a restore.
 import type { Clock } from '../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { hasIdPrefix } from '../../common/pure/snapshot-id.ts';
 import type { BackupSnapshot, ResticRepository } from '../../proto/gen/backups.ts';
 import {
   newDumpLoad,
@@ -96,7 +97,7 @@ async function listStates(reader: LocationReader): Promise<readonly BackupSnapsh
 }
 
 function namedState(all: readonly BackupSnapshot[], ref: string): BackupSnapshot {
-  const [found, other] = all.filter(({ id }) => id.startsWith(ref));
+  const [found, other] = all.filter((each) => hasIdPrefix(each, ref));
   if (other !== undefined) refuse(`several snapshots start with ${ref}: give more digits`);
   const newest = all.slice(-10).toReversed().map(snapshotText).join(', ');
   return found ?? refuse(`the cluster's state has no snapshot ${ref}; the newest are ${newest}`);

@@ -55,8 +55,11 @@ export const backupRepositories: TableDescription<BackupRepositoryRow, BackupRep
         property: 'backups',
         versionProperty: 'statusVersion',
         isDeletable: true,
-        levelOf: ({ success, checks }: BackupState) =>
-          levelNeeded({ risks: Boolean(success?.storageHost), backupCare: checks !== undefined }),
+        levelOf: ({ success, checks, skippedHousekeeping }: BackupState) =>
+          levelNeeded({
+            risks: Boolean(success?.storageHost),
+            backupCare: (checks ?? skippedHousekeeping) !== undefined,
+          }),
       },
       {
         facet: Facet.lifecycle,

@@ -59,7 +59,8 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       levelOf: (value: BackupState) =>
         levelNeeded({
           risks: value.isOptedOut || Boolean(value.success?.storageHost),
-          backupCare: value.checks !== undefined || value.success?.pause !== undefined,
+          backupCare:
+            (value.checks ?? value.success?.pause ?? value.skippedHousekeeping) !== undefined,
         }),
     },
   ],

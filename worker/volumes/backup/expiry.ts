@@ -1,4 +1,5 @@
 // Which snapshots a retention removes. restic's own rules cannot tell manual snapshots from scheduled ones, and trust every clock.
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { KeepPolicy } from '../../../proto/gen/backups.ts';
 import type { StoredSnapshot } from './port.ts';
 import { elapsedOf, isManual } from './snapshot-tags.ts';
@@ -15,13 +16,13 @@ export const clockSlackMs: number = hourMs;
 type Snapshots = readonly StoredSnapshot[];
 type Rule = Exclude<keyof KeepPolicy, 'unknown'>;
 
-/** Numbers the periods of each rule, in UTC. Weeks begin on Monday. */
-const periods: readonly (readonly [Rule, (timeMs: number) => number])[] = [
+/** Names the periods of each rule, in UTC. Weeks begin on Monday. */
+const periods: readonly (readonly [Rule, (timeMs: number) => number | string])[] = [
   ['hourly', (ms) => Math.floor(ms / hourMs)],
   ['daily', (ms) => Math.floor(ms / dayMs)],
   ['weekly', (ms) => Math.floor((ms / dayMs + 3) / 7)],
-  ['monthly', (ms) => 12 * new Date(ms).getUTCFullYear() + new Date(ms).getUTCMonth()],
-  ['yearly', (ms) => new Date(ms).getUTCFullYear()],
+  ['monthly', (ms) => formatRfc3339(ms).slice(0, 7)],
+  ['yearly', (ms) => formatRfc3339(ms).slice(0, 4)],
 ];
 
 /** The snapshots that `keep` does not keep. `series` is in the order in which they were taken. */

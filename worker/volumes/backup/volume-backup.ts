@@ -14,6 +14,7 @@ import {
 import { isLiveAt, usedBy, type Hold, type LocalCopies } from '../local-copies.ts';
 import { isHostPath, mounts } from '../users.ts';
 import type { BackupPorts, Repository, SavedSnapshot } from './port.ts';
+import { manualTags } from './snapshot-tags.ts';
 import {
   commitSnapshot,
   factOf,
@@ -85,19 +86,28 @@ export class VolumeBackup {
   }
 
   async #storeOutput(
-    { repository, hold: { signal } }: Run,
-    { taskId, command, series }: BackUpVolumeJob,
+    { repository, hold }: Run,
+    { taskId, command, series, isManual }: BackUpVolumeJob,
   ): Promise<BackupResult> {
     const { copies, containers } = this.#parts;
+    const { signal } = hold;
     await openOrCreate(repository, signal);
     const users = await copies.host.users(signal);
     const task = users.find((user) => user.isRunning && user.labels[taskLabels.taskId] === taskId);
     if (task === undefined)
       throw new ShoalError('failedPrecondition', 'the task for the backup command does not run');
-    const content = (inner: AbortSignal): AsyncIterable<Uint8Array> =>
-      refuseEmpty(containers.output(task.containerId, command, inner));
-    const tags = factTags('series', series);
-    const snapshot = await storeFile(repository, { fileName: dumpFileName, content }, tags, signal);
+    const content = (inner: AbortSignal): AsyncIterable<Uint8Array> => {
+      hold.report({ text: 'backing up' });
+      return refuseEmpty(containers.output(task.containerId, command, inner));
+    };
+    const tags = [...factTags('series', series), ...manualTags({ isManual })];
+    const waiting = (text: string): void => hold.report({ text });
+    const snapshot = await storeFile(
+      repository,
+      { fileName: dumpFileName, content, waiting },
+      tags,
+      signal,
+    );
     return newBackupResult({ snapshots: [snapshot] });
   }
 
@@ -122,7 +132,11 @@ export class VolumeBackup {
       ({ pausedMs } = paused);
       return paused.saved;
     };
-    const tags = [...factTags('ids', idMapping), ...factTags('series', job.series)];
+    const tags = [
+      ...factTags('ids', idMapping),
+      ...factTags('series', job.series),
+      ...manualTags(job),
+    ];
     const snapshot = await commitSnapshot(run.repository, tags, signal, save);
     return newBackupResult({ snapshots: [snapshot], pausedMs });
   }
@@ -139,7 +153,7 @@ export class VolumeBackup {
     const { signal } = run.hold;
     const sinceMs = clock.wallMs() - timestampSlackMs;
     await copies.host.flush(run.volume, signal);
-    const { id } = await saveTree(run, parentId, 'backing up, pass 1', signal);
+    const { id } = await saveTree(run, parentId, 1, signal);
     return (await files.renewChangeTimes(run.volume, sinceMs, signal)) ? id : '';
   }
 
@@ -180,7 +194,7 @@ export class VolumeBackup {
     if (active !== undefined) throw usedBy(volume.name, active.name);
     // With clean pages, every later write changes a timestamp, so the next backup can trust this one.
     await copies.host.flush(volume, signal);
-    const saved = await saveTree(run, parentId, 'backing up, pass 2', signal);
+    const saved = await saveTree(run, parentId, 2, signal);
     const after = await this.#writers(volume, signal);
     const moved =
       after.find((now) => !before.some((then) => isSame(then, now))) ??
@@ -212,14 +226,17 @@ export class VolumeBackup {
 function saveTree(
   { repository, volume: { directory }, hold }: Run,
   parentId: string,
-  text: string,
+  pass: 1 | 2,
   signal: AbortSignal,
 ): Promise<SavedSnapshot> {
+  const text = `backing up, pass ${pass}`;
+  // Paused or stopped tasks must not wait for another restic's lock.
+  const waiting = pass === 1 ? (why: string): void => hold.report({ text: why }) : undefined;
   const progress = (doneBytes: number, totalBytes: number): void => {
     hold.report({ text, doneBytes, totalBytes });
   };
   progress(0, 0);
-  return repository.saveTree({ directory, tag: pendingTag, parentId, progress }, signal);
+  return repository.saveTree({ directory, tag: pendingTag, parentId, progress, waiting }, signal);
 }
 
 function isActive({ status }: Writer): boolean {

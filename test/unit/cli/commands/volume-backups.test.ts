@@ -148,3 +148,19 @@ describe("the cluster's backup", () => {
     expect(err).toContain('WARNING: the backup of the cluster failed: full');
   });
 });
+
+test('a slow backup says for which lock it waits, and why nothing was pruned', async () => {
+  let nowMs = 0;
+  const clock = { nowMs: () => (nowMs += 10_000), sleep: () => 0 };
+  const { out, err, error } = await run(
+    (context) => runVolumeBackup({ ...context, clock }, { name: 'data', flags: {} }, signal),
+    [
+      { Requested: 1 },
+      { Served: 0 },
+      { Copies: [{}, { Activity: { Text: 'waiting for the lock' } }] },
+      { Served: 1, Error: '', NotPruned: 'locked', Last: { Snapshot: snapshot.ID, Size: 1 } },
+    ],
+  );
+  expect(error).toBeUndefined();
+  expect(out + err).toMatch(/data: waiting for the lock\n.*NOTE: .* not removed: locked\n/s);
+});

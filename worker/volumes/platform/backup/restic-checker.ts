@@ -11,8 +11,9 @@ import { isHostPath } from '../../users.ts';
 import { explained } from '../file-errors.ts';
 import { CheckOutput, isRetryOf } from './check-output.ts';
 import { isMissingRepository, resticError } from './restic-errors.ts';
+import { parseLine } from './restic-output.ts';
 import { restoreSnapshot } from './restic-restore.ts';
-import { parseLine, unreadable, type ResticRunner } from './restic-runner.ts';
+import { unreadable, type ResticRunner } from './restic-runner.ts';
 import type { ScratchSpace } from './scratch-space.ts';
 import { treeDifference } from './tree-difference.ts';
 

@@ -9,8 +9,6 @@ import { ResticLocks, type SeenLocks } from './restic-locks.ts';
 import { ResticProcess, type ResticExit } from './restic-process.ts';
 import { ResticRuns } from './restic-runs.ts';
 
-export { parseLine } from './restic-output.ts';
-
 /** How long restic may take to open or create a repository. */
 const backupOpenMs = 45_000;
 /** A restic that reads and writes next to nothing for this long is stopped. */

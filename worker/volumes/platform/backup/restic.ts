@@ -20,14 +20,9 @@ import {
   refusesRemoval,
   resticError,
 } from './restic-errors.ts';
+import { parseLine } from './restic-output.ts';
 import type { ResticProcess } from './restic-process.ts';
-import {
-  parseLine,
-  ResticRunner,
-  unreadable,
-  type Outcome,
-  type ResticOptions,
-} from './restic-runner.ts';
+import { ResticRunner, unreadable, type Outcome, type ResticOptions } from './restic-runner.ts';
 import { restoreSnapshot, stopAtDamage } from './restic-restore.ts';
 
 /** Keeps a command line well below the kernel's limit. */
