@@ -10,6 +10,7 @@ import { nodeName } from '../homes/copies.ts';
 import { dumpGap, pendingDumpOf } from '../homes/dumps.ts';
 import { isBound } from '../homes/mounts.ts';
 import { describeVolume, homedPaths, isHostPath } from '../homes/policy.ts';
+import { unkeptPathsOf } from '../homes/slots.ts';
 import { isRestorable, restoreGap } from '../homes/unrestored.ts';
 import { servicesWithMounts, slotsUsing, slotUsesOf, volumeRow } from '../homes/users.ts';
 import { describeContent } from '../releases/contents.ts';
@@ -50,6 +51,7 @@ export function describeRestore(survey: Survey, setting: RestoreSetting): Cluste
     Missing: [
       ...survey.volumes.flatMap((volume) => missingVolume(survey, volume)),
       ...missingContents(survey),
+      ...view.services().flatMap((service) => unnamedData(view, service)),
       ...servicesWithMounts(view).flatMap((service) => dataWithoutHome(view, service)),
     ],
     Warnings: [
@@ -140,11 +142,15 @@ function missingContents({ contents, state }: Survey): readonly string[] {
     lines.push(
       'some files or images of earlier releases are not in the backup, so a rollback to those fails',
     );
-  if (isOld)
-    lines.push(
-      'Shoal 0.3.0 backed up no volume that only an image declares, so any such volume starts empty',
-    );
   return lines;
+}
+
+function unnamedData(view: StoreView, service: ServiceRow): readonly string[] {
+  const unkept = unkeptPathsOf(view, service);
+  if (unkept === undefined) return [];
+  return [
+    `${service.current.spec.name} starts without its data in ${unkept.paths}, because that anonymous volume has no backup`,
+  ];
 }
 
 function dataWithoutHome(view: StoreView, service: ServiceRow): readonly string[] {
@@ -211,7 +217,7 @@ function volumeWarnings(
     newest !== chosen &&
       `${what} has a newer snapshot, ${snapshotText(newest)}, from another cluster or from after its data was replaced; to use it, ${other(newest.id.slice(0, 8))}`,
     localVolumes.includes(row.id) &&
-      `this machine already has data in ${what}, which the restore does not overwrite`,
+      `this machine already has data in ${what}, which the restore does not overwrite; to get the snapshot instead, first run "docker volume rm ${row.id}"`,
     ...migrationsAfter(view, row.id, chosen.timeMs).map(
       (job) =>
         `the snapshot of ${what} is older than the last run of ${job}; to repeat that run, use "shoal job run ${job}" afterwards`,

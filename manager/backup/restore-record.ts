@@ -10,7 +10,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import { clusterTarget, retentionInForce, storedBackups } from '../homes/backups.ts';
-import { failOperation } from '../homes/changes.ts';
+import { failOperation, putHome } from '../homes/changes.ts';
 import { isDown, nodeName } from '../homes/copies.ts';
 import { formatRetention } from '../homes/retention.ts';
 import { volumeRow } from '../homes/users.ts';
@@ -19,6 +19,7 @@ import { featureLevel } from '../store/levels.ts';
 import { homeOf, putOp } from '../store/ops.ts';
 import { compareText } from '../store/order.ts';
 import { backupRepositoryId } from '../store/tables/backup-repositories.ts';
+import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { requireStorage } from '../volumes/backup/node-jobs.ts';
 import type { BackupStorage } from '../volumes/backup/repositories.ts';
@@ -71,10 +72,20 @@ export function beginRestore(
       ...noteBackups(view, clusterTarget, order.survey.snapshot, nowMs),
     ],
     ...order.survey.volumes.map(({ row, chosen }) => [
-      ...failOperation(row, 'cancelled by the restore of the cluster', nowMs),
+      // A change set writes the home only once.
+      ...failOperation(row, 'cancelled by the restore of the cluster', nowMs).slice(
+        0,
+        order.setting.rehearse ? 1 : undefined,
+      ),
+      ...(order.setting.rehearse ? [ownLineage(row, nowMs)] : []),
       ...noteBackups(view, row.id, chosen, nowMs),
     ]),
   ];
+}
+
+/** With the original's lineage, a later cluster would take the copy that a rehearsal has left for its newest data. */
+function ownLineage({ id, home }: VolumeRow, nowMs: number): Op {
+  return putHome(id, { ...home, lineage: `rehearsal-${nowMs}` });
 }
 
 function recordOf({ survey, setting }: RestoreOrder, self: Self): ClusterRestore {

@@ -15,6 +15,7 @@ import { dumpGap, pendingDumpOf } from '../homes/dumps.ts';
 import { volumeHoldOf } from '../homes/gate.ts';
 import { holdText, lostHomeHold } from '../homes/holds.ts';
 import { describeVolume } from '../homes/policy.ts';
+import { isRestorable } from '../homes/unrestored.ts';
 import { volumeRow } from '../homes/users.ts';
 import { dependenciesOf } from '../store/dependency-label.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
@@ -123,7 +124,11 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): Verdict {
     entry.attempts > 0;
   if (isRestored)
     return done(`restored on ${home} from snapshot ${operation.snapshot.slice(0, 8)}`);
-  return done(entry.wasEmpty ? `had no data, and is now on ${home}` : `uses the copy on ${home}`);
+  if (entry.wasEmpty) return done(`had no data, and is now on ${home}`);
+  const instead = isRestorable(entry)
+    ? `, not the backup; if that copy is older, run "shoal volume restore ${row.id}"`
+    : '';
+  return done(`uses the copy on ${home}${instead}`);
 }
 
 export function serviceVerdict(scope: RestoreScope, service: ServiceRow): Verdict {

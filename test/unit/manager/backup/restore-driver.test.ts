@@ -122,7 +122,7 @@ test('a worker that has survived keeps its data and its task', async () => {
   await rig.pass();
   expect(await rig.progress()).toMatchObject({
     Ended: true,
-    'volume data': 'done: uses the copy on n2',
+    'volume data': expect.stringMatching(/^done: uses the copy on n2, not the backup/),
   });
   expect([rig.started, rig.running()]).toEqual([[], ['db db:1']]);
 });
@@ -142,6 +142,18 @@ test.for([
     expect((await rig.progress())['volume data']).toMatch(step);
   },
 );
+
+test('the copy that a rehearsal has left is not taken for newer data', async () => {
+  const [rehearsal, rig] = [await backedUp(), await backedUp()];
+  await rehearsal.restore({ rehearse: true });
+  await rehearsal.end('data');
+  const { lineage, generation } = rehearsal.volume('data').home;
+  await rig.restore({ nodes: 2 });
+  rig.reportCopy('new', 'data', { record: { lineage, generation, state: 0 } });
+  rig.join('other', 'n2');
+  await rig.pass();
+  expect(rig.restoring()).toEqual(['data@other']);
+});
 
 test('a volume without a backup holds its service, unless it had no data', async () => {
   const rig = new RestoreRig();

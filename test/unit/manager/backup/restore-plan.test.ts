@@ -1,8 +1,10 @@
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { RestoreRig } from '../../../lib/manager/restore-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 const like = (pattern) => expect.stringMatching(pattern);
 
@@ -96,4 +98,18 @@ test('a cluster that still runs and too little disk are refused', async () => {
   await rig.backUpState();
   const { Refusals } = await rig.planRestore({ answering: [rig.view.node('n1')], freeBytes: 512 });
   expect(Refusals).toEqual([like(/still runs on n1.*--rehearse/), like(/need 1KiB.*512B free/)]);
+});
+
+test('the anonymous volume of a task of 0.3.0 is named', async () => {
+  const rig = await deployed({ db: {} });
+  const [task] = rig.view.tasks();
+  const value = newTaskStatus({
+    state: TaskState.running,
+    message: 'started with anonymous volumes at /data',
+  });
+  rig.fixture.change({ ops: [putValue(task.id, { kind: 'taskStatus', value })] });
+  await rig.backUpState();
+  expect((await rig.planRestore()).Missing).toEqual([
+    like(/^shop_db starts without its data in .data/),
+  ]);
 });
