@@ -7,13 +7,15 @@ import {
   isHeldByRestore,
   isRestoring,
 } from '../store/cluster-restore.ts';
+import { lostImage } from '../specs/lost-image.ts';
 import type { StoreView } from '../store/view.ts';
-import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
+import { clusterSubject, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 
 /** A restore that has not ended. What it could not bring back remains a problem of that volume or service. */
 export function restoreFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
   const restore = clusterRestore(view);
-  if (restore === undefined || !isRestoring(view)) return dumpFindings(view);
+  if (restore === undefined || !isRestoring(view))
+    return [...dumpFindings(view), ...imageFindings(view)];
   const { Steps } = restoreProgress({ view, restore, nowMs });
   const step = Steps.find(({ State }) => State === 'working');
   return [
@@ -40,6 +42,17 @@ function dumpFindings(view: StoreView): readonly Finding[] {
       cause,
       remedy,
     };
+  });
+}
+
+function imageFindings(view: StoreView): readonly Finding[] {
+  return view.services().flatMap((service): readonly Finding[] => {
+    const { spec } = service.current;
+    const image = lostImage(view, spec);
+    if (image === undefined) return [];
+    const cause = `${spec.name} waits for image ${image}, which the restore did not bring back`;
+    const remedy = `run "shoal deploy" in its project, or "shoal push ${image}" and "shoal service update --image ${image} ${spec.name}"`;
+    return [{ kind: 'restore-unfinished', subject: serviceSubject(service), cause, remedy }];
   });
 }
 

@@ -17,6 +17,7 @@ import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { hasJobCompleted, latestRun } from './job.ts';
+import { hasRestoreGaps, lostImage } from './lost-image.ts';
 import { isSameContainer, isSameVersion } from './same-container.ts';
 
 /** Why a service may not start new tasks yet. */
@@ -55,6 +56,8 @@ export function placementHold(
   clusterMs: number,
 ): Hold | undefined {
   if (isHeldByRestore(view, service.id)) return holdFor(['the restore of the cluster']);
+  const image = lostImage(view, revision.spec);
+  if (image !== undefined) return holdFor([`a push of image ${image}, which no node has`]);
   const dependencies = dependenciesOf(service.current.spec);
   if (service.job === undefined && !isSameVersion(revision.spec, service.current.spec)) {
     if (isInRollback(view, service)) return outdated;
@@ -113,6 +116,7 @@ export function dependentsAffectedBy(event: StoreEvent, view: StoreView): readon
   }
   if (event.table === Table.backupRepositories)
     return event.before?.restore === event.after?.restore ? [] : view.services();
+  if (event.table === Table.pushedImages) return hasRestoreGaps(view) ? view.services() : [];
   if (event.table !== Table.services) return [];
   const { before, after, facets } = event;
   const dependents = dependentsOf((after ?? before)?.current.spec.name ?? '');

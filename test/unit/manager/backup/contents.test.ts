@@ -1,5 +1,9 @@
 import { expect, test } from 'vitest';
 import { restoreContents } from '../../../../manager/backup/contents.ts';
+import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
+import { restoreFindings } from '../../../../manager/problems/cluster-restore.ts';
+import { newImageVersion } from '../../../../proto/gen/objects.ts';
+import { RestoreRig } from '../../../lib/manager/restore-rig.ts';
 import { ContentsRig, signal } from '../../../lib/manager/contents-rig.ts';
 
 /** A cluster that has the state and the location of a lost one. */
@@ -39,3 +43,24 @@ test('what the location lacks differs from what cannot be read now', async () =>
     { name: 'web:/conf', services: ['web'], isLacking: true },
   ]);
 });
+
+test.for(['a', 'b'])(
+  'a service waits for a lacking image until a deploy pushes image %s',
+  async (digit) => {
+    const rig = new RestoreRig();
+    const deploy = async (id, holder) => {
+      const version = newImageVersion({ imageId: `sha256:${id.repeat(64)}`, holders: [holder] });
+      rig.fixture.change(pushChange(rig.view, { id: 'i', tag: 'app:1', version }));
+      await rig.deployWith({ app: {} }, 'start');
+      await rig.pass();
+    };
+    await deploy('a', 'n2');
+    rig.missing = [{ kind: 'image', name: 'app:1', services: ['shop_app'], isLacking: true }];
+    await rig.restore();
+    await rig.pass();
+    expect(rig.started).toEqual([]);
+    expect(restoreFindings(rig)[0].remedy).toContain('"shoal deploy"');
+    await deploy(digit, 'new');
+    expect([rig.started.length, restoreFindings(rig)]).toEqual([1, []]);
+  },
+);
