@@ -28,7 +28,7 @@ export class ContentsRig {
   readonly store = new StoreFixture();
   readonly clock = new VirtualClock({ wallStartMs: this.store.wallMs });
   /** Each job as `node kind location`, and its series if it has one. */
-  readonly jobs = [];
+  readonly jobs: string[] = [];
   /** The leader's trees, by hash. */
   readonly archives = new Map();
   /** False if a node that loads an image cannot pass it on. */

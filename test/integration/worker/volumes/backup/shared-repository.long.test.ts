@@ -93,6 +93,7 @@ class Rig {
       name: '',
       series: '',
       keep: keep && newKeepPolicy(keep),
+      expiredIds: [],
       nowMs: Date.now() + this.skippedMs,
     };
     return this.housekeeper.run(this.repository, this.location, job, signal);
@@ -254,4 +255,15 @@ describe('housekeeping', { timeout: 240_000 }, () => {
     await repository.restore(ids[0], join(root, 'restored'), signal);
     expect(requests.filter((each) => !/^(?:GET|HEAD) /.test(each))).toEqual([]);
   });
+});
+
+it('removes named snapshots, but none of another series', { timeout: 120_000 }, async () => {
+  const { repository, housekeeper, location } = await Rig.create();
+  const [foreign] = await repository.snapshots(signal);
+  const source = { fileName: 'tree', content: () => [Uint8Array.of(1)] };
+  const own = await storeFile(repository, source, ['series=c', 'needs=a.b'], signal);
+  expect(own).toMatchObject({ series: 'c', needs: 'a.b' });
+  const job = { name: '', series: 'c', nowMs: Date.now(), expiredIds: [foreign.id, own.id] };
+  await housekeeper.run(repository, location, job, signal);
+  expect(await repository.snapshots(signal)).toEqual([foreign]);
 });
