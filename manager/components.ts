@@ -77,7 +77,6 @@ export class Components {
   readonly cpu: CpuWatch;
   readonly logs: LogBroker;
   readonly #ids: Random;
-  readonly #broker: StreamBroker;
   readonly others: PeerManagers;
   readonly membership: Membership;
   readonly #consistencyCheck: ConsistencyCheck;
@@ -114,7 +113,6 @@ export class Components {
     this.trees = this.#newTreeKeeper();
     const handlers = new Map(this.trees && [[treeStream, this.trees]]);
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls, handlers });
-    this.#broker = streams;
     this.streams = streams.serve.bind(streams);
     this.certificates = this.#newRouteCertificates(calls);
     this.locationGuard = this.#newLocationGuard(streams);
@@ -426,7 +424,7 @@ export class Components {
     const parts = {
       ...this.#parts,
       proposer: this.proposer,
-      streams: this.#broker,
+      streams: this.locationGuard,
       trees: this.trees,
       subscribe: this.subscribe.bind(this),
       sha256: (bytes: Uint8Array) => this.#parts.signer.sha256(bytes),
