@@ -47,7 +47,7 @@ missing_packages() {
   [ "$tier" = quick ] || [ -d /usr/lib/python3/dist-packages/pika ] || printf 'python3-pika '
   for pair in dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables ps=procps nft=nftables curl=curl \
     openssl=openssl age=age zsh=zsh fish=fish gcc=gcc conntrack=conntrack haproxy=haproxy chromium=chromium nats-server=nats-server \
-    promtool=prometheus pebble=pebble rsync=rsync restic=restic getfattr=attr setfacl=acl \
+    promtool=prometheus pebble=pebble rsync=rsync restic=restic getfattr=attr setfacl=acl mkfs.xfs=xfsprogs \
     nginx=nginx-light gunicorn=gunicorn redis-server=redis-server $long_only; do
     command -v "${pair%%=*}" >/dev/null 2>&1 || printf '%s ' "${pair#*=}"
   done

@@ -57,6 +57,7 @@ export function volumeParts(
       clearScratch: async () => undefined,
       storageHostOf: async () => '',
       containers: simContainers,
+      shadows: { removeLeftovers: async () => undefined },
       files: held(files, life, delay),
     },
   };

@@ -57,6 +57,7 @@ export class BackupServer implements StreamHandler {
   /** Ends the pauses of an earlier daemon, and cleans up after its restores. */
   async cleanUp(signal: AbortSignal): Promise<void> {
     await this.#withEngine(() => this.#parts.containers.resumeLeftovers(signal), signal);
+    await this.#withEngine(() => this.#parts.shadows.removeLeftovers(), signal);
     await this.#removeLeftovers(signal);
   }
 

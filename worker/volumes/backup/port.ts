@@ -2,6 +2,7 @@
 import type { HostVolume } from '../../../common/ports/volume-host.ts';
 import type { ResticRepository } from '../../../proto/gen/backups.ts';
 import type { RepositoryChecker } from './check-port.ts';
+import type { ShadowCopies } from './shadow-port.ts';
 
 export interface BackupPorts {
   /** Nothing is contacted until a method of the result is called. */
@@ -14,6 +15,7 @@ export interface BackupPorts {
   readonly containers: BackupContainers;
   readonly files: BackupFiles;
   readonly archives: Archives;
+  readonly shadows: ShadowCopies;
   readonly paths: PathFiles;
   /** Runs `sh -c command` in a container. Throws unless it has read all of `input` and exited with 0. */
   readonly feed: (feeding: Feeding, signal: AbortSignal) => Promise<void>;
@@ -87,6 +89,8 @@ export interface TreeSource {
   readonly tag: string;
   /** Files whose metadata equals that in this snapshot are not read. Empty to read all. */
   readonly parentId: string;
+  /** Compares only size and mtime with the parent, because the files of a copy have new inodes and ctimes. */
+  readonly isCopy?: boolean;
   readonly progress: (doneBytes: number, totalBytes: number) => void;
   /** As in `LockWait`. Without it, another restic's exclusive lock fails the call. */
   readonly waiting?: ((text: string) => void) | undefined;

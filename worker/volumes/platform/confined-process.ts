@@ -8,12 +8,17 @@ const errorTextLength = 16_384;
 /**
  * Runs in new mount, PID and network namespaces, in the volume's directory. It builds a root that
  * holds the system's programs read-only and that directory as /volume, and runs its arguments there.
+ * The first argument names the directory for /scratch. It is opened first, because it may be below /tmp.
  */
 const enterRoot = `set -e
+[ -z "$1" ] || exec 9< "$1"
 mount -n -t tmpfs -o size=1m,mode=755 shoal /tmp
 mkdir /tmp/volume /tmp/proc /tmp/dev
 : > /tmp/dev/null
 mount -n --no-canonicalize --bind -o "$0,nodev,nosuid,noexec" . /tmp/volume
+[ -z "$1" ] || mount -n --no-canonicalize --bind -o nodev,nosuid,noexec,X-mount.mkdir /proc/self/fd/9 /tmp/scratch
+exec 9<&-
+shift
 for path in /usr /bin /sbin /lib /lib64; do
   if [ -L $path ]; then links="$links $path"
   elif [ -d $path ]; then mount -n --bind -o ro,nodev,X-mount.mkdir $path /tmp$path
@@ -27,6 +32,8 @@ export interface ConfinedCommand {
   /** The only directory of the host's data that the script can reach. It is the script's working directory. */
   readonly directory: string;
   readonly access: 'ro' | 'rw';
+  /** A directory of the daemon's own, which the script can write to as /scratch. */
+  readonly scratch?: string;
   /** A fixed shell script, which gets `args` as its arguments. */
   readonly script: string;
   readonly args: readonly string[];
@@ -50,10 +57,13 @@ export class ConfinedProcess implements AsyncDisposable {
   readonly #signal: AbortSignal;
   #errorText = '';
 
-  constructor({ directory, access, script, args, env }: ConfinedCommand, signal: AbortSignal) {
+  constructor(
+    { directory, access, scratch = '', script, args, env }: ConfinedCommand,
+    signal: AbortSignal,
+  ) {
     signal.throwIfAborted();
     const unshare = ['unshare', '--mount', '--propagation=slave', '--net', '--pid', '--kill-child'];
-    const inner = ['sh', '-c', `cd /volume || exit; ${script}`, 'sh', ...args];
+    const inner = [scratch, 'sh', '-c', `cd /volume || exit; ${script}`, 'sh', ...args];
     const command = ['--pdeathsig=KILL', ...unshare, 'sh', '-c', enterRoot, access, ...inner];
     this.#signal = signal;
     this.#child = spawn('setpriv', command, { cwd: directory, env, stdio: Array(4).fill('pipe') });

@@ -10,6 +10,7 @@ import { HostPathFiles } from './path-files.ts';
 import { Restic } from './restic.ts';
 import { storageHostOf } from './storage-host.ts';
 import { ScratchSpace } from './scratch-space.ts';
+import { HostShadowCopies } from './shadow-copies.ts';
 import { TarArchives } from './tar-archives.ts';
 
 /** The real ports of backups. `directory` is created when first needed. */
@@ -25,6 +26,7 @@ export function hostBackupPorts(engine: EngineConnection, directory: string): Ba
     clearScratch: () => scratch.removeLeftovers(),
     containers: new EngineBackupContainers({ ...engine, markerDirectory }),
     files: new HostBackupFiles(),
+    shadows: new HostShadowCopies(directory),
     archives: new TarArchives(),
     paths: new HostPathFiles(join(directory, 'paths')),
     feed: (feeding, signal) => feedCommand(engine, feeding, signal),

@@ -59,6 +59,7 @@ export class Restic implements Repository {
     const path = await explained('read the volume', realpath(source.directory));
     // Without a parent, restic would choose one by host and path.
     const parent = source.parentId === '' ? ['--force'] : ['--parent', source.parentId];
+    if (source.isCopy === true) parent.push('--ignore-inode', '--ignore-ctime');
     // A relative path keeps the engine's root out of the snapshot's tree.
     const args = ['backup', '--json', '--tag', source.tag, ...parent, '--', basename(path)];
     const attempt = async (): Promise<Outcome> => {

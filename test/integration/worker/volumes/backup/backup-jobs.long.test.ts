@@ -21,7 +21,7 @@ import {
   newResticRepository,
 } from '../../../../../proto/gen/backups.ts';
 import { newAssignedVolume, newAssignment } from '../../../../../proto/gen/dispatcher.ts';
-import { CopyState } from '../../../../../proto/gen/objects.ts';
+import { PauseMethod, CopyState } from '../../../../../proto/gen/objects.ts';
 import {
   BackupServer,
   type BackupServerParts,
@@ -36,6 +36,7 @@ import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
 import { busyboxImage, loadBusyboxImage } from '../../../lib/busybox-image.ts';
 import { startDockerd, type Dockerd } from '../../../lib/dockerd.ts';
 import { killIfAlive, processesNaming } from '../../../lib/processes.ts';
+import { mountDisk } from './loop-disk.ts';
 
 // Tests the node's backup jobs through the managers' client, with a real engine and the real restic.
 
@@ -151,6 +152,14 @@ async function mark(volume: HostVolume, state: CopyState, generation = 2): Promi
   await host.writeRecord(volume, { ...home, generation, state, sealedFingerprint }, signal);
 }
 
+/** Like `newVolume`, on a disk of its own. One of 1 GiB has no space for a shadow copy. */
+async function newVolumeOn(name: string, type: 'ext4' | 'xfs', size?: string): Promise<HostVolume> {
+  const { directory } = await host.create(name, {}, signal);
+  await mountDisk(dirname(directory), type, size);
+  await mkdir(directory);
+  return await newVolume(name);
+}
+
 async function startContainer(name: string, isTask = true): Promise<string> {
   const labels = [`-l${taskLabels.nodeId}=node`, `-l${taskLabels.taskId}=task-${name}`];
   const options = ['-d', '--network=none', `-v${name}:/data`, ...(isTask ? labels : [])];
@@ -172,8 +181,8 @@ async function forget(name: string, keep: object, series = ''): Promise<unknown>
 }
 
 describe('a backup', { timeout: 120_000 }, () => {
-  it('pauses for the second pass only, which alone counts and which restic alone restores', async () => {
-    const volume = await newVolume('paused');
+  it('without space for a copy pauses for the second pass only, which alone counts and which restic alone restores', async () => {
+    const volume = await newVolumeOn('paused', 'ext4', '1G');
     const id = await startContainer('paused');
     const seen: string[] = [];
     const server = aroundPasses({
@@ -183,6 +192,7 @@ describe('a backup', { timeout: 120_000 }, () => {
     const result = await client('paused', server).backUp({ name: 'paused', ...home }, signal);
     expect([...seen, await statusOf(id)]).toEqual(['running', 'paused', 'running']);
     expect(result.pausedMs).toBeGreaterThan(0);
+    expect(result.pauseReason).toMatch(/^a local copy needs .* more free disk space$/);
     expect(result.snapshots).toMatchObject([{ sizeBytes: 7, fileName: '' }]);
     expect(await storedIn('paused')).toEqual([result.snapshots[0]?.id]);
     expect(await restic('paused', 'dump', '--tag=shoal', 'latest', '/_data/file')).toBe('after 1');
@@ -218,7 +228,7 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
   });
 
   it('does not count if its pause was ended early', async () => {
-    await newVolume('resumed');
+    await newVolumeOn('resumed', 'ext4', '1G');
     const id = await startContainer('resumed');
     const server = aroundPasses({
       after: async (pass) => pass === 2 && (await docker('unpause', id)),
@@ -243,7 +253,7 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
   });
 
   it('ends its pause at the time limit', async () => {
-    await newVolume('slow');
+    await newVolumeOn('slow', 'ext4', '1G');
     const id = await startContainer('slow');
     const before = async (pass: number, inner: AbortSignal): Promise<unknown> =>
       pass === 2 && (await clock.sleep(60_000, inner));
@@ -336,6 +346,94 @@ for line in sys.stdin: page[:] = line.strip().encode(); print(flush=True)`;
     const env = { ...process.env, RESTIC_PASSWORD: password };
     const { stdout } = await run('sh', ['-c', script, '-', ...args, dockerd.socketPath], { env });
     expect(stdout).toContain(`Loaded image ID: ${image.imageId}`);
+  });
+});
+
+describe('a backup from a shadow copy', { timeout: 120_000 }, () => {
+  const beside = ({ directory }: HostVolume): Promise<string[]> => readdir(dirname(directory));
+
+  it.each([
+    ['ext4', PauseMethod.pauseCopy],
+    ['xfs', PauseMethod.pauseClone],
+  ] as const)(
+    'on %s uploads after the pause, and next time reads only what has changed',
+    async (name, pauseMethod) => {
+      const volume = await newVolumeOn(name, name);
+      await writeFile(join(volume.directory, 'old'), 'old');
+      const id = await startContainer(name);
+      const seen: string[] = [];
+      const before = async (pass: number): Promise<void> => {
+        seen.push(await statusOf(id));
+        await writeFile(join(volume.directory, 'file'), `new ${pass}`);
+        // restic would store this text if it read the file again.
+        const script = 'printf bad > "$0"; touch -r old "$0"';
+        if (pass === 2)
+          await run('sh', ['-ec', script, '../shoal-backup/tree/_data/old'], {
+            cwd: volume.directory,
+          });
+      };
+      const node = client(name, aroundPasses({ before }));
+      for (const content of ['first', 'new 1']) {
+        expect(await node.backUp({ name, ...home }, signal)).toMatchObject({
+          pauseMethod,
+          pauseReason: '',
+        });
+        expect(await restic(name, 'dump', '--tag=shoal', 'latest', '/_data/file')).toBe(content);
+      }
+      expect(await restic(name, 'dump', '--tag=shoal', 'latest', '/_data/old')).toBe('old');
+      expect(seen).toEqual(['running', 'running']);
+      expect(await beside(volume)).toEqual(['_data', 'shoal.json']);
+    },
+  );
+
+  it('gives up the copy when the disk fills, and reads the volume itself', async () => {
+    const volume = await newVolumeOn('filled', 'ext4');
+    await startContainer('filled');
+    const seen: string[][] = [];
+    const before = async (pass: number, inner: AbortSignal): Promise<unknown> => {
+      if (pass > 1) return seen.push(await beside(volume));
+      await run('fallocate', ['-l', '1G', join(dirname(volume.directory), 'grown')]);
+      return await clock.sleep(60_000, inner);
+    };
+    const node = client('filled', aroundPasses({ before }));
+    expect(await node.backUp({ name: 'filled', ...home }, signal)).toMatchObject({
+      pauseMethod: PauseMethod.pauseUpload,
+      pauseReason: 'the disk became too full to keep the local copy',
+      snapshots: [{ sizeBytes: 5 }],
+    });
+    expect(seen[0]).toEqual(['_data', 'grown', 'shoal.json']);
+  });
+
+  it('removes the copy when it is cancelled', async () => {
+    const volume = await newVolumeOn('cancelled', 'ext4');
+    await startContainer('cancelled');
+    const stop = new AbortController();
+    const before = async (_: number, inner: AbortSignal): Promise<void> => {
+      stop.abort(new ShoalError('cancelled', (await beside(volume)).join()));
+      await clock.sleep(60_000, inner);
+    };
+    const node = client('cancelled', aroundPasses({ before }));
+    await expect(node.backUp({ name: 'cancelled', ...home }, stop.signal)).rejects.toThrow(
+      'shoal-backup',
+    );
+    await expect.poll(() => beside(volume), slowly).toEqual(['_data', 'shoal.json']);
+  });
+
+  it.each([
+    ['quiet', 0, { pauseReason: 'too little changes to justify a local copy of 2GiB' }],
+    ['woken', 2 ** 30, { pauseMethod: PauseMethod.pauseCopy }],
+  ])('of a large volume is made only if much changes: %s', async (name, later, expected) => {
+    await newVolumeOn(name, 'ext4', '8G');
+    await startContainer(name);
+    const { shadows } = hostBackupPorts(engine.connection, join(root, `node-${name}`));
+    const changes = [0, later];
+    shadows.survey = async () => ({
+      entries: 2,
+      sizeBytes: 2 ** 31,
+      changedBytes: changes.shift(),
+    });
+    const node = client(name, newServer({ shadows }));
+    expect(await node.backUp({ name, ...home }, signal)).toMatchObject(expected);
   });
 });
 

@@ -1,0 +1,39 @@
+// A shadow copy is a local copy of a volume at one point in time. restic reads it while the service runs again.
+import type { HostVolume } from '../../../common/ports/volume-host.ts';
+
+export interface TreeSurvey {
+  readonly entries: number;
+  /** The disk space that the files take. */
+  readonly sizeBytes: number;
+  /** The part of `sizeBytes` in files that have changed since the given time. */
+  readonly changedBytes: number;
+}
+
+export interface ShadowCopies {
+  /** An estimate, which leaves out the files that cannot be read. */
+  survey(volume: HostVolume, sinceMs: number, signal: AbortSignal): Promise<TreeSurvey>;
+  /** Creates an empty copy. The caller must hold the volume. @throws why the volume can have none */
+  open(volume: HostVolume, signal: AbortSignal): Promise<ShadowCopy>;
+  /** Removes the copies that an earlier daemon has left. */
+  removeLeftovers(): Promise<void>;
+}
+
+/** Disposing of the copy removes it. */
+export interface ShadowCopy extends AsyncDisposable {
+  /** Has the same last element as the volume's real path. */
+  readonly path: string;
+  /** True if the copy shares its data with the volume through reflinks. */
+  readonly isClone: boolean;
+  /** Aborts with the cause when a step has failed, or when the disk runs low. */
+  readonly lost: AbortSignal;
+  /** Claims the disk space. @throws if that would leave too little */
+  reserve(survey: TreeSurvey): Promise<void>;
+  /** Copies the files that last changed before `flushedMs`, while containers write. The volume must have been flushed since that time. */
+  update(flushedMs: number, signal: AbortSignal): Promise<void>;
+  /** Makes the copy equal to the volume, to which nothing may write meanwhile. */
+  finish(signal: AbortSignal): Promise<void>;
+  /** True if each file with the same path, size and mtime as in that snapshot is known to have the same content. */
+  continues(snapshotId: string, signal: AbortSignal): Promise<boolean>;
+  /** Records that the snapshot holds this copy, for `continues` of the next one. Never throws. */
+  remember(snapshotId: string): Promise<void>;
+}

@@ -1,0 +1,131 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { EngineApi } from '../../../common/ports/engine-api.ts';
+import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { Semaphore } from '../../../common/run/semaphore.ts';
+import { usedBy, type LocalCopies } from '../local-copies.ts';
+import { isHostPath, mounts } from '../users.ts';
+import { pauseMaxMs } from './pause-plan.ts';
+import type { BackupContainers } from './port.ts';
+
+export interface VolumeWritersParts {
+  readonly copies: LocalCopies;
+  readonly containers: BackupContainers;
+  readonly engine: Pick<EngineApi, 'inspectContainer'>;
+  readonly clock: Clock;
+  /** Replaces the limit of every pause. */
+  readonly pauseLimitMs?: number;
+}
+
+export interface Pause<T> {
+  readonly limitMs: number;
+  /** Runs right before the pause, once the pauses of other backups have ended. */
+  readonly prepare: () => Promise<void>;
+  readonly read: (signal: AbortSignal) => Promise<T>;
+  /** Is called after a failure too, but not if no container ran. */
+  readonly ended: (pausedMs: number) => void;
+}
+
+/** A container that mounts the volume and has run at some time. */
+interface Writer {
+  readonly id: string;
+  readonly name: string;
+  readonly status: string;
+  readonly startedAt: string;
+}
+
+/** Keeps containers from writing to a volume while a backup reads it. */
+export class VolumeWriters {
+  readonly #parts: VolumeWritersParts;
+  /** A container may mount two volumes, and the end of one pause must not end the other. */
+  readonly #pauses: Semaphore;
+
+  constructor(parts: VolumeWritersParts) {
+    this.#parts = parts;
+    this.#pauses = new Semaphore({ clock: parts.clock, width: 1, permitMs: 2 * pauseMaxMs });
+  }
+
+  /** The ids of the containers that a pause would freeze. */
+  async running(volume: HostVolume, signal: AbortSignal): Promise<readonly string[]> {
+    const writers = await this.#writers(volume, signal);
+    return writers.filter(({ status }) => status === 'running').map(({ id }) => id);
+  }
+
+  /** Like `undisturbed`, with the volume's containers paused. */
+  async paused<T>(volume: HostVolume, pause: Pause<T>, signal: AbortSignal): Promise<T> {
+    const { containers, clock, pauseLimitMs: durationMs = pause.limitMs } = this.#parts;
+    const permit = await this.#pauses.take(signal);
+    try {
+      await pause.prepare();
+      const ids = await this.running(volume, signal);
+      if (ids.length === 0) return await this.undisturbed(volume, pause.read, signal);
+      const startedMs = clock.nowMs();
+      const error = (): Error => pauseTooLong(durationMs);
+      return await withDeadline({ clock, durationMs, signal, error }, async (timed) => {
+        await using _pause = await containers.pause(ids, durationMs, timed);
+        return await this.undisturbed(volume, pause.read, timed);
+      }).finally(() => pause.ended(Math.ceil(clock.nowMs() - startedMs)));
+    } finally {
+      permit.end();
+    }
+  }
+
+  /** Runs `read`, and throws if any container could write to the volume meanwhile. */
+  async undisturbed<T>(
+    volume: HostVolume,
+    read: Pause<T>['read'],
+    signal: AbortSignal,
+  ): Promise<T> {
+    const { containers, clock } = this.#parts;
+    const sinceMs = clock.wallMs();
+    const before = await this.#writers(volume, signal);
+    const active = before.find(isActive);
+    if (active !== undefined) throw usedBy(volume.name, active.name);
+    const result = await read(signal);
+    const after = await this.#writers(volume, signal);
+    const moved =
+      after.find((now) => !before.some((then) => isSame(then, now))) ??
+      before.find((then) => then.status === 'paused' && !after.some((now) => isSame(then, now)));
+    if (moved !== undefined) throw disturbed(`container ${moved.name} started or stopped`);
+    if (!isHostPath(volume.name) && (await containers.wasMounted(volume.name, sinceMs, signal)))
+      throw disturbed('a container mounted the volume');
+    return result;
+  }
+
+  async #writers({ name }: HostVolume, signal: AbortSignal): Promise<readonly Writer[]> {
+    const { copies, engine } = this.#parts;
+    const writers: Writer[] = [];
+    for (const user of await copies.host.users(signal)) {
+      if (!mounts(user, name)) continue;
+      try {
+        const { containerId: id, containerName } = user;
+        const { Status: status, StartedAt } = (await engine.inspectContainer(id, signal)).State;
+        if (status !== 'created' && status !== 'removing')
+          writers.push({ id, name: containerName, status, startedAt: StartedAt });
+      } catch (error) {
+        if (!isShoalError(error, 'notFound')) throw error;
+      }
+    }
+    return writers;
+  }
+}
+
+function isActive({ status }: Writer): boolean {
+  return status === 'running' || status === 'restarting';
+}
+
+function isSame(left: Writer, right: Writer): boolean {
+  return left.id === right.id && left.status === right.status && left.startedAt === right.startedAt;
+}
+
+function disturbed(what: string): ShoalError {
+  return new ShoalError('conflict', `${what} during the second pass, so the backup does not count`);
+}
+
+function pauseTooLong(durationMs: number): ShoalError {
+  return new ShoalError(
+    'timeout',
+    `the second pass took longer than a pause may last (${durationMs / 1000} s): set shoal.backup.command, which needs no pause`,
+  );
+}

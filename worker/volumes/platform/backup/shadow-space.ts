@@ -1,0 +1,59 @@
+import { stat, statfs } from 'node:fs/promises';
+import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import type { TreeSurvey } from '../../backup/shadow-port.ts';
+
+const reserveBytesMin = 2 ** 30;
+/** The share of the disk that stays free. A copy must not make the node report a nearly full disk. */
+const reserveShare = { copy: 0.15, clone: 0.02, inodes: 0.05 };
+/** An inode, a directory entry and the lines in the listings. */
+const bytesPerEntry = 2048;
+
+interface Place {
+  readonly work: string;
+  readonly isClone: boolean;
+}
+
+/** Keeps the shadow copies of a node from taking the disk space that its services need. */
+export class ShadowSpace {
+  /** What the unfinished copies may take, by their directories. */
+  readonly #claims = new Map<string, { readonly device: number; readonly bytes: number }>();
+
+  /** @throws ShoalError `diskFull` unless the copy fits beside the other unfinished ones */
+  async claim(place: Place, { entries, sizeBytes }: TreeSurvey): Promise<void> {
+    const { dev: device } = await stat(place.work);
+    const spare = await spareAt(place);
+    const others = [...this.#claims.values()].filter((claim) => claim.device === device);
+    const spareBytes = others.reduce((rest, claim) => rest - claim.bytes, spare.bytes);
+    const bytes = entries * bytesPerEntry + (place.isClone ? 0 : sizeBytes);
+    if (bytes > spareBytes)
+      throw new ShoalError(
+        'diskFull',
+        `a local copy needs ${humanBytes(bytes - spareBytes)} more free disk space`,
+      );
+    if (entries > spare.inodes)
+      throw new ShoalError('diskFull', 'the disk has too few free inodes for a local copy');
+    this.#claims.set(place.work, { device, bytes });
+  }
+
+  release({ work }: Place): void {
+    this.#claims.delete(work);
+  }
+
+  /** A clone grows too, as the service overwrites its files. @throws ShoalError `diskFull` if the reserve is in use */
+  async check(place: Place): Promise<void> {
+    const { bytes, inodes } = await spareAt(place);
+    if (bytes < 0 || inodes < 0)
+      throw new ShoalError('diskFull', 'the disk became too full to keep the local copy');
+  }
+}
+
+/** What is free beyond the reserve. */
+async function spareAt({ work, isClone }: Place): Promise<Record<'bytes' | 'inodes', number>> {
+  const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(work);
+  const share = isClone ? reserveShare.clone : reserveShare.copy;
+  const reserve = Math.max(reserveBytesMin, (blocks - bfree + bavail) * bsize * share);
+  // Btrfs reports no inodes.
+  const inodes = files === 0 ? Infinity : ffree - files * reserveShare.inodes;
+  return { bytes: Math.floor(bavail * bsize - reserve), inodes };
+}
