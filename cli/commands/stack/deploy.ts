@@ -77,15 +77,15 @@ export async function runDeploy(
     { ...prepared, notes: [...prepared.notes, ...(await offer.find(signal))] },
     flags,
   );
-  const Answers = await acceptAndUpload(
+  const consent = await acceptAndUpload(
     context,
     { plan, paths, flags, locate, archives, images, offer },
     signal,
   );
-  if (Answers === undefined) return;
+  if (consent === undefined) return;
   const accepted = {
     name,
-    body: { ...body, Answers, Basis: plan.Basis, HostPaths: plan.HostPaths },
+    body: { ...body, ...consent, Basis: plan.Basis },
   };
   const started = await callRoute(context, 'POST /shoal/stacks/:name/releases', accepted, signal);
   await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
@@ -100,12 +100,12 @@ interface PlannedDeploy
   readonly offer: SnapshotOffer;
 }
 
-/** Asks the plan's questions, and puts the data, images and files in place. Returns what `acceptPlan` does. */
+/** Asks the plan's questions, and puts the data, images and files in place. Returns undefined with `--plan`. */
 async function acceptAndUpload(
   context: CommandContext,
   { plan, paths: all, flags, locate, archives, images, offer }: PlannedDeploy,
   signal: AbortSignal,
-): Promise<readonly string[] | undefined> {
+): Promise<Pick<DeployRequest, 'Answers' | 'HostPaths'> | undefined> {
   const restored = await offer.choose(signal);
   const paths = all.filter(
     ({ pathClass, volume = '' }) => pathClass === 'config' || !restored.has(volume),
@@ -130,7 +130,8 @@ async function acceptAndUpload(
     ({ path }) => context.err(`uploading ${printable(path)}\n`),
     signal,
   );
-  return answers;
+  // A restore has given its host path a home.
+  return { Answers: answers, HostPaths: plan.HostPaths?.filter(({ Path }) => !restored.has(Path)) };
 }
 
 async function remembered(

@@ -2,10 +2,12 @@ import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { EmptyVolume, StackPlan } from '../../../proto/http/stacks.ts';
 import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
+import { operationName } from '../../../proto/http/volumes.ts';
 import type { ProjectPath } from '../../compose/paths/project-paths.ts';
 import { printable } from '../../render/text.ts';
 import { shortSnapshot, timeWithAge } from '../../render/volume-backups.ts';
 import { CliError, type CommandContext } from '../context.ts';
+import { isNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { followRestore } from '../volume-restore.ts';
 import { getVolume } from '../volumes.ts';
@@ -55,7 +57,7 @@ export class SnapshotOffer {
     return this.#offers.flatMap((offer) => {
       const fate =
         flags.restore === true && isRestorable(offer)
-          ? 'is restored from'
+          ? `will not ${this.#start(offer)}: it gets`
           : `would ${this.#start(offer)}, although the backup repository has`;
       return [`${offer.Name} ${fate} ${this.#describe(offer)}`, offer.snapshot.Warning ?? []]
         .flat()
@@ -75,7 +77,27 @@ export class SnapshotOffer {
     if (possible.length > 0 && (flags.restore ?? (await this.#ask(possible, signal))))
       this.#chosen = possible;
     const running = this.#empty.filter(({ OperationID }) => OperationID !== undefined);
-    return new Set([...running, ...this.#chosen].map(({ Name }) => Name));
+    const names = [...running, ...this.#chosen].map(({ Name }) => Name);
+    return new Set([...names, ...(await this.#restoredPaths(signal))]);
+  }
+
+  /** The volumes of data paths that a restore has filled before the first release, as in an interrupted deploy. */
+  async #restoredPaths(signal: AbortSignal): Promise<readonly string[]> {
+    const { plan, paths } = this.#deploy;
+    const restored: string[] = [];
+    for (const { path, pathClass, volume: name } of plan.EmptyVolumes === undefined ? [] : paths) {
+      if (pathClass !== 'data' || !name || this.#empty.some(({ Name }) => Name === name)) continue;
+      const volume = await getVolume(this.#context, { name, measure: false }, signal).catch(
+        (error: unknown) => {
+          if (!isNotFound(error)) throw error;
+        },
+      );
+      if (volume?.Operation?.State !== 'done' || operationName(volume.Operation) !== 'restore')
+        continue;
+      this.#say(`${path} is not uploaded, because ${name} has been restored from a snapshot.`);
+      restored.push(name);
+    }
+    return restored;
   }
 
   /** Returns once the chosen volumes have their data, also those whose restore an interrupted deploy has begun. */
@@ -214,16 +236,16 @@ function offerOf(volume: Candidate, all: readonly VolumeSnapshot[]): Offer | und
   return snapshot && { ...volume, snapshot };
 }
 
-/** A dump needs the running service, and the user chooses a host path's node. */
-function isRestorable({ Name, snapshot }: Offer): boolean {
-  return snapshot.Content === 'files' && !Name.startsWith('/');
+/** A dump needs the running service. */
+function isRestorable({ snapshot }: Offer): boolean {
+  return snapshot.Content === 'files';
 }
 
 function remedy({ Name, Held, snapshot }: Offer): string {
   const id = shortSnapshot(snapshot.ID);
   if (snapshot.Content === 'command')
     return `load the output of "shoal volume dump ${Name} ${id}" into the service`;
-  if (Held || Name.startsWith('/'))
-    return `run "shoal volume recover ${Name} --to NODE --from backup --snapshot ${id}"`;
-  return `run "shoal volume restore ${Name} ${id}"`;
+  if (Held) return `run "shoal volume recover ${Name} --to NODE --from backup --snapshot ${id}"`;
+  const first = Name.startsWith('/') ? 'stop its services, move the directory away and ' : '';
+  return `${first}run "shoal volume restore ${Name} ${id}"`;
 }

@@ -7,7 +7,7 @@ import type { EmptyVolume, PlannedPath } from '../../../proto/http/stacks.ts';
 import { adoptionOf } from '../../homes/adoption.ts';
 import { backupRepository } from '../../homes/backups.ts';
 import { activeOperation } from '../../homes/changes.ts';
-import { copyOn, homeNode, isReporting } from '../../homes/copies.ts';
+import { copyOn, homeNode, isReporting, nodeName } from '../../homes/copies.ts';
 import { mainSlotOf, needsHome, usesOfNextTask } from '../../homes/mounts.ts';
 import { isHostPath } from '../../homes/policy.ts';
 import { disposablePaths } from '../../homes/slots.ts';
@@ -57,8 +57,12 @@ export function emptyVolumes(
       }
     }
   }
-  const emptyPaths = paths.filter(({ State }) => State !== 'data');
-  return [...found.values(), ...emptyPaths.map(({ Path }) => ({ Name: Path, Held: false }))];
+  const homes = [...outcomes.values()].flatMap(({ home }) => home ?? []);
+  for (const { Path: Name, Node, State } of paths) {
+    const NodeID = homes.find((home) => nodeName(home) === Node)?.id;
+    if (State !== 'data' && !found.has(Name)) found.set(Name, { Name, NodeID, Held: false });
+  }
+  return [...found.values()];
 }
 
 /** The volumes with a home that each slot will mount. */
@@ -90,8 +94,8 @@ function likelyImageVolumes(view: StoreView, spec: ServiceSpec, slot: number): r
 }
 
 function startsEmpty({ draft, stored }: Views, name: string): boolean {
-  if (isHostPath(name)) return false;
   const row = volumeRow(stored, name);
+  if (isHostPath(name)) return row?.home.nodeId === '';
   if (row === undefined) return adoptionOf(stored, name).kind === 'new';
   if (row.home.nodeId === '' || draft.questions.some(({ ID }) => ID === `vanished/${name}`))
     return true;

@@ -13,7 +13,15 @@ const snapshot = {
 const volume = { Name: 'pg', NodeID: 'n2', Held: false };
 
 /** Takes the steps of a deploy. `typed` is the answer on a terminal, and `after` has the volumes that the release adds. */
-async function deploy({ flags = {}, typed, plan, found = [snapshot], hangs = false, after = [] }) {
+async function deploy({
+  flags = {},
+  typed,
+  plan,
+  found = [snapshot],
+  hangs = false,
+  after = [],
+  paths = [],
+}) {
   const clock = new VirtualClock({ wallStartMs: Date.parse('2026-01-01T12:00:01Z') });
   const seen = { text: '', lookups: 0, restores: [] };
   const call = async ({ path, body }, inner) => {
@@ -24,7 +32,12 @@ async function deploy({ flags = {}, typed, plan, found = [snapshot], hangs = fal
     if (path.endsWith('/shop')) return { Volumes: after, Services: [{ ServiceName: 'db' }] };
     if (path.endsWith('/restore')) seen.restores.push(`${body.Name}@${body.To}`);
     const Home = { Generation: 1, NodeID: 'n1', Since: '2026-01-01T12:00:00Z' };
-    return { OperationID: 'op', Node: 'n2', Home, Operation: { ID: 'op', State: 'done' } };
+    return {
+      OperationID: 'op',
+      Node: 'n2',
+      Home,
+      Operation: { ID: 'op', Kind: 'restore', State: 'done' },
+    };
   };
   const terminal = { isInteractive: () => typed !== undefined };
   const err = (text) => (seen.text += text);
@@ -32,13 +45,13 @@ async function deploy({ flags = {}, typed, plan, found = [snapshot], hangs = fal
     { api: { call }, clock, terminal, err, readLine: async () => typed },
     {
       plan: { Stack: 'shop', Errors: [], EmptyVolumes: [volume], MayRestore: true, ...plan },
-      paths: [],
+      paths,
       flags,
     },
   );
   const steps = async () => {
     err((await offer.find(signal)).join('\n'));
-    await offer.choose(signal);
+    seen.filled = [...(await offer.choose(signal))];
     await offer.restore(signal);
     await offer.afterRelease([], signal);
   };
@@ -59,10 +72,7 @@ test.each([
   [{ typed: 'y', flags: { yes: true } }, 'WARNING: pg will start EMPTY'],
   [{ typed: 'y', plan: { MayRestore: false } }, 'as an admin'],
   [{ typed: 'y', found: [{ ...snapshot, Content: 'command' }] }, '"shoal volume dump pg 4f1c09ab"'],
-  [
-    { typed: 'y', plan: { EmptyVolumes: [{ Name: '/srv/pg' }] } },
-    'recover /srv/pg --to NODE --from backup',
-  ],
+  [{ plan: { EmptyVolumes: [{ Name: '/srv/pg' }] } }, 'move the directory away and run'],
 ])('continues with a warning: case %#', async (given, warning) => {
   expect(await deploy(given)).toMatchObject({
     error: undefined,
@@ -100,4 +110,9 @@ test("names the earlier snapshot of an image's volume that only the release reve
   const found = [snapshot, { ...snapshot, ID: 'new', Time: '2026-01-01T12:00:01Z' }];
   const { text } = await deploy({ plan: { EmptyVolumes: [] }, after: ['db.1_data'], found });
   expect(text).toContain('"shoal volume restore db.1_data 4f1c09ab"');
+});
+
+test('local files are not uploaded into a volume that an earlier attempt has restored', async () => {
+  const paths = [{ path: './up', pathClass: 'data', volume: 'up' }];
+  expect((await deploy({ plan: { EmptyVolumes: [] }, paths })).filled).toEqual(['up']);
 });

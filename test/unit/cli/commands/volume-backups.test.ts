@@ -4,6 +4,7 @@ import { runBackup } from '../../../../cli/commands/backup.ts';
 import { runVolumeBackup, runVolumeSnapshots } from '../../../../cli/commands/volume-backups.ts';
 import { runVolumeRecover } from '../../../../cli/commands/volume-home.ts';
 import { runRepositorySet } from '../../../../cli/commands/volume-repository.ts';
+import { followRestore } from '../../../../cli/commands/volume-restore.ts';
 
 const { signal } = new AbortController();
 const snapshot = {
@@ -163,4 +164,14 @@ test('a slow backup says for which lock it waits, and why nothing was pruned', a
   );
   expect(error).toBeUndefined();
   expect(out + err).toMatch(/data: waiting for the lock\n.*NOTE: .* not removed: locked\n/s);
+});
+
+test('Ctrl-C says that a restore continues, and how to cancel it', async () => {
+  const interrupted = AbortSignal.abort();
+  const api = { call: async () => interrupted.throwIfAborted() };
+  const { error } = await run(
+    (context) => followRestore({ ...context, api }, { name: 'pg', operationId: 'op' }, interrupted),
+    [],
+  );
+  expect(error).toMatch(/continues in the background.*"shoal volume restore pg --cancel"/);
 });

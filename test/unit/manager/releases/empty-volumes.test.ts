@@ -62,3 +62,17 @@ it("a plan names each replica's volume of a well-known image, unless the path is
     { Name: 'shop_a' },
   ]);
 });
+
+it('a plan names a host path without data, with the node of its service', async () => {
+  const rig = withRepository();
+  rig.hostPaths = { n2: { '/srv/a': 'files' } };
+  const volumes = ['/srv/a', '/srv/b'].map((source) => ({
+    type: 'bind',
+    source,
+    target: source,
+    bind: { create_host_path: true },
+  }));
+  expect(await emptyOf(rig, { db: { volumes } })).toEqual([
+    { Name: '/srv/b', NodeID: 'n2', Held: false },
+  ]);
+});

@@ -249,6 +249,15 @@ describe('the destination', () => {
     expect((await drive(world.clock, world.b.find('data', signal)))?.labels).toEqual({});
   });
 
+  test('keeps its labels if it holds what a restore has replaced', async () => {
+    const world = new World();
+    await drive(world.clock, world.b.create('data', { old: 'label' }, signal));
+    const find = world.b.find.bind(world.b);
+    world.b.find = async (...args) => ({ ...(await find(...args)), replaced: [{ id: '1' }] });
+    expect(await world.move()).toEqual(moved);
+    expect((await drive(world.clock, find('data', signal)))?.labels).toEqual({ old: 'label' });
+  });
+
   test('needs room for the data, less its stale copy', async () => {
     const world = new World();
     world.a.write('data', 'file', 'x'.repeat(1000));
