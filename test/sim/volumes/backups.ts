@@ -7,6 +7,7 @@ import type {
   StagedRestore,
   StoredSnapshot,
 } from '../../../worker/volumes/backup/port.ts';
+import type { ShadowCopies } from '../../../worker/volumes/backup/shadow-port.ts';
 import type { NodeCopies, Staged } from './node-copies.ts';
 import type { RepositoryChecker } from '../../../worker/volumes/backup/check-port.ts';
 
@@ -92,6 +93,13 @@ export const simContainers: BackupContainers = {
   output: notSimulated,
   resumeLeftovers: async () => undefined,
   wasMounted: async () => false,
+};
+
+/** A volume that no service uses is backed up in the mode `pause`, which surveys it but needs no copy. */
+export const simShadows: ShadowCopies = {
+  survey: async () => ({ entries: 0, sizeBytes: 0, changedBytes: 0 }),
+  open: notSimulated,
+  removeLeftovers: async () => undefined,
 };
 
 /** The file operations of restores. A swap has two steps, and the volume is empty between them. */

@@ -11,6 +11,7 @@ import {
   simChecker,
   simContainers,
   simRepository,
+  simShadows,
   type BackupStorage,
   type RepositoryParts,
 } from './backups.ts';
@@ -57,7 +58,7 @@ export function volumeParts(
       clearScratch: async () => undefined,
       storageHostOf: async () => '',
       containers: simContainers,
-      shadows: { removeLeftovers: async () => undefined },
+      shadows: simShadows,
       files: held(files, life, delay),
     },
   };
