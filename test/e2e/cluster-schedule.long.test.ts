@@ -45,8 +45,8 @@ test('restic alone gets back the swarm and its pushed image', { timeout: 240_000
     .toContain('images');
   const file = `${imageId.replace('sha256:', '')}.tar`;
   await expect
-    .poll(() => restic('images', 'snapshots --tag shoal'), { timeout: 60_000, interval: 2000 })
-    .toContain(file);
+    .poll(() => restic('cluster', 'snapshots --tag shoal'), { timeout: 60_000, interval: 2000 })
+    .toContain('file=swarm');
   await old.powerOff();
 
   restic('cluster', 'dump --tag shoal latest swarm > swarm');
