@@ -8,7 +8,7 @@ import {
 import { type Draft, noEntries, noItems, Reader, Writer } from './wire.ts';
 
 export const BackupPass = {
-  /** Both passes. The volume's containers are paused for the second. */
+  /** Both passes, into a local copy if possible. The volume's containers are paused for the second. */
   passPause: 0,
   /** The first pass of the mode `stop`. Its snapshot does not count. */
   passWarm: 1,
