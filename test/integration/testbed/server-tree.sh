@@ -8,7 +8,7 @@ directory=$1
 [ ! -e "$directory/complete" ] || exit 0
 base=$directory/base
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C
-packages='docker.io docker-cli conntrack rsync'
+packages='docker.io docker-cli conntrack rsync restic'
 
 rm -rf "$directory"
 mkdir -p "$directory/engine" "$directory/work" "$directory/merged"
