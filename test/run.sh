@@ -45,6 +45,7 @@ missing_packages() {
   [ "$tier" = quick ] || ls /usr/lib/postgresql/*/bin/postgres >/dev/null 2>&1 || printf 'postgresql '
   [ "$tier" = quick ] || long_only="$long_only rabbitmq-server=rabbitmq-server sqlite3=sqlite3"
   [ "$tier" = quick ] || [ -d /usr/lib/python3/dist-packages/pika ] || printf 'python3-pika '
+  [ "$tier" = quick ] || [ -d /usr/lib/python3/dist-packages/psycopg ] || printf 'python3-psycopg '
   for pair in dockerd=docker.io docker-registry=docker-registry ip=iproute2 iptables=iptables ps=procps nft=nftables curl=curl \
     openssl=openssl age=age zsh=zsh fish=fish gcc=gcc conntrack=conntrack haproxy=haproxy chromium=chromium nats-server=nats-server \
     promtool=prometheus pebble=pebble rsync=rsync restic=restic getfattr=attr setfacl=acl mkfs.xfs=xfsprogs \
@@ -93,14 +94,14 @@ prepare_compose() {
     loud 'docker-compose (version 5 or newer) is missing and micromamba could not install it: the Compose tests will fail'
 }
 
-# Puts Traefik on the PATH for the HTTP benchmark and the test of service discovery, from conda-forge if it is missing.
-prepare_traefik() {
-  traefik_root="$PWD/node_modules/.cache/traefik"
-  PATH="$PATH:$traefik_root/bin"
-  command -v traefik >/dev/null 2>&1 && return
-  say "Installing what the tests need: traefik"
-  micromamba create -y -q -p "$traefik_root" -c conda-forge traefik >&2 ||
-    loud 'traefik is missing and micromamba could not install it: the tests that use it will fail'
+# prepare_program PROGRAM PACKAGE: puts the program on the PATH, from conda-forge if it is missing.
+prepare_program() {
+  program_root="$PWD/node_modules/.cache/$2"
+  PATH="$PATH:$program_root/bin"
+  command -v "$1" >/dev/null 2>&1 && return
+  say "Installing what the tests need: $2"
+  micromamba create -y -q -p "$program_root" -c conda-forge "$2" >&2 ||
+    loud "$1 is missing and micromamba could not install it: the tests that use it will fail"
 }
 
 # left_out TEXT: says it now, and again in the summary.
@@ -221,7 +222,8 @@ fi
 for project in $other_projects; do run_project "$project" "$@"; done
 if [ -z "$lacking" ]; then
   case $files in *e2e/attachable-networks* | *e2e/deploy.long* | *cli/compose.long* | *bench/deploy*) prepare_compose ;; esac
-  case $files in *bench/http/* | *deploy/monitoring*) prepare_traefik ;; esac
+  case $files in *bench/http/* | *deploy/monitoring*) prepare_program traefik traefik ;; esac
+  case $files in *e2e/servers-restore*) prepare_program weed seaweedfs ;; esac
   for project in $engine_projects; do run_project "$project" "$@"; done
   [ "$tier" = quick ] || run_on_current_engine "$@"
   [ "$tier" = quick ] || run_on_current_nats

@@ -8,7 +8,7 @@
 # A cluster needs these settings once:
 #
 #     shoal route config --acme-accept-terms on --acme-contact ADDRESS
-#     shoal volume repository set LOCATION
+#     shoal volume repository set LOCATION --schedule @daily
 
 services:
   web:

@@ -28,7 +28,7 @@ export async function loadPostgresImage(
   const home = `/usr/lib/postgresql/${version}`;
   await loadDebianImage(socketPath, reference, {
     programs: [
-      ...['postgres', 'initdb', 'pg_dump', 'pg_dumpall', 'psql'].map(
+      ...['postgres', 'initdb', 'pg_dump', 'pg_dumpall', 'pg_isready', 'psql'].map(
         (name) => `${home}/bin/${name}`,
       ),
       ...['plpgsql', 'dict_snowball'].map((name) => `${home}/lib/${name}.so`),

@@ -2,7 +2,7 @@
 import { readdir, realpath } from 'node:fs/promises';
 import { basename } from 'node:path';
 
-import { loadDebianImage, type ImageFiles } from './debian-image.ts';
+import { loadDebianImage, type DebianImage, type ImageFiles } from './debian-image.ts';
 
 const nginxConfig = `daemon off;
 events {}
@@ -47,6 +47,7 @@ export async function loadGunicornImage(
   socketPath: string,
   reference: string,
   files: ImageFiles = {},
+  { programs = [], trees = [] }: Partial<Pick<DebianImage, 'programs' | 'trees'>> = {},
 ): Promise<void> {
   const library = `/usr/lib/${basename(await realpath('/usr/bin/python3'))}`;
   // Depending on its version, gunicorn imports `pkg_resources` or `packaging`.
@@ -54,8 +55,8 @@ export async function loadGunicornImage(
     .filter((name) => /^(?:gunicorn|pkg_resources$|packaging$)/.test(name))
     .map((name) => `${pythonPackages}/${name}`);
   await loadDebianImage(socketPath, reference, {
-    programs: ['/usr/bin/python3', `${library}/lib-dynload/*.so`],
-    trees: ['/usr/bin/gunicorn', library, ...packages],
+    programs: ['/usr/bin/python3', `${library}/lib-dynload/*.so`, ...programs],
+    trees: ['/usr/bin/gunicorn', library, ...packages, ...trees],
     files: { '/app/app.py': wsgiApp, ...files },
     setup: `rm -rf .${library}/config-* .${library}/test`,
     changes: [

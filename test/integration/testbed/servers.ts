@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 import { runCommand, type CommandResult } from '../../e2e/lib/clients.ts';
+import type { Namespaces } from '../lib/namespaces.ts';
 import { cgroupOf, makeTestbedFolder, removeLeftovers, removeTestbed } from './leftovers.ts';
 import { Network } from './network.ts';
 import { Server, type ServerKind } from './server.ts';
@@ -82,6 +83,11 @@ export class Servers implements AsyncDisposable {
   get outside(): readonly string[] {
     const path = `PATH=${this.home}/bin:${process.env['PATH'] ?? ''}`;
     return [...this.#network.namespaces.inside, 'env', '-i', `HOME=${this.home}`, path];
+  }
+
+  /** The laptop's namespaces, in which a registry or a storage server can run. */
+  get namespaces(): Namespaces {
+    return this.#network.namespaces;
   }
 
   async laptop(...command: readonly string[]): Promise<CommandResult> {
