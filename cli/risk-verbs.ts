@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 
-import { jsonOption, type RunBody, type VerbPorts } from './verbs.ts';
+import type { OutputFlags } from './commands/context.ts';
+import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from './verbs.ts';
 
 const changes = [
   ['accept', 'hide risks from status and the dashboard'],
@@ -21,7 +22,8 @@ function addVerbs(group: Command, run: RunBody): void {
     .alias('list')
     .description('list all risks with their remedies, the accepted ones included')
     .addOption(jsonOption())
-    .action(async (flags: { readonly json?: boolean }) => {
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags) => {
       const { runRiskLs } = await import('./commands/risks.ts');
       await run((context, signal) => runRiskLs(context, flags, signal));
     });

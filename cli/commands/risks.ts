@@ -1,18 +1,19 @@
-import { renderAllRisks } from '../render/risks.ts';
+import { formatRisks, renderAllRisks } from '../render/risks.ts';
 import { printable } from '../render/text.ts';
-import { CliError, type CommandContext, DaemonError } from './context.ts';
+import { CliError, type CommandContext, DaemonError, type OutputFlags } from './context.ts';
 import { printJson } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
 
 /** `risk ls` */
 export async function runRiskLs(
   context: CommandContext,
-  flags: { readonly json?: boolean },
+  flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
   const risks = await callRoute(context, 'GET /shoal/risks', {}, signal).catch(needsUpgrade);
   if (flags.json === true) printJson(context, risks);
-  else context.out(renderAllRisks(risks));
+  else if (flags.format === undefined) context.out(renderAllRisks(risks));
+  else context.out(formatRisks(risks, flags.format));
 }
 
 /** `risk accept` and `risk unaccept` */

@@ -1,5 +1,6 @@
 import { shellQuote } from '../../common/pure/shell-quote.ts';
 import type { Risk } from '../../proto/http/risks.ts';
+import { renderList } from './format.ts';
 import { printable } from './text.ts';
 
 /** How many risks of one kind `status` lists; the rest are only counted. */
@@ -31,6 +32,18 @@ export function renderAllRisks(risks: readonly Risk[]): string {
     accepted.length > 0 ? ['Accepted:', ...accepted, undo] : [],
   ];
   return sections.map(textOf).filter(Boolean).join('\n');
+}
+
+/** The text of `risk ls --format`. */
+export function formatRisks(risks: readonly Risk[], format: string): string {
+  const rows = risks.map(({ ID, Kind, Accepted, Cause, Remedy }) => [
+    ID,
+    Kind,
+    Accepted !== undefined,
+    Cause,
+    Remedy,
+  ]);
+  return renderList(['ID', 'Kind', 'Accepted', 'Cause', 'Remedy'], rows, format);
 }
 
 /** Risks with the same remedy stand together above it. */
