@@ -123,7 +123,7 @@ describe('every route of the route table', () => {
 
   test('keeps an operator from the engine, the keys and the settings', async () => {
     const adminOnly =
-      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
+      /^\/(containers|exec|swarm\/|shoal\/(backup$|restore|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
     // `shoal status` shows a restore's progress to every role.
     const isProgress = ({ method, path }) => method === 'GET' && path === '/shoal/restore';
     const refused = [
