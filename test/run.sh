@@ -231,9 +231,6 @@ if [ -z "$lacking" ]; then
 else
   left_out "$engine_projects. $lacking"
 fi
-case "$tier $* " in
-  'long  ' | long*' mutants '*) run_part mutants npm run --silent mutants ;;
-esac
 
 node test/summary.ts "$reports" >"$reports/summary.txt"
 code=$?

@@ -9,7 +9,7 @@ const longOnly = [
   'test/**/*.long.test.ts',
   'test/bench/**',
   // Tests of test tools.
-  'test/tidy/{enforcers,mutants}.test.ts',
+  'test/tidy/enforcers.test.ts',
   'test/unit/{lib,soak}/**',
   'test/sim/{planted,shrink,determinism,raft-watch,resumed-watch,run-watch}.test.ts',
   'test/integration/testbed/**',

@@ -12,12 +12,11 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { seededRandom, type Random } from '../../../common/pure/random.ts';
 import { renderDirectives } from '../../lib/raft/datadriven.ts';
 import { interpreterOf } from '../../lib/raft/vectors.ts';
-import { catalogue } from '../../mutants/catalogue.ts';
-import { planted } from '../../mutants/mutant.ts';
 import { scopesNamed, smallScopes, type Scope } from '../../search/raft/scopes.ts';
 import { Search, type Happening } from '../../search/raft/search.ts';
 import { memberText, messageText } from '../../search/raft/text.ts';
 import { scriptOfFound, WayPlayer } from '../../search/raft/way.ts';
+import { plantedBugs } from './planted-bugs.ts';
 
 const root = fileURLToPath(new URL('../../..', import.meta.url));
 
@@ -91,19 +90,6 @@ function walkBoth(scope: Scope, random: Random): void {
   }
 }
 
-/** Each planted Raft bug, the search scope that finds it, and the invariants that it may break. */
-const bugs: readonly (readonly [name: string, scope: string, invariants: RegExp])[] = [
-  ['double-vote', 'elections', /R1|R7/],
-  ['vote-told-before-it-is-durable', 'async-votes', /R1/],
-  ['acknowledged-before-it-is-durable', 'async', /R6/],
-  ['earlier-terms-committed-by-counting', 'take-over', /R5/],
-  ['blind-truncation', 'replication', /R6/],
-  ['joint-votes-by-one-half', 'joint', /R1/],
-  ['joint-commit-by-one-half', 'joint', /R6/],
-  ['pending-change-ignored', 'changes-2', /R9/],
-  ['read-without-a-quorum', 'reads', /S6/],
-];
-
 describe('a bug', () => {
   let copy = '';
 
@@ -117,12 +103,13 @@ describe('a bug', () => {
 
   afterAll(() => rmSync(copy, { recursive: true, force: true }));
 
-  test.each(bugs)('%s is found in the scope %s, with a script', (name, scope, invariants) => {
-    const mutant = catalogue.find((one) => one.name === name);
-    if (mutant === undefined) throw new Error(`there is no ${name} in the catalogue`);
-    const path = join(copy, mutant.file);
+  test.each(plantedBugs)('$name is found in the scope $scope, with a script', (bug) => {
+    const { file, from, to, scope, invariants } = bug;
+    const path = join(copy, file);
     const text = readFileSync(path, 'utf8');
-    writeFileSync(path, planted(text, mutant));
+    const parts = text.split(from);
+    expect(parts.length, `the text occurs once in ${file}`).toBe(2);
+    writeFileSync(path, parts.join(to));
     const args = ['test/search/raft/main.ts', '--scope', scope];
     const { status, stdout } = spawnSync(process.execPath, args, { cwd: copy, encoding: 'utf8' });
     writeFileSync(path, text);

@@ -1,6 +1,5 @@
 // Tests edge cases of the driver's contract: what the main thread may apply and gets first, whose
-// messages reach the library, and repeated requests. Each test kills one mutant of
-// test/mutants/driver.ts.
+// messages reach the library, and repeated requests.
 import { describe, expect, it } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { Delivery } from '../../../../manager/consensus/delivery.ts';
