@@ -25,6 +25,7 @@ import { standardDeciders } from './deciders.ts';
 import { Dispatcher } from './dispatcher/dispatcher.ts';
 import { TrafficExchange } from './dispatcher/traffic-exchange.ts';
 import { RouteCertificates } from './https/route-certificates.ts';
+import type { Jobs, Subscribe } from './leader/jobs.ts';
 import { LogBroker } from './logbroker/log-broker.ts';
 import { ControlLoop } from './loop/control-loop.ts';
 import { loopMetrics } from './loop/metrics.ts';
@@ -32,7 +33,7 @@ import { ConsistencyCheck } from './membership/consistency-check.ts';
 import { Membership } from './membership/membership.ts';
 import { newRaftId } from './membership/raft-ids.ts';
 import { renumber } from './membership/roles.ts';
-import { Notifications } from './notify/notifications.ts';
+import { Notifications, type NotificationParts } from './notify/notifications.ts';
 import { EndpointAcks } from './observed/endpoint-acks.ts';
 import { LivenessTable } from './observed/liveness.ts';
 import { CronDecider } from './orchestrator/job/cron.ts';
@@ -53,12 +54,19 @@ import { treeStream } from '../common/pure/tree-mounts.ts';
 import { seedsHandlers } from '../proto/rpc/trees.ts';
 import { volumeHandlers } from './rpc/volume-handlers.ts';
 import { LocationGuard } from './volumes/backup/location-guard.ts';
+import type { LeaderWriterParts } from './volumes/leader-writer.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
   readonly leadership: () => Leadership | undefined;
   /** Runs a background job until the manager stops. */
   readonly spawn: (name: string, job: (signal: AbortSignal) => Promise<void>) => void;
+}
+
+/** What the background jobs have in common. */
+interface JobParts extends ManagerParts, LeaderWriterParts {
+  readonly subscribe: Subscribe;
+  readonly sha256: (bytes: Uint8Array) => Uint8Array;
 }
 
 /** Creates the components of a manager and connects them. `Manager` starts and stops them. */
@@ -80,9 +88,9 @@ export class Components {
   readonly others: PeerManagers;
   readonly membership: Membership;
   readonly #consistencyCheck: ConsistencyCheck;
-  readonly certificates: RouteCertificates | undefined;
-  readonly locationGuard: LocationGuard;
-  readonly volumes: ClusterVolumes;
+  readonly #certificates: RouteCertificates | undefined;
+  readonly #locationGuard: LocationGuard;
+  readonly #volumes: ClusterVolumes;
   readonly trees: TreeKeeper | undefined;
   readonly unlockKey: UnlockKeySync | undefined;
 
@@ -114,11 +122,11 @@ export class Components {
     const handlers = new Map(this.trees && [[treeStream, this.trees]]);
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls, handlers });
     this.streams = streams.serve.bind(streams);
-    this.certificates = this.#newRouteCertificates(calls);
-    this.locationGuard = this.#newLocationGuard(streams);
-    this.volumes = this.#newVolumes(calls, this.locationGuard);
+    this.#certificates = this.#newRouteCertificates(calls);
+    this.#locationGuard = new LocationGuard({ ...this.#jobParts(), streams });
+    this.#volumes = this.#newVolumes(calls, this.#locationGuard);
     this.handlers = [
-      ...(this.certificates?.handlers ?? []),
+      ...(this.#certificates?.handlers ?? []),
       ...nodeCallsHandlers(calls),
       ...this.#fileHandlers(),
       ...dispatcherHandlers(this.dispatcher),
@@ -132,15 +140,15 @@ export class Components {
     this.api = new ControlApi({
       ...parts,
       unlockKey: this.unlockKey,
-      certificates: this.certificates,
+      certificates: this.#certificates,
       treeKeeper: this.trees,
       traffic: { figures: this.#traffic.figures, clock },
       failingRoutes: () => this.#traffic.failingRoutes(),
       proposer: this.proposer,
       logs: this.logs,
       calls,
-      streams: this.locationGuard,
-      locationGuard: this.locationGuard,
+      streams: this.#locationGuard,
+      locationGuard: this.#locationGuard,
       ca: { signer: parts.signer, entropy: parts.entropy, clock },
       takeBackup: (signal) => this.#takeBackup(signal),
       timeline: () => this.store.timeline(),
@@ -284,33 +292,20 @@ export class Components {
     const { https: platform } = this.#parts;
     if (platform === undefined) return undefined;
     return new RouteCertificates({
-      ...this.#parts,
+      ...this.#jobParts(),
       platform,
-      proposer: this.proposer,
-      subscribe: (handler, replaced) => this.subscribe(handler, replaced),
       sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
       channelTo: (nodeId) => calls.channelTo(nodeId),
-      newSetId: this.newSetId,
     });
-  }
-
-  #newLocationGuard(streams: StreamBroker): LocationGuard {
-    const { proposer, newSetId } = this;
-    const sha256 = (bytes: Uint8Array): Uint8Array => this.#parts.signer.sha256(bytes);
-    return new LocationGuard({ ...this.#parts, proposer, newSetId, streams, sha256 });
   }
 
   #newVolumes(calls: CallBroker, streams: LocationGuard): ClusterVolumes {
     return new ClusterVolumes({
-      ...this.#parts,
-      proposer: this.proposer,
-      subscribe: (handler, replaced) => this.subscribe(handler, replaced),
+      ...this.#jobParts(),
       channelTo: (nodeId) => calls.channelTo(nodeId),
       streams,
-      sha256: (bytes) => this.#parts.signer.sha256(bytes),
       takeBackup: (signal) => this.#takeBackup(signal),
       trees: this.trees,
-      newSetId: this.newSetId,
     });
   }
 
@@ -318,13 +313,10 @@ export class Components {
     const { archives } = this.#parts;
     if (archives === undefined) return undefined;
     return new TreeKeeper({
-      ...this.#parts,
+      ...this.#jobParts(),
       archives,
-      proposer: this.proposer,
-      subscribe: (handler, replaced) => this.subscribe(handler, replaced),
       managerChannel: (id) => (this.others.isAnswering(id) ? this.others.channelTo(id) : undefined),
       isLeader: () => this.#lifecycle.leadership()?.self === true,
-      newSetId: this.newSetId,
     });
   }
 
@@ -403,45 +395,42 @@ export class Components {
     return this.view.nodes().find(({ lifecycle }) => lifecycle.raftId === leader)?.id ?? '';
   }
 
-  /** Sends the notifications of one leader term. */
-  async notify(term: number, signal: AbortSignal): Promise<void> {
-    const { sendWebhook: send, signer } = this.#parts;
-    if (send === undefined) return;
-    const parts = {
-      ...this.#parts,
-      send,
-      proposer: this.proposer,
-      subscribe: this.subscribe.bind(this),
-      problems: () => this.api.problems.ofLeader(),
-      sha256: (bytes: Uint8Array) => signer.sha256(bytes),
-      newSetId: this.newSetId,
-    };
-    await new Notifications(parts, term).run(signal);
-  }
-
-  /** Carries out the restore of the cluster, if there is one, during one leader term. */
-  async restore(term: number, signal: AbortSignal): Promise<void> {
-    const parts = {
-      ...this.#parts,
-      proposer: this.proposer,
-      streams: this.locationGuard,
-      trees: this.trees,
-      subscribe: this.subscribe.bind(this),
-      sha256: (bytes: Uint8Array) => this.#parts.signer.sha256(bytes),
-      newSetId: this.newSetId,
-    };
-    const driver = new RestoreDriver(
-      { ...parts, restoreContents: (inner) => restoreContents(parts, inner) },
+  /** What the leader of `term` runs outside the control loop. A job that throws stops the manager. */
+  leaderJobs(term: number): Jobs {
+    const parts = { ...this.#jobParts(), streams: this.#locationGuard, trees: this.trees };
+    const { sendWebhook: send } = parts;
+    const problems: NotificationParts['problems'] = () => this.api.problems.ofLeader();
+    const restore = new RestoreDriver(
+      { ...parts, restoreContents: (signal) => restoreContents(parts, signal) },
       term,
     );
-    await driver.run(signal);
+    return {
+      liveness: (signal) => this.dispatcher.lead(term, signal),
+      membership: (signal) => this.membership.lead(term, signal),
+      certificates: (signal) => this.#certificates?.lead(term, signal),
+      restore: (signal) => restore.run(signal),
+      volumes: (signal) => this.#volumes.lead(term, signal),
+      location: (signal) => this.#locationGuard.claimAfterRestore(signal),
+      notifications: (signal) =>
+        send && new Notifications({ ...parts, send, problems }, term).run(signal),
+    };
+  }
+
+  #jobParts(): JobParts {
+    return {
+      ...this.#parts,
+      proposer: this.proposer,
+      subscribe: this.subscribe.bind(this),
+      sha256: (bytes) => this.#parts.signer.sha256(bytes),
+      newSetId: this.newSetId,
+    };
   }
 
   /** Creates the control loop of one leader term. */
   controlLoop(): ControlLoop {
     const { clock, random, log, turn, loopOptions, metrics = noMetrics } = this.#parts;
     const { calendar, deciders: standard = standardDeciders } = this.#parts;
-    const releases = new ReleaseDecider({ calendar, secrets: this.certificates?.secrets });
+    const releases = new ReleaseDecider({ calendar, secrets: this.#certificates?.secrets });
     const scale = new ScaleDecider({ traffic: this.#traffic.figures, cpu: this.cpu });
     const traffic = {
       figures: this.#traffic.figures,

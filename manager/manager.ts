@@ -16,6 +16,7 @@ import { noteRefusals, noteUnsent } from './consensus/metrics.ts';
 import type { Leadership } from './consensus/port.ts';
 import { clusterEvents } from './controlapi/events/cluster-events.ts';
 import { EventPublisher } from './events/publisher.ts';
+import { runJobs } from './leader/jobs.ts';
 import { ManagerMetrics } from './metrics/manager-metrics.ts';
 import type { ManagerParts } from './parts.ts';
 import type { SetRequest } from './proposer/port.ts';
@@ -261,7 +262,11 @@ export class Manager implements AsyncDisposable {
     this.#leading = leading;
     leading.spawn('controllers', (inner) => this.#components.controlLoop().lead(term, inner));
     leading.spawn('cpu use', (inner) => this.#components.cpu.run(inner));
-    leading.spawn('nodes', (inner) => this.#leadNodes(term, inner));
+    leading.spawn('jobs', async (inner) => {
+      // This manager may win an election before the log replay has completed its store.
+      await awaitSignal(this.#begun.promise, inner);
+      await runJobs(inner, this.#components.leaderJobs(term));
+    });
     try {
       await leading.settle();
     } catch (error) {
@@ -286,26 +291,6 @@ export class Manager implements AsyncDisposable {
       await sleepAwake(this.#parts.clock, sessionsLeaderlessMs, signal);
       if (this.#leaderless === leaderless) this.#components.dispatcher.suspend();
     });
-  }
-
-  /**
-   * Runs the leader's failure detector, membership changes and certificate orders. They wait for the log replay,
-   * because this manager may win an election before its store is complete.
-   */
-  async #leadNodes(term: number, signal: AbortSignal): Promise<void> {
-    await awaitSignal(this.#begun.promise, signal);
-    await using group = new TaskGroup(signal);
-    group.spawn('liveness', (inner) => this.#components.dispatcher.lead(term, inner));
-    group.spawn('membership', (inner) => this.#components.membership.lead(term, inner));
-    group.spawn(
-      'certificates',
-      async (inner) => await this.#components.certificates?.lead(term, inner),
-    );
-    group.spawn('restore', (inner) => this.#components.restore(term, inner));
-    group.spawn('volumes', (inner) => this.#components.volumes.lead(term, inner));
-    group.spawn('location', (inner) => this.#components.locationGuard.claimAfterRestore(inner));
-    group.spawn('notifications', (inner) => this.#components.notify(term, inner));
-    await group.settle();
   }
 
   /** Resolves once the store contains the cluster. */

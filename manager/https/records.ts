@@ -1,5 +1,4 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import type { SetId } from '../../common/pure/ids.ts';
 import type { Op } from '../../proto/gen/changeset.ts';
 import {
   Facet,
@@ -12,6 +11,7 @@ import { reasonWith } from '../timeline/reasons.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { createOp, deleteOp, putOp, readOf } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
+import { LeaderWriter, type LeaderWriterParts } from '../volumes/leader-writer.ts';
 
 export const accountId = 'acme-account';
 export const internalCaId = 'internal-ca';
@@ -37,13 +37,11 @@ export function stateOf(view: StoreView, id: string): CertificateState {
 /** Reads and writes the certificates table for the leader of one term. Writes throw ShoalError `unavailable` unless they were applied. */
 export class CertificateRecords {
   readonly #proposer: ProposerPort;
-  readonly #newSetId: () => SetId;
-  readonly #term: number;
+  readonly #writer: LeaderWriter;
 
-  constructor(proposer: ProposerPort, newSetId: () => SetId, term: number) {
-    this.#proposer = proposer;
-    this.#newSetId = newSetId;
-    this.#term = term;
+  constructor(parts: LeaderWriterParts, term: number) {
+    this.#proposer = parts.proposer;
+    this.#writer = new LeaderWriter(parts, term, 'certificates');
   }
 
   has(id: string): boolean {
@@ -91,19 +89,9 @@ export class CertificateRecords {
 
   async #submit(id: string, op: Op, reason: string, signal: AbortSignal): Promise<void> {
     const version = this.#proposer.view.row(Table.certificates, id)?.rowVersion ?? 0;
-    const outcome = await this.#proposer.submit(
-      {
-        id: this.#newSetId(),
-        term: this.#term,
-        actor: { kind: 'controller', name: 'certificates' },
-        reason: reasonWith(reason, id.replace(hostPrefix, '')),
-        traceId: '',
-        reads: [readOf({ table: Table.certificates, key: id, facet: Facet.row }, version)],
-        claims: [],
-        ops: [op],
-      },
-      signal,
-    );
+    const reads = [readOf({ table: Table.certificates, key: id, facet: Facet.row }, version)];
+    const write = { reason: reasonWith(reason, id.replace(hostPrefix, '')), reads, ops: [op] };
+    const outcome = await this.#writer.submit(write, signal);
     if (outcome.kind !== 'done')
       throw new ShoalError('unavailable', `the managers did not store ${id}: ${outcome.kind}`);
   }

@@ -3,13 +3,12 @@ import type { Log } from '../../common/ports/log.ts';
 import { noMetrics, type Metrics } from '../../common/ports/metrics.ts';
 import type { AcmeChange } from '../../common/ports/route-api.ts';
 import type { RpcChannel, RpcHandler, ServerCall } from '../../common/ports/rpc.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import type { NodeId, SetId } from '../../common/pure/ids.ts';
 import { newAcmeSettings, type AcmeSettings } from '../../proto/gen/specs.ts';
 import type { RouteCertificate } from '../../proto/http/routes.ts';
 import { certificateFeedHandlers } from '../../proto/rpc/certificates.ts';
+import { catchUp, type Subscribe } from '../leader/jobs.ts';
 import type { ProposerPort } from '../proposer/port.ts';
-import type { StoreEvent } from '../store/events.ts';
 import type { StoreView } from '../store/view.ts';
 import { changeAcmeSettings } from './acme-settings.ts';
 import { challengeBarrier } from './challenge-barrier.ts';
@@ -22,16 +21,10 @@ import { SecretCertificates } from './secret-certificate.ts';
 import { affectsCertificates } from './sources.ts';
 import { certificateStatuses } from './status.ts';
 
-const barrierRetryMs = 1000;
-
 export interface RouteCertificatesParts {
   readonly platform: HttpsPlatform;
   readonly proposer: ProposerPort;
-  /** Calls `handler` with the events of each applied entry, and `replaced` when a snapshot replaces the store. */
-  readonly subscribe: (
-    handler: (events: readonly StoreEvent[]) => void,
-    replaced: () => void,
-  ) => () => void;
+  readonly subscribe: Subscribe;
   readonly sessionSignal: (sessionId: string, call: ServerCall) => AbortSignal;
   readonly channelTo: (nodeId: NodeId) => RpcChannel;
   readonly newSetId: () => SetId;
@@ -67,31 +60,18 @@ export class RouteCertificates {
 
   /** Issues certificates and exports their metrics as the leader of `term`, until `signal` aborts. */
   async lead(term: number, signal: AbortSignal): Promise<void> {
-    const { proposer, newSetId, metrics = noMetrics } = this.#parts;
-    await this.#catchUp(signal);
+    const { proposer, metrics = noMetrics } = this.#parts;
+    await catchUp(this.#parts, signal);
     const view = (): StoreView => proposer.view;
     const issuer = new CertificateIssuer({
       ...this.#parts,
       view,
-      records: new CertificateRecords(proposer, newSetId, term),
+      records: new CertificateRecords(this.#parts, term),
       awaitChallenge: challengeBarrier({ ...this.#parts, view }),
       watch: (wake) => this.#watch(wake),
     });
     const endMetrics = metrics.collector(() => [...certificateSamples(this.statuses().values())]);
     await issuer.run(signal).finally(endMetrics);
-  }
-
-  /** Waits until the store holds the orders and failures of the previous leader. */
-  async #catchUp(signal: AbortSignal): Promise<void> {
-    for (;;) {
-      try {
-        await this.#parts.proposer.barrier(signal);
-        return;
-      } catch (error) {
-        if (!isShoalError(error)) throw error;
-        await this.#parts.clock.sleep(barrierRetryMs, signal);
-      }
-    }
   }
 
   #watch(wake: () => void): () => void {

@@ -1,17 +1,17 @@
 import type { Log } from '../../common/ports/log.ts';
 import { utf8Length } from '../../common/pure/utf8.ts';
-import { TaskGroup } from '../../common/run/task-group.ts';
+import type { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { newQueuedNotification, Table } from '../../proto/gen/objects.ts';
 import type { Problem } from '../../proto/http/problems.ts';
+import { catchUp, runJobs, watchTables, type Subscribe } from '../leader/jobs.ts';
 import { isRehearsal } from '../store/cluster-restore.ts';
-import type { StoreEvent } from '../store/events.ts';
 import type { NotifierRow } from '../store/tables/notifiers.ts';
 import type { StoreView } from '../store/view.ts';
 import { LeaderWriter, type Write } from '../volumes/leader-writer.ts';
 import { changesMessage } from './message.ts';
 import { problemChanges, ProblemTracker, stillOpen } from './problem-tracker.ts';
-import { hasQuorum, Sender, type SenderParts } from './sender.ts';
+import { Sender, type SenderParts } from './sender.ts';
 import { currentRow, stateWrite } from './state.ts';
 import { newVerdicts } from './verdicts.ts';
 
@@ -21,10 +21,7 @@ const queueBytesMax = 49_152;
 
 export interface NotificationParts extends SenderParts {
   readonly problems: () => Promise<readonly Problem[]>;
-  readonly subscribe: (
-    handler: (events: readonly StoreEvent[]) => void,
-    replaced: () => void,
-  ) => () => void;
+  readonly subscribe: Subscribe;
   readonly log: Log;
 }
 
@@ -54,20 +51,14 @@ export class Notifications {
   /** Runs until `signal` aborts. A rehearsal sends nothing. */
   async run(signal: AbortSignal): Promise<void> {
     if (isRehearsal(this.#parts.proposer.view)) return;
-    const wake = (events?: readonly StoreEvent[]): void => {
-      if (events?.every(({ table }) => table !== Table.notifiers) === true) return;
+    using _ = watchTables(this.#parts.subscribe, [Table.notifiers], () => {
       this.#changed.notify();
       for (const { sender } of this.#served) sender.changed.notify();
-    };
-    const unsubscribe = this.#parts.subscribe(wake, wake);
-    try {
-      await using group = new TaskGroup(signal);
-      group.spawn('notifiers', (inner) => this.#follow(group, inner));
-      group.spawn('problem poll', (inner) => this.#poll(inner));
-      await group.settle();
-    } finally {
-      unsubscribe();
-    }
+    });
+    await runJobs(signal, {
+      notifiers: (inner, group) => this.#follow(group, inner),
+      'problem poll': (inner) => this.#poll(inner),
+    });
   }
 
   /** Starts a sender for each new notifier. */
@@ -75,7 +66,7 @@ export class Notifications {
     const { proposer } = this.#parts;
     while (proposer.view.rows(Table.notifiers).length === 0) await this.#changed.next(signal);
     // The store of a new leader may lack the last deliveries of the previous one.
-    while (!(await hasQuorum(this.#parts, signal))) signal.throwIfAborted();
+    await catchUp(this.#parts, signal);
     for (; ; await this.#changed.next(signal)) {
       const known = new Set(
         [...this.#served].map(({ notifier }) => currentRow(proposer.view, notifier)),

@@ -1,9 +1,9 @@
 import { backoffMs } from '../../common/pure/backoff.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
 import type { Sha256 } from '../../common/pure/hmac.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { NotifierState, NotifierTest, QueuedNotification } from '../../proto/gen/objects.ts';
+import { hasQuorum } from '../leader/jobs.ts';
 import type { NotifierRow } from '../store/tables/notifiers.ts';
 import type { LeaderWriter, LeaderWriterParts } from '../volumes/leader-writer.ts';
 import { webhookRequest } from './formats.ts';
@@ -171,21 +171,6 @@ export class Sender {
 }
 
 type Change = Partial<NotifierState> | undefined;
-
-/** True after a read barrier. If the barrier fails, waits a moment and returns false. */
-export async function hasQuorum(
-  { proposer, clock }: LeaderWriterParts,
-  signal: AbortSignal,
-): Promise<boolean> {
-  try {
-    await proposer.barrier(signal);
-    return true;
-  } catch (error) {
-    if (signal.aborted || !isShoalError(error)) throw error;
-    await clock.sleep(1000, signal);
-    return false;
-  }
-}
 
 function statusError(status: number): string {
   if (status >= 200 && status < 300) return '';

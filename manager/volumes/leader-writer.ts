@@ -36,15 +36,20 @@ export class LeaderWriter {
     return Math.max(this.#parts.proposer.view.clusterMs, Math.floor(this.#parts.clock.wallMs()));
   }
 
+  /** Submits a change set once. It is dropped if the term has ended. */
+  submit(write: Write, signal: AbortSignal): ReturnType<ProposerPort['submit']> {
+    const { proposer, newSetId } = this.#parts;
+    const actor = { kind: 'controller', name: this.#name } as const;
+    const set = { claims: [], ...write, id: newSetId(), term: this.#term, actor, traceId: '' };
+    return proposer.submit(set, signal);
+  }
+
   /** Computes and submits a change set, until one is applied or `compute` returns undefined. */
   async write(compute: (view: StoreView) => Write | undefined, signal: AbortSignal): Promise<void> {
-    const { proposer, clock, newSetId } = this.#parts;
-    const actor = { kind: 'controller', name: this.#name } as const;
+    const { proposer, clock } = this.#parts;
     for (; ; await clock.sleep(retryMs, signal)) {
       const write = compute(proposer.view);
-      if (write === undefined) return;
-      const set = { ...write, id: newSetId(), term: this.#term, actor, traceId: '' };
-      if ((await proposer.submit({ claims: [], ...set }, signal)).kind === 'done') return;
+      if (write === undefined || (await this.submit(write, signal)).kind === 'done') return;
     }
   }
 }

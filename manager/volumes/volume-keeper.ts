@@ -29,9 +29,9 @@ import {
 import { copyOn, homeName, homeNode, isReporting } from '../homes/copies.ts';
 import { isHostPath } from '../homes/policy.ts';
 import { tasksMounting } from '../homes/users.ts';
+import { runJobs, watchTables, type Subscribe } from '../leader/jobs.ts';
 import { reasonWith } from '../timeline/reasons.ts';
 import type { ProposerPort } from '../proposer/port.ts';
-import type { StoreEvent } from '../store/events.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { LeaderWriter } from './leader-writer.ts';
 import type { OperationRunners } from './operation.ts';
@@ -51,11 +51,7 @@ const verbs: Readonly<Record<VolumeOperationKind, string>> = {
 
 export interface VolumeKeeperParts {
   readonly proposer: ProposerPort;
-  /** Calls `handler` with the events of each applied entry, and `replaced` when a snapshot replaces the store. */
-  readonly subscribe: (
-    handler: (events: readonly StoreEvent[]) => void,
-    replaced: () => void,
-  ) => () => void;
+  readonly subscribe: Subscribe;
   readonly channelTo: (nodeId: NodeId) => RpcChannel;
   readonly runners: OperationRunners;
   readonly newSetId: () => SetId;
@@ -80,23 +76,17 @@ export class VolumeKeeper {
 
   /** Runs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
-    const wake = (events?: readonly StoreEvent[]): void => {
-      const has = (table: Table): boolean => events?.some((one) => one.table === table) ?? true;
-      if (has(Table.volumes)) this.#volumesChanged.notify();
-      if (has(Table.volumes) || has(Table.nodes)) this.#copiesChanged.notify();
-      this.#storeChanged.notify();
-    };
-    const unsubscribe = this.#parts.subscribe(wake, wake);
-    try {
-      await using group = new TaskGroup(signal);
-      group.spawn('marks', (inner) => this.#markHomes(inner));
-      group.spawn('operations', async (inner) => {
+    const { subscribe } = this.#parts;
+    const { volumes, nodes } = Table;
+    using _volumes = watchTables(subscribe, [volumes], () => this.#volumesChanged.notify());
+    using _copies = watchTables(subscribe, [volumes, nodes], () => this.#copiesChanged.notify());
+    using _store = watchTables(subscribe, 'all', () => this.#storeChanged.notify());
+    await runJobs(signal, {
+      marks: (inner) => this.#markHomes(inner),
+      operations: async (inner, group) => {
         for (; !inner.aborted; await this.#volumesChanged.wait(inner)) this.#reconcile(group);
-      });
-      await group.settle();
-    } finally {
-      unsubscribe();
-    }
+      },
+    });
   }
 
   /** Starts the operations that do not run yet, and cancels those that have ended in the store. */

@@ -68,6 +68,7 @@ const managerRow = [
 ];
 const managerShell = [
   ...managerRow,
+  'manager/leader',
   'manager/https',
   'manager/volumes',
   'manager/notify',
@@ -160,15 +161,24 @@ function manager(): Folder[] {
     folder('pure', 'manager/risks', [...shapes, ...model, 'manager/problems']),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
-    folder('shell', 'manager/https', [...shared, ...managerPure, ...managerRow]),
-    folder('shell', 'manager/volumes', [...shared, ...managerPure, ...managerRow]),
-    folder('shell', 'manager/notify', [
+    folder('shell', 'manager/leader', [...shared, ...managerPure, ...managerRow]),
+    folder('shell', 'manager/volumes', [
       ...shared,
       ...managerPure,
       ...managerRow,
-      'manager/volumes',
+      'manager/leader',
     ]),
+    ...['manager/https', 'manager/notify'].map((path) =>
+      folder('shell', path, [
+        ...shared,
+        ...managerPure,
+        ...managerRow,
+        'manager/leader',
+        'manager/volumes',
+      ]),
+    ),
     folder('shell', 'manager/controlapi', [
+      'manager/leader',
       'manager/notify',
       'manager/https',
       'manager/volumes',
@@ -183,6 +193,7 @@ function manager(): Folder[] {
         'manager/raft',
         ...managerPure,
         ...managerRow,
+        'manager/leader',
         'manager/volumes',
         'manager/controlapi',
       ]),

@@ -19,7 +19,7 @@ import {
   pendingSeed,
   volumesToSeed,
 } from '../../homes/file-trees.ts';
-import type { StoreEvent } from '../../store/events.ts';
+import { watchTables, type Subscribe } from '../../leader/jobs.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { TreeRow } from '../../store/tables/file-trees.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -37,10 +37,7 @@ export interface TreeKeeperParts extends SubmitParts {
   /** The channel to another manager that responds. */
   readonly managerChannel: (nodeId: NodeRow['id']) => RpcChannel | undefined;
   readonly isLeader: () => boolean;
-  readonly subscribe: (
-    handler: (events: readonly StoreEvent[]) => void,
-    replaced: () => void,
-  ) => () => void;
+  readonly subscribe: Subscribe;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -61,23 +58,14 @@ export class TreeKeeper implements TreeCopies {
   /** Copies the trees that this manager lacks and removes those that are gone. The leader also expires unused ones. */
   async run(signal: AbortSignal): Promise<void> {
     const { clock, subscribe, log } = this.#parts;
-    const wake = (): void => {
-      this.changed.notify();
-    };
-    const end = subscribe((events) => {
-      if (events.some(({ table }) => table === Table.fileTrees)) wake();
-    }, wake);
-    try {
-      for (let trouble = ''; !signal.aborted;) {
-        const error = await this.#pass(signal).catch(asExpected);
-        if (error !== undefined && error.message !== trouble)
-          log.at('warn', 'cannot keep a copy of every file tree; retrying', { error });
-        trouble = error?.message ?? '';
-        const durationMs = error === undefined ? passIntervalMs : retryMs;
-        await withDeadline({ clock, durationMs, signal }, (inner) => this.changed.wait(inner));
-      }
-    } finally {
-      end();
+    using _ = watchTables(subscribe, [Table.fileTrees], () => this.changed.notify());
+    for (let trouble = ''; !signal.aborted;) {
+      const error = await this.#pass(signal).catch(asExpected);
+      if (error !== undefined && error.message !== trouble)
+        log.at('warn', 'cannot keep a copy of every file tree; retrying', { error });
+      trouble = error?.message ?? '';
+      const durationMs = error === undefined ? passIntervalMs : retryMs;
+      await withDeadline({ clock, durationMs, signal }, (inner) => this.changed.wait(inner));
     }
   }
 
