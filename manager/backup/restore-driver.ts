@@ -2,10 +2,10 @@ import { limits } from '../../common/pure/limits.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { RestoreStage, Table, type ClusterRestore } from '../../proto/gen/objects.ts';
+import { watchTables } from '../leader/jobs.ts';
 import { describeContent } from '../releases/contents.ts';
 import type { RestoreScope } from '../releases/restore-progress.ts';
 import { clusterRestore, isRestoring } from '../store/cluster-restore.ts';
-import type { StoreEvent } from '../store/events.ts';
 import type { NodeJobParts } from '../volumes/backup/node-jobs.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../volumes/leader-writer.ts';
 import type { VolumeKeeperParts } from '../volumes/volume-keeper.ts';
@@ -37,28 +37,21 @@ export class RestoreDriver {
   async run(signal: AbortSignal): Promise<void> {
     const { proposer, clock, subscribe, newSetId } = this.#parts;
     const changed = new Wakeup();
-    const wake = (events?: readonly StoreEvent[]): void => {
-      if (events?.some(({ table }) => table === Table.backupRepositories) ?? true) changed.notify();
-    };
-    const unsubscribe = subscribe(wake, wake);
+    using _ = watchTables(subscribe, [Table.backupRepositories], () => changed.notify());
     const dumps = new DumpLoader(this.#parts, this.#writer);
-    try {
-      await using loads = new TaskGroup(signal);
-      while (!loads.signal.aborted) {
-        if (await this.#write((scope) => dumps.nextStep(scope, newSetId), signal)) continue;
-        dumps.startCommands(loads);
-        if (await this.#write((scope) => nextRestoreStep(scope, newSetId), signal)) continue;
-        if (clusterRestore(proposer.view)?.stage === RestoreStage.stageContents)
-          await this.#restoreContents(signal);
-        else if (
-          isRestoring(proposer.view) ||
-          clusterRestore(proposer.view)?.volumes.some(({ load }) => load)
-        )
-          await clock.sleep(pollMs, signal);
-        else await changed.wait(signal);
-      }
-    } finally {
-      unsubscribe();
+    await using loads = new TaskGroup(signal);
+    while (!loads.signal.aborted) {
+      if (await this.#write((scope) => dumps.nextStep(scope, newSetId), signal)) continue;
+      dumps.startCommands(loads);
+      if (await this.#write((scope) => nextRestoreStep(scope, newSetId), signal)) continue;
+      if (clusterRestore(proposer.view)?.stage === RestoreStage.stageContents)
+        await this.#restoreContents(signal);
+      else if (
+        isRestoring(proposer.view) ||
+        clusterRestore(proposer.view)?.volumes.some(({ load }) => load)
+      )
+        await clock.sleep(pollMs, signal);
+      else await changed.wait(signal);
     }
   }
 

@@ -1,7 +1,7 @@
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
-import { TaskGroup } from '../../../common/run/task-group.ts';
+import type { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table, VolumeOperationKind, type BackupState } from '../../../proto/gen/objects.ts';
 import {
@@ -23,10 +23,10 @@ import {
 import { activeOperation } from '../../homes/changes.ts';
 import { formatRetention } from '../../homes/retention.ts';
 import { volumeRow } from '../../homes/users.ts';
+import { runJobs, watchTables } from '../../leader/jobs.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { reasonWith } from '../../timeline/reasons.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
-import type { StoreEvent } from '../../store/events.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRunner } from '../operation.ts';
@@ -47,11 +47,7 @@ const checkSleepMaxMs = 3_600_000;
 /** A scheduled backup waits this long after a move or a restore, so that the tasks have started and the client has seen its end. */
 const settleMs = 30_000;
 
-const watched: ReadonlySet<Table> = new Set([
-  Table.volumes,
-  Table.services,
-  Table.backupRepositories,
-]);
+const watched: readonly Table[] = [Table.volumes, Table.services, Table.backupRepositories];
 
 export interface BackupSchedulerParts
   extends Omit<VolumeKeeperParts, 'runners' | 'channelTo'>, Omit<ClusterBackupParts, 'proposer'> {
@@ -95,24 +91,17 @@ export class BackupScheduler {
   /** Runs until `signal` aborts. */
   async run(signal: AbortSignal): Promise<void> {
     if (isRehearsal(this.#view)) return;
-    const wake = (events?: readonly StoreEvent[]): void => {
-      if (events?.some(({ table }) => watched.has(table)) ?? true) this.#changed.notify();
-    };
-    const unsubscribe = this.#parts.subscribe(wake, wake);
-    try {
-      await using group = new TaskGroup(signal);
-      group.spawn('backup schedule', async (inner) => {
+    using _ = watchTables(this.#parts.subscribe, watched, () => this.#changed.notify());
+    await runJobs(signal, {
+      'backup schedule': async (inner, group) => {
         while (!inner.aborted) {
           for (const target of this.#targets()) await this.#storeSchedule(target, inner);
           const backupAtMs = this.#startDue(group);
           const idle = this.#targets().flatMap(({ name }) => (this.#running.has(name) ? [] : name));
           await this.#sleepUntil(backupAtMs, this.#checks.startDue(group, idle), inner);
         }
-      });
-      await group.settle();
-    } finally {
-      unsubscribe();
-    }
+      },
+    });
   }
 
   get #view(): StoreView {

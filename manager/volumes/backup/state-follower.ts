@@ -1,8 +1,8 @@
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { clusterTarget, storedBackups } from '../../homes/backups.ts';
+import { watchTables } from '../../leader/jobs.ts';
 import { followsChanges, isStateBehind } from '../../releases/stored-state.ts';
-import type { StoreEvent } from '../../store/events.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../timeline/reasons.ts';
 import { LeaderWriter, type LeaderWriterParts, type Write } from '../leader-writer.ts';
@@ -15,12 +15,12 @@ const gapMs = 15_000;
 /** When a backup that lacks a file tree or an image is repeated. */
 const incompleteRetryMs = 3_600_000;
 
-const watched: ReadonlySet<Table> = new Set([
+const watched: readonly Table[] = [
   Table.backupRepositories,
   Table.clusters,
   Table.stacks,
   Table.volumes,
-]);
+];
 
 /** Brings the cluster's next backup forward while its stored state is behind, until `signal` aborts. The scheduler runs and retries it. */
 export async function followState(
@@ -30,18 +30,11 @@ export async function followState(
 ): Promise<void> {
   const writer = new LeaderWriter(parts, term, 'backups');
   const changed = new Wakeup();
-  const wake = (events?: readonly StoreEvent[]): void => {
-    if (events?.some(({ table }) => watched.has(table)) ?? true) changed.notify();
-  };
-  const unsubscribe = parts.subscribe(wake, wake);
-  try {
-    for (; !signal.aborted; await changed.wait(signal)) {
-      if (!followsChanges(parts.proposer.view)) continue;
-      await parts.clock.sleep(debounceMs, signal);
-      await writer.write((view) => earlierBackup(view, writer.nowMs), signal);
-    }
-  } finally {
-    unsubscribe();
+  using _ = watchTables(parts.subscribe, watched, () => changed.notify());
+  for (; !signal.aborted; await changed.wait(signal)) {
+    if (!followsChanges(parts.proposer.view)) continue;
+    await parts.clock.sleep(debounceMs, signal);
+    await writer.write((view) => earlierBackup(view, writer.nowMs), signal);
   }
 }
 
