@@ -1,10 +1,10 @@
-import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { lstatSync } from 'node:fs';
 import { mkdir, open, rename, rm, writeFile } from 'node:fs/promises';
 import { dirname, join, resolve } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { createGzip } from 'node:zlib';
+import { outputOrNothing } from '../common/platform/programs.ts';
 import { CliError, usageError } from './commands/context.ts';
 import { startTar } from './local-tar.ts';
 import { writeFailure } from './private-file.ts';
@@ -37,7 +37,7 @@ export async function saveArchive(
     await rename(partial, target);
   } catch (error) {
     // A read-only directory would keep its files.
-    if (!isFile) spawnSync('chmod', ['-R', 'u+rwx', partial]);
+    if (!isFile) outputOrNothing('chmod', ['-R', 'u+rwx', partial]);
     await rm(partial, { recursive: true, force: true }).catch(() => undefined);
     if (at(error, 'errno') === undefined) throw error;
     throw new CliError(`cannot write ${printable(path)}: ${writeFailure(error)}`, undefined, error);
@@ -69,5 +69,5 @@ async function unpack(directory: string, archive: AsyncIterable<Uint8Array>): Pr
     if (await new Promise((done) => tar.input.write(bytes, done))) await tar.succeeded();
   tar.input.end();
   await tar.succeeded();
-  spawnSync('sync', ['-f', directory]);
+  outputOrNothing('sync', ['-f', directory]);
 }

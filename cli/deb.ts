@@ -1,4 +1,5 @@
 /** Writes and reads Shoal's Debian package. `cluster up` runs this on machines without dpkg, so it needs only tar and gzip. */
+import { runProgram } from '../common/platform/programs.ts';
 import { decodeUtf8 } from '../common/pure/utf8.ts';
 import { completionScript } from './render/completion-scripts.ts';
 
@@ -140,11 +141,9 @@ async function addHostFiles(tree: string, root: string): Promise<void> {
 }
 
 async function archive(directory: string, level: number): Promise<Buffer> {
-  const { execFile } = process.getBuiltinModule('node:child_process');
-  const run = process.getBuiltinModule('node:util').promisify(execFile);
   const owners = ['--owner=root:0', '--group=root:0', '--mode=u=rwX,go=rX,a-s'];
   const format = ['--format=gnu', '--sort=name', `--use-compress-program=gzip -${String(level)}`];
-  await run('tar', [...owners, ...format, '-C', directory, '-cf', `${directory}.tgz`, '.']);
+  await runProgram('tar', [...owners, ...format, '-C', directory, '-cf', `${directory}.tgz`, '.']);
   return await fs.readFile(`${directory}.tgz`);
 }
 

@@ -1,8 +1,7 @@
-import { spawn } from 'node:child_process';
 import { createHash } from 'node:crypto';
-import { once } from 'node:events';
 import type { Duplex } from 'node:stream';
 
+import { startProgram } from '../common/platform/programs.ts';
 import { ShoalError } from '../common/pure/errors.ts';
 import { decodeText } from '../common/pure/text.ts';
 import { ApiClient } from './api-client.ts';
@@ -101,7 +100,7 @@ function connect(
 }
 
 function dialStdio(program: string, env: Environment): Duplex {
-  const child = spawn(program, ['system', 'dial-stdio'], {
+  const child = startProgram(program, ['system', 'dial-stdio'], {
     env,
     stdio: ['pipe', 'pipe', 'ignore'],
   });
@@ -132,20 +131,16 @@ async function runDocker(
   const plain = { DOCKER_CONTEXT: '', DOCKER_TLS: '', DOCKER_TLS_VERIFY: '' };
   const target = relay && { ...plain, DOCKER_HOST: `unix://${relay.path}` };
   signal.throwIfAborted();
-  const child = spawn(program, args, {
+  const child = startProgram(program, args, {
     env: { ...outer, DOCKER_DEFAULT_PLATFORM: '', ...env, ...target },
     signal,
   });
-  // The program may exit without reading its input.
-  child.stdin.on('error', () => {}).end(input);
+  child.stdin.end(input);
   for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', output);
-  try {
-    const [code] = (await once(child, 'close')) as [number | null];
-    return code === 0;
-  } catch (error) {
-    signal.throwIfAborted();
-    throw new CliError(`cannot run ${program}: ${readFailure(error)}`);
-  }
+  const end = await child.ended;
+  if (!(end instanceof Error)) return end === 0;
+  signal.throwIfAborted();
+  throw new CliError(`cannot run ${program}: ${readFailure(end)}`);
 }
 
 function logins(directory: string): string {

@@ -1,5 +1,5 @@
-import { spawn, spawnSync } from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
+import { outputOrNothing, startProgram } from '../common/platform/programs.ts';
 import { tarAttributes, tarPipe } from '../common/pure/tar-options.ts';
 import { CliError } from './commands/context.ts';
 import { printable } from './render/text.ts';
@@ -20,8 +20,7 @@ export function startTar(
 ): LocalTar {
   // The user's TAR_OPTIONS could leave files out, or allow paths outside the directory.
   const env = { ...process.env, TAR_OPTIONS: '', COPYFILE_DISABLE: '1' };
-  const probe = spawnSync('tar', ['--version'], { env, encoding: 'utf8' });
-  const version = probe.status === 0 ? probe.stdout : '';
+  const version = outputOrNothing('tar', ['--version'], { env }) ?? '';
   if (!/GNU tar|bsdtar/.test(version))
     throw new CliError('a directory needs GNU tar or BSD tar: install the package tar');
   const gnu = [...tarAttributes, action === 'pack' ? '--sparse' : '--warning=no-timestamp'];
@@ -32,19 +31,17 @@ export function startTar(
       ? ['-c', '--format=posix', '--no-recursion', '--null', '-T', '-']
       : ['-xpB']),
   ];
-  const child = spawn('tar', args, { cwd: directory, env, signal });
+  const child = startProgram('tar', args, { cwd: directory, env, signal });
   let errors = '';
   child.stderr
     .setEncoding('utf8')
     .on('data', (text: string) => (errors = (errors + text).slice(0, 2000)));
   child.on('error', ({ message }) => (errors += message));
-  const ended = new Promise((resolve) => child.once('close', resolve));
   return {
-    // The exit code says why a pipe broke.
-    input: child.stdin.on('error', () => undefined),
+    input: child.stdin,
     output: child.stdout,
     succeeded: async () => {
-      if ((await ended) !== 0)
+      if ((await child.closed) !== 0)
         throw new CliError(
           printable(`cannot ${action} the files: ${errors.split('\n')[0] || 'tar was killed'}`),
         );
@@ -52,7 +49,7 @@ export function startTar(
     [Symbol.asyncDispose]: async () => {
       child.kill('SIGKILL');
       child.stdout.destroy();
-      await ended;
+      await child.closed;
     },
   };
 }

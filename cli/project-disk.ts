@@ -1,4 +1,3 @@
-import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import {
   lstatSync,
@@ -8,6 +7,7 @@ import {
   realpathSync,
   type Stats,
 } from 'node:fs';
+import { outputOrNothing } from '../common/platform/programs.ts';
 import { ShoalError } from '../common/pure/errors.ts';
 import { plainRemote } from '../common/pure/git-remote.ts';
 import type { StackOrigin } from '../proto/http/stacks.ts';
@@ -60,8 +60,7 @@ function gitOrigin(directory: string): StackOrigin | undefined {
 function git(directory: string, words: readonly string[]): string | undefined {
   // A repository's configuration must not start a program.
   const args = ['-c', 'core.fsmonitor=false', '-C', directory, ...words];
-  const { status, stdout } = spawnSync('git', args, { encoding: 'utf8', maxBuffer: 2 ** 28 });
-  return status === 0 ? stdout : undefined;
+  return outputOrNothing('git', args, { maxBuffer: 2 ** 28 });
 }
 
 function orMissing<Value>(path: string, read: () => Value): Value | undefined {

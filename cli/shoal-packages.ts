@@ -1,4 +1,5 @@
 import { packageVersion } from '../common/platform/package-version.ts';
+import { runProgram } from '../common/platform/programs.ts';
 import type { ShoalPackages } from './commands/cluster/ports.ts';
 import { CliError, usageError } from './commands/context.ts';
 import { lastLine } from './commands/ssh-port.ts';
@@ -73,11 +74,9 @@ async function buildOwnPackage(version: string, signal: AbortSignal): Promise<Ui
 }
 
 async function packageCheckout(root: string, signal: AbortSignal): Promise<Uint8Array> {
-  const { execFile } = process.getBuiltinModule('node:child_process');
-  const run = process.getBuiltinModule('node:util').promisify(execFile);
   const prefix = paths.join(process.getBuiltinModule('node:os').tmpdir(), 'shoal-package-');
   await using directory = await fs.promises.mkdtempDisposable(prefix);
   const program = paths.join(root, 'deploy/package/main.ts');
-  const { stdout } = await run(process.execPath, [program, directory.path], { signal });
+  const { stdout } = await runProgram(process.execPath, [program, directory.path], { signal });
   return await fs.promises.readFile(stdout.trim().split('\n').at(-1) ?? '');
 }

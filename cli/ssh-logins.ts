@@ -1,5 +1,4 @@
-import type { ChildProcessWithoutNullStreams } from 'node:child_process';
-
+import { startProgram, type RunningProgram } from '../common/platform/programs.ts';
 import { decodeSetting } from '../common/pure/text.ts';
 import { decoded } from './commands/context.ts';
 import { splitWords } from './commands/spec/shell-words.ts';
@@ -20,12 +19,10 @@ const options = [
   'ClearAllForwardings=yes',
 ].flatMap((option) => ['-o', option]);
 
-export type SshProcess = ChildProcessWithoutNullStreams;
-
 interface Login {
   readonly controlPath: string;
   readonly ready: Promise<void>;
-  master?: SshProcess;
+  master?: RunningProgram;
 }
 
 /**
@@ -48,7 +45,7 @@ export class SshLogins implements Disposable {
   }
 
   /** Runs a script with sh as the user who logs in. @throws SshError if the login fails */
-  async start(destination: string, script: string, signal: AbortSignal): Promise<SshProcess> {
+  async start(destination: string, script: string, signal: AbortSignal): Promise<RunningProgram> {
     signal.throwIfAborted();
     const login = this.#logins.get(destination) ?? this.#open(destination);
     const aborted = Promise.withResolvers<never>();
@@ -109,36 +106,31 @@ export class SshLogins implements Disposable {
     });
   }
 
-  #spawn(destination: string, sharing: readonly string[], script: string): SshProcess {
+  #spawn(destination: string, sharing: readonly string[], script: string): RunningProgram {
     const { user, host, port } = parseDestination(destination);
     const [program = 'ssh', ...first] = this.#command;
-    const child = process
-      .getBuiltinModule('node:child_process')
-      .spawn(program, [
-        ...first,
-        '-T',
-        ...options,
-        ...sharing,
-        ...(user === undefined ? [] : ['-l', user]),
-        ...(port === undefined ? [] : ['-p', String(port)]),
-        '--',
-        host,
-        `exec sh -c ${shellWord(script)}`,
-      ]);
-    // The script may exit without reading its input. Callers learn of every failure from the `close` event.
-    child.stdin.on('error', () => {});
-    return child.on('error', () => {});
+    return startProgram(program, [
+      ...first,
+      '-T',
+      ...options,
+      ...sharing,
+      ...(user === undefined ? [] : ['-l', user]),
+      ...(port === undefined ? [] : ['-p', String(port)]),
+      '--',
+      host,
+      `exec sh -c ${shellWord(script)}`,
+    ]);
   }
 }
 
 /** Ends an `ssh` process. Its master holds the same pipes until the remote script ends, so they are closed too. */
-export function stop(child: SshProcess): void {
+export function stop(child: RunningProgram): void {
   child.kill();
   for (const pipe of [child.stdin, child.stdout, child.stderr]) pipe.destroy();
 }
 
 /** Reads a stream in the background. The result returns the text so far. */
-export function collectText(stream: SshProcess['stdout']): () => string {
+export function collectText(stream: RunningProgram['stdout']): () => string {
   let text = '';
   stream.setEncoding('utf8').on('data', (chunk: string) => {
     text = (text + chunk).slice(-outputCharsMax);

@@ -1,3 +1,5 @@
+import { outputOrNothing } from './programs.ts';
+
 /**
  * Returns Shoal's version from `../../package.json`, or from one level higher when running from
  * `build/`.
@@ -32,10 +34,7 @@ export function packageCommit(): string | undefined {
   const git = process
     .getBuiltinModule('node:url')
     .fileURLToPath(new URL('../../.git', import.meta.url));
-  const { status, stdout } = process
-    .getBuiltinModule('node:child_process')
-    .spawnSync('git', ['--git-dir', git, 'rev-parse', '--short=8', 'HEAD'], { encoding: 'utf8' });
-  return status === 0 ? stdout.trim() : undefined;
+  return outputOrNothing('git', ['--git-dir', git, 'rev-parse', '--short=8', 'HEAD'])?.trim();
 }
 
 function isManifest(value: unknown): value is { readonly version: string } {

@@ -1,11 +1,10 @@
 import { hostIdOf, type RemappedRoot } from '../pure/id-mapping.ts';
-import { execFile } from 'node:child_process';
 import * as fs from 'node:fs/promises';
 import { dirname } from 'node:path';
-import { promisify } from 'node:util';
 
 import type { TaskFile, TaskFiles } from '../ports/task-files.ts';
 import { ShoalError } from '../pure/errors.ts';
+import { runProgram } from './programs.ts';
 
 /** `f_type` of a tmpfs; see statfs(2). */
 const tmpfsMagic = 0x01_02_19_94;
@@ -207,7 +206,7 @@ async function removeTree(path: string): Promise<void> {
 }
 
 async function run(program: string, ...args: readonly string[]): Promise<void> {
-  await promisify(execFile)(program, args, { timeout: mountDeadlineMs });
+  await runProgram(program, args, { timeout: mountDeadlineMs });
 }
 
 function isMissing(error: unknown): boolean {

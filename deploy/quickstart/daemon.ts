@@ -1,8 +1,8 @@
-import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync, readlinkSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
+import { startProgram } from '../../common/platform/programs.ts';
 import type { Settings } from './settings.ts';
 import { callSocket } from './socket-http.ts';
 
@@ -28,7 +28,7 @@ export async function isDaemonUp(settings: Settings): Promise<boolean> {
 export async function startDaemon(settings: Settings): Promise<void> {
   mkdirSync(settings.dataRoot, { recursive: true, mode: 0o700 });
   const log = openSync(settings.logPath, 'a', 0o600);
-  const child = spawn(join(settings.root, 'cli', 'shoal'), ['daemon'], {
+  const child = startProgram(join(settings.root, 'cli', 'shoal'), ['daemon'], {
     cwd: '/',
     detached: true,
     env: settings.environment,

@@ -1,16 +1,14 @@
-import { execFile } from 'node:child_process';
 import { chmod, copyFile, mkdir, mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 
+import { runProgram } from '../../common/platform/programs.ts';
 import { callSocket, getJson, member } from './socket-http.ts';
 
 /** The image and the volume that demo/compose.yaml names. */
 export const demoImage = 'shoal-demo:3';
 const demoVolume = 'shoal-demo-count';
 
-const run = promisify(execFile);
 const importLimitMs = 120_000;
 
 /** True when the engine has the image already. */
@@ -47,7 +45,7 @@ export async function buildDemoImage(engineSocket: string): Promise<void> {
     await mkdir(join(image, 'data'));
     await chmod(join(image, 'data'), 0o777);
     const archive = join(directory, 'image.tar');
-    await run('tar', ['--owner=0', '--group=0', '-C', image, '-cf', archive, '.']);
+    await runProgram('tar', ['--owner=0', '--group=0', '-C', image, '-cf', archive, '.']);
     await importImage(engineSocket, await readFile(archive));
   } finally {
     await rm(directory, { recursive: true, force: true });
@@ -56,7 +54,7 @@ export async function buildDemoImage(engineSocket: string): Promise<void> {
 
 /** Lists a program's shared libraries with `ldd`, including the dynamic loader. */
 async function sharedLibraries(program: string): Promise<readonly string[]> {
-  const { stdout } = await run('ldd', [program]);
+  const { stdout } = await runProgram('ldd', [program]);
   return [...stdout.matchAll(/(\/\S+) \(0x/g)].map(([, path]) => path ?? '');
 }
 

@@ -1,7 +1,7 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join, relative } from 'node:path';
 
+import { startProgram } from '../../common/platform/programs.ts';
 import type { Settings } from './settings.ts';
 
 /** The directory in which the user typed `npm start`. */
@@ -13,10 +13,10 @@ const userDirectory = process.env['INIT_CWD'] ?? process.cwd();
  */
 export async function shoal(settings: Settings, args: readonly string[]): Promise<void> {
   say(`$ ${[commandName(settings), ...args.map(quoted)].join(' ')}`);
-  const child = spawn(join(settings.root, 'cli', 'shoal'), args, {
+  const child = startProgram(join(settings.root, 'cli', 'shoal'), args, {
     cwd: userDirectory,
     env: settings.environment,
-    stdio: 'inherit',
+    stdio: ['inherit', 'inherit', 'inherit'],
   });
   await once(child, 'exit');
   if (child.exitCode !== 0) throw new Error(`"shoal ${args[0] ?? ''}" failed: see above`);

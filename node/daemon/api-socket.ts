@@ -1,6 +1,6 @@
-import { spawnSync } from 'node:child_process';
 import { dirname, join } from 'node:path';
 
+import { outputOrNothing } from '../../common/platform/programs.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { SocketOptions } from '../httpapi/adapter/socket-file.ts';
 import type { DaemonConfig } from './config.ts';
@@ -55,8 +55,8 @@ function givenGid(group: string): number {
 
 /** Asks `getent`, which also knows groups from LDAP and other name services. */
 function lookUpGroup(name: string): number | undefined {
-  const { status, stdout } = spawnSync('getent', ['group', '--', name], { encoding: 'utf8' });
-  return status === 0 ? Number(stdout.split(':')[2]) : undefined;
+  const entry = outputOrNothing('getent', ['group', '--', name]);
+  return entry === undefined ? undefined : Number(entry.split(':')[2]);
 }
 
 function mayAssign(gid: number): boolean {

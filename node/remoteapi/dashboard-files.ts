@@ -1,8 +1,7 @@
-import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
 
+import { runProgram } from '../../common/platform/programs.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { Response } from '../httpapi/http.ts';
 import { messageReply, withHeaders } from '../httpapi/reply.ts';
@@ -99,7 +98,7 @@ async function readBuilt(): Promise<Files> {
 /** A checkout runs its sources. A child process bundles them, so the daemon never loads the bundler. */
 async function bundleSources(): Promise<Files> {
   const program = fileURLToPath(new URL('../../deploy/bundle/dashboard/main.ts', import.meta.url));
-  const { stdout } = await promisify(execFile)(process.execPath, [program], {
+  const { stdout } = await runProgram(process.execPath, [program], {
     maxBuffer: Infinity,
   });
   return JSON.parse(stdout) as Files;

@@ -1,5 +1,8 @@
-import { execFile, spawn, type ExecFileException } from 'node:child_process';
-
+import {
+  runProgram,
+  startProgram,
+  type ProgramFailure,
+} from '../../../common/platform/programs.ts';
 import type { Command, CommandResult, Commands } from '../../../common/ports/commands.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 
@@ -32,17 +35,10 @@ export class ProcessCommands implements Commands {
       maxBuffer: maxCommandOutputBytes,
     } as const;
     try {
-      return await new Promise<CommandResult>((resolve, reject) => {
-        const child = execFile(file, args, options, (error, stdout, stderr) => {
-          const exitCode = error === null ? 0 : error.code;
-          if (typeof exitCode === 'number') resolve({ exitCode, stdout, stderr });
-          else reject(error ?? new Error('no exit code'));
-        });
-        // A program that exits early closes its input; its exit code says why.
-        child.stdin?.on('error', () => undefined);
-        child.stdin?.end(command.input);
-      });
+      return await runProgram(file, args, { ...options, input: command.input });
     } catch (error) {
+      const { code, stdout = '', stderr = '' } = error as ProgramFailure;
+      if (typeof code === 'number') return { exitCode: code, stdout, stderr };
       signal.throwIfAborted();
       throw failure(command, error);
     }
@@ -54,12 +50,9 @@ export class ProcessCommands implements Commands {
     const [file = '', ...args] = [...this.#prefix, ...bound];
     try {
       const options = { env: this.#env, signal, killSignal: 'SIGKILL' } as const;
-      const child = spawn(file, args, { ...options, stdio: ['ignore', 'pipe', 'ignore'] });
-      const closed = new Promise((resolve) =>
-        child.on('error', () => undefined).on('close', resolve),
-      );
+      const child = startProgram(file, args, { ...options, stdio: ['ignore', 'pipe', 'ignore'] });
       child.stdout.on('data', printed).on('error', printed);
-      await closed;
+      await child.closed;
     } catch {
       // The system lacks memory or file descriptors for a new process.
     }
@@ -67,7 +60,7 @@ export class ProcessCommands implements Commands {
 }
 
 function failure({ program }: Command, cause: unknown): ShoalError {
-  const error: Partial<ExecFileException> = cause instanceof Error ? cause : {};
+  const error: Partial<ProgramFailure> = cause instanceof Error ? cause : {};
   if (error.code === 'ENOENT')
     return new ShoalError('notFound', `the ${program} command is not installed`, { cause });
   const reason = error.killed === true ? 'it took too long' : (error.signal ?? error.code);

@@ -1,7 +1,12 @@
-import { spawn, type ChildProcess, type SpawnOptions } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdir, open } from 'node:fs/promises';
 import { fileURLToPath } from 'node:url';
+import {
+  startProgram,
+  type RunningProgram,
+  type StartOptions,
+  type Stdio,
+} from '../../../common/platform/programs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ProxySpawner } from '../client.ts';
 import { proxyFiles, type ProxyFiles } from './files.ts';
@@ -55,7 +60,8 @@ export class ProxyProcess implements ProxySpawner {
   async prepareReplacement(pid: number): Promise<void> {
     await pinSocket(this.files, pid);
     try {
-      await once(this.#start({ stdio: 'ignore', timeout: compileMs }, '--compile-only'), 'exit');
+      const stdio: Stdio = ['ignore', 'ignore', 'ignore'];
+      await this.#start({ stdio, timeout: compileMs }, '--compile-only').ended;
     } catch {
       // `spawn` reports why no process can be started.
     }
@@ -65,14 +71,18 @@ export class ProxyProcess implements ProxySpawner {
     return killProxy(this.files, pid);
   }
 
-  #start(options: SpawnOptions, ...flags: readonly string[]): ChildProcess {
+  #start(options: StartOptions<Stdio>, ...flags: readonly string[]): RunningProgram<Stdio> {
     const { directory } = this.files;
-    return spawn(process.execPath, [...nodeFlags, entryPath(), directory, this.#build, ...flags], {
-      ...options,
-      // The proxy inherits neither the daemon's working directory nor its environment.
-      cwd: '/',
-      env: { UV_THREADPOOL_SIZE: '1', NODE_COMPILE_CACHE: this.files.cache },
-    });
+    return startProgram(
+      process.execPath,
+      [...nodeFlags, entryPath(), directory, this.#build, ...flags],
+      {
+        ...options,
+        // The proxy inherits neither the daemon's working directory nor its environment.
+        cwd: '/',
+        env: { UV_THREADPOOL_SIZE: '1', NODE_COMPILE_CACHE: this.files.cache },
+      },
+    );
   }
 }
 

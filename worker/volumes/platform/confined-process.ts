@@ -1,5 +1,5 @@
-import { spawn, type ChildProcess } from 'node:child_process';
 import { Socket } from 'node:net';
+import { startProgram, type RunningProgram } from '../../../common/platform/programs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 
@@ -52,7 +52,7 @@ export interface ProcessEnd {
  * leads out of it. The kernel kills all its processes when the daemon dies. Disposing it kills them too.
  */
 export class ConfinedProcess implements AsyncDisposable {
-  readonly #child: ChildProcess;
+  readonly #child: RunningProgram;
   readonly #ended: Promise<number | Error | undefined>;
   readonly #signal: AbortSignal;
   #errorText = '';
@@ -66,17 +66,13 @@ export class ConfinedProcess implements AsyncDisposable {
     const inner = [scratch, 'sh', '-c', `cd /volume || exit; ${script}`, 'sh', ...args];
     const command = ['--pdeathsig=KILL', ...unshare, 'sh', '-c', enterRoot, access, ...inner];
     this.#signal = signal;
-    this.#child = spawn('setpriv', command, { cwd: directory, env, stdio: Array(4).fill('pipe') });
+    const stdio = Array<'pipe'>(4).fill('pipe');
+    this.#child = startProgram('setpriv', command, { cwd: directory, env, stdio });
     const kill = (): void => {
       this.#kill();
     };
     signal.addEventListener('abort', kill, { once: true });
-    this.#ended = new Promise<number | Error | undefined>((resolve) => {
-      this.#child.once('error', resolve);
-      this.#child.once('close', (code) => {
-        resolve(code ?? undefined);
-      });
-    }).finally(() => {
+    this.#ended = this.#child.ended.finally(() => {
       signal.removeEventListener('abort', kill);
     });
     // A program that exits early closes its pipes; its exit code says why.

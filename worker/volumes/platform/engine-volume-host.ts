@@ -1,14 +1,13 @@
-import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
 import { constants } from 'node:fs';
 import { access, opendir, readdir, stat, statfs } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import type {
   EngineStorage,
   EngineVolume,
   EngineVolumeClient,
 } from '../../../common/platform/engine/volume-client.ts';
+import { runProgram } from '../../../common/platform/programs.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineApi, StringMap } from '../../../common/ports/engine-api.ts';
 import type {
@@ -183,7 +182,7 @@ export class EngineVolumeHost implements VolumeHost {
     const { name, directory } = requireVisible(volume);
     try {
       // Node.js has no `syncfs`.
-      await promisify(execFile)('sync', ['-f', directory], { signal });
+      await runProgram('sync', ['-f', directory], { signal });
     } catch (cause) {
       signal.throwIfAborted();
       const reason = cause instanceof Error ? cause.message.trim().split('\n').at(-1) : '';

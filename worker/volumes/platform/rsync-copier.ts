@@ -1,7 +1,6 @@
-import { execFile } from 'node:child_process';
 import type { Socket } from 'node:net';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { promisify } from 'node:util';
+import { runProgram } from '../../../common/platform/programs.ts';
 import type {
   CopyLink,
   CopyPass,
@@ -115,7 +114,7 @@ export class RsyncCopier implements VolumeCopier {
 
   async #versionOf(program: string, name: string, signal: AbortSignal): Promise<string> {
     try {
-      return (await promisify(execFile)(program, ['--version'], { env: this.#env, signal })).stdout;
+      return (await runProgram(program, ['--version'], { env: this.#env, signal })).stdout;
     } catch (cause) {
       signal.throwIfAborted();
       const message = `${program} is not installed: install the package ${name}`;
