@@ -1,5 +1,5 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
+import { startProgram } from '../../../../common/platform/programs.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 
 /**
@@ -44,12 +44,11 @@ export async function startPauseWatchdog(
   markers: readonly string[],
 ): Promise<PauseWatchdog> {
   const args = ['--input-type=commonjs', '-e', script, '--', socketPath, String(limitMs)];
-  const child = spawn(process.execPath, [...args, ...markers], {
+  const child = startProgram(process.execPath, [...args, ...markers], {
     detached: true,
     stdio: ['pipe', 'ignore', 'ignore'],
     env: {},
   });
-  child.stdin.on('error', () => undefined);
   await once(child, 'spawn').catch((cause: unknown) => {
     throw new ShoalError('unavailable', 'cannot start the process that ends the pause', { cause });
   });

@@ -1,8 +1,8 @@
-import { spawn, type ChildProcessWithoutNullStreams } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { readFile } from 'node:fs/promises';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
+import { startProgram, type RunningProgram } from '../../../../common/platform/programs.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 
 /** After SIGINT, restic has this long to remove its lock. */
@@ -33,7 +33,7 @@ export interface ResticExit {
 export class ResticProcess implements AsyncDisposable {
   readonly stdin: Writable;
   readonly stdout: Readable;
-  readonly #child: ChildProcessWithoutNullStreams;
+  readonly #child: RunningProgram;
   readonly #closed: Promise<number>;
   #stderr = '';
   #isOver = false;
@@ -44,7 +44,7 @@ export class ResticProcess implements AsyncDisposable {
     const { program, args, environment, directory, stallMs } = command;
     signal.throwIfAborted();
     // The kernel sends the signal when the daemon dies. In its own session, ssh finds no terminal to ask on.
-    const child = spawn('setpriv', ['--pdeathsig', 'INT', program, ...args], {
+    const child = startProgram('setpriv', ['--pdeathsig', 'INT', program, ...args], {
       env: environment,
       cwd: directory,
       detached: true,
@@ -52,7 +52,6 @@ export class ResticProcess implements AsyncDisposable {
     this.#child = child;
     offerToOomKiller(child.pid);
     ({ stdin: this.stdin, stdout: this.stdout } = child);
-    child.stdin.on('error', () => undefined);
     child.stderr.setEncoding('utf8').on('data', (text: string) => {
       if (this.#hasGivenUp) return;
       const all = this.#stderr + text;
@@ -71,13 +70,11 @@ export class ResticProcess implements AsyncDisposable {
     };
     signal.addEventListener('abort', onAbort, { once: true });
     const watch = this.#watchForStall(stallMs);
-    this.#closed = new Promise((resolve) => {
-      child.on('close', (code) => {
-        this.#isOver = true;
-        clearInterval(watch);
-        signal.removeEventListener('abort', onAbort);
-        resolve(code ?? -1);
-      });
+    this.#closed = child.closed.then((code) => {
+      this.#isOver = true;
+      clearInterval(watch);
+      signal.removeEventListener('abort', onAbort);
+      return code ?? -1;
     });
   }
 

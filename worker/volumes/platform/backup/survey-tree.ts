@@ -1,6 +1,6 @@
-import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { createInterface } from 'node:readline';
+import { startProgram } from '../../../../common/platform/programs.ts';
 import type { TreeSurvey } from '../../backup/shadow-port.ts';
 
 /** Uses `find`, which is many times faster than `measureTree` and follows no link below `root`. */
@@ -10,7 +10,7 @@ export async function surveyTree(
   signal: AbortSignal,
 ): Promise<TreeSurvey> {
   const args = ['-H', root, '-printf', String.raw`%y %b %n %C@\n`];
-  const find = spawn('find', args, { signal, stdio: ['ignore', 'pipe', 'ignore'] });
+  const find = startProgram('find', args, { signal, stdio: ['ignore', 'pipe', 'ignore'] });
   const survey = { entries: 0, sizeBytes: 0, changedBytes: 0 };
   createInterface({ input: find.stdout }).on('line', (line) => {
     const [type, blocks, links, ctime] = line.split(' ');

@@ -1,5 +1,5 @@
-import { spawn } from 'node:child_process';
 import { createInterface } from 'node:readline';
+import { startProgram } from '../../../../common/platform/programs.ts';
 import type { TreeDifference } from '../../../../proto/gen/backups.ts';
 
 /** Compares the contents of a live directory with a restored one. Undefined if `diff` could not compare them. */
@@ -8,7 +8,7 @@ export async function treeDifference(
   live: string,
   signal: AbortSignal,
 ): Promise<TreeDifference | undefined> {
-  const diff = spawn('diff', ['-rq', '--no-dereference', '.', `${live}/`], {
+  const diff = startProgram('diff', ['-rq', '--no-dereference', '.', `${live}/`], {
     cwd: restored,
     env: { PATH: process.env['PATH'], LC_ALL: 'C' },
     stdio: ['ignore', 'pipe', 'ignore'],
@@ -21,7 +21,7 @@ export async function treeDifference(
     // `diff` also reports two pipes or devices of the same kind.
     else if (!/ is a (.+) while file .* is a \1$/.test(line)) counts.changed += 1;
   });
-  const code = await new Promise((resolve) => diff.on('error', resolve).on('close', resolve));
+  const code = await diff.ended;
   signal.throwIfAborted();
   // The code is 2 if a file has vanished meanwhile, which is usual for a volume in use.
   return code === 0 || code === 1 || Object.values(counts).some(Boolean) ? counts : undefined;
