@@ -1,3 +1,5 @@
+import { hostFiles } from '../common/platform/host-files.ts';
+import { stageFile, type StagedFile } from '../common/run/replace-file.ts';
 import { CliError } from './commands/context.ts';
 import { at } from './render/json-fields.ts';
 
@@ -29,29 +31,28 @@ export function writePrivateFile(path: string, bytes: Uint8Array): Promise<void>
 export async function replacePrivateFiles(
   files: readonly (readonly [path: string, bytes: Uint8Array])[],
 ): Promise<void> {
-  const fs = process.getBuiltinModule('node:fs/promises');
   const paths = process.getBuiltinModule('node:path');
-  const targets = new Map<string, string>();
+  const disk = { ...hostFiles, syncDirectory: syncIfReadable };
   try {
-    for (const [path, bytes] of files) {
-      const target = await resolveTarget(path);
-      const temporary = `${paths.dirname(target)}/.shoal-${crypto.randomUUID()}.tmp`;
-      await using file = await fs.open(temporary, 'wx', 0o600);
-      targets.set(temporary, target);
-      await file.writeFile(bytes);
-      await file.sync();
+    await using cleanup = new AsyncDisposableStack();
+    const staged: StagedFile[] = [];
+    for (const [name, bytes] of files) {
+      const path = await resolveTarget(name);
+      const temporary = `${paths.dirname(path)}/.shoal-${crypto.randomUUID()}.tmp`;
+      const one = await stageFile(disk, { path, temporary }, (file) => file.writeFile(bytes));
+      staged.push(cleanup.use(one));
     }
-    for (const [temporary, target] of targets) {
-      await fs.rename(temporary, target);
-      // Skip the directory fsync if the directory is writable but not readable. The file is complete
-      // either way.
-      await using parent = await fs.open(paths.dirname(target), 'r').catch(() => undefined);
-      await parent?.sync();
-    }
+    for (const one of staged) await one.commit();
   } catch (error) {
-    for (const temporary of targets.keys()) await fs.rm(temporary, { force: true });
     throw new CliError(writeFailure(error), undefined, error);
   }
+}
+
+/** A directory may be writable but not readable. The file is complete either way. */
+async function syncIfReadable(path: string): Promise<void> {
+  const fs = process.getBuiltinModule('node:fs/promises');
+  await using directory = await fs.open(path, 'r').catch(() => undefined);
+  await directory?.sync();
 }
 
 /**

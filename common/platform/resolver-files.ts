@@ -6,7 +6,9 @@ import { ShoalError } from '../pure/errors.ts';
 import type { RemappedRoot } from '../pure/id-mapping.ts';
 import { noDnsSettings, overrideDns, parseResolvConf } from '../pure/resolv-conf.ts';
 import type { DnsSettings } from '../pure/resolv-conf.ts';
+import { replaceFile } from '../run/replace-file.ts';
 import { EngineProcess } from './engine/engine-process.ts';
+import { hostFiles } from './host-files.ts';
 
 /** How long a file is kept for a container that the engine may still be creating. */
 const creationGraceMs = 600_000;
@@ -27,15 +29,15 @@ export class HostResolverFiles implements ResolverFiles {
 
   async write(taskId: string, text: string, owner: RemappedRoot | undefined): Promise<string> {
     const path = `${this.#directory}/${taskId}`;
-    const next = `${path}.new`;
     try {
       const engineRoot = this.#engine.find();
       if (engineRoot === undefined) throw new Error("the engine's process was not found");
       await fs.mkdir(this.#directory, { recursive: true, mode: 0o700 });
-      await fs.writeFile(next, text);
-      await fs.chmod(next, 0o644);
-      if (owner !== undefined) await fs.chown(next, owner.uid, owner.gid);
-      await fs.rename(next, path);
+      await replaceFile(hostFiles, { path, isDurable: false }, async (file) => {
+        await file.writeFile(text);
+        await file.chmod(0o644);
+        if (owner !== undefined) await file.chown(owner.uid, owner.gid);
+      });
       const real = await fs.realpath(path);
       await fs.access(engineRoot + real);
       return real;

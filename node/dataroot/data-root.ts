@@ -1,6 +1,8 @@
 import * as fs from 'node:fs/promises';
 
+import { hostFiles } from '../../common/platform/host-files.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { replaceFile } from '../../common/run/replace-file.ts';
 import { readIfThere } from './files.ts';
 import { Lock } from './lock.ts';
 
@@ -68,7 +70,9 @@ async function checkVersion(path: string): Promise<void> {
   const file = `${path}/VERSION`;
   const text = await readIfThere(file);
   if (text === undefined) {
-    await writeVersion(path, file);
+    // The data root is not locked yet, so another process may write the version too.
+    const target = { path: file, temporary: `${file}.${process.pid}` };
+    await replaceFile(hostFiles, target, (handle) => handle.writeFile(`${layoutVersion}\n`));
     return;
   }
   const version = Number(text.trim());
@@ -86,17 +90,4 @@ async function checkVersion(path: string): Promise<void> {
       { fields: { path, version, supported: layoutVersion } },
     );
   }
-}
-
-/** Writes the layout version of a new data root. It is durable before any other file is written. */
-async function writeVersion(path: string, file: string): Promise<void> {
-  const fresh = `${file}.${process.pid}`;
-  {
-    await using handle = await fs.open(fresh, 'w', 0o600);
-    await handle.writeFile(`${layoutVersion}\n`);
-    await handle.sync();
-  }
-  await fs.rename(fresh, file);
-  await using directory = await fs.open(path, 'r');
-  await directory.sync();
 }

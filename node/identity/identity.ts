@@ -4,6 +4,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
 import type { Disk } from '../../common/ports/disk.ts';
+import { replaceFile } from '../../common/run/replace-file.ts';
 import type { Identity, KnownManager } from '../roles/identity.ts';
 import { seal, unseal } from './seal.ts';
 
@@ -53,13 +54,8 @@ export class IdentityFile {
   async save(identity: Identity): Promise<void> {
     await this.#disk.makeDirectory(this.#directory);
     await this.#disk.syncDirectory(dirname(this.#directory));
-    const fresh = `${this.#path}.new`;
-    await this.#disk.remove(fresh);
-    await using file = await this.#disk.open(fresh, 'create');
-    await file.write(0, Buffer.from(JSON.stringify(toJson(identity), undefined, 2)));
-    await file.sync();
-    await this.#disk.rename(fresh, this.#path);
-    await this.#disk.syncDirectory(this.#directory);
+    const bytes = Buffer.from(JSON.stringify(toJson(identity), undefined, 2));
+    await replaceFile(this.#disk, { path: this.#path }, (file) => file.write(0, bytes));
   }
 
   /** Deletes the identity file. Idempotent. */

@@ -3,6 +3,7 @@ import { crc32 } from '../../common/pure/crc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { Disk, DiskFile } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { replaceFile } from '../../common/run/replace-file.ts';
 import type { Assignment, EndpointSet, TaskReport, Topology } from '../../proto/gen/dispatcher.ts';
 import {
   decodeJournalRecord,
@@ -203,29 +204,13 @@ export class Journal implements AsyncDisposable {
   /** Compacts the journal: replaces the file with one that holds only the current state. */
   async #rewrite(): Promise<void> {
     const bytes = concatBytes(this.#records().map((record) => frame(encodeJournalRecord(record))));
-    const file = await this.#writeFresh(bytes);
+    await replaceFile(this.#disk, { path: this.#path }, (fresh) => fresh.write(0, bytes));
+    const file = await this.#disk.open(this.#path, 'write');
     await this.#file?.close();
     this.#file = file;
     this.#bytes = bytes.length;
     this.#rewriteAtBytes = bytes.length * 2 + rewriteSlackBytes;
     this.#isIncomplete = false;
-  }
-
-  /** Writes a new journal file and atomically renames it over the old one. */
-  async #writeFresh(bytes: Uint8Array): Promise<DiskFile> {
-    const fresh = `${this.#path}.new`;
-    await this.#disk.remove(fresh);
-    const file = await this.#disk.open(fresh, 'create');
-    try {
-      await file.write(0, bytes);
-      await file.sync();
-      await this.#disk.rename(fresh, this.#path);
-      await this.#disk.syncDirectory(this.#directory);
-      return file;
-    } catch (error) {
-      await file.close();
-      throw error;
-    }
   }
 
   #records(): JournalRecord[] {

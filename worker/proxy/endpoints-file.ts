@@ -3,6 +3,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { concatBytes, equalBytes } from '../../common/pure/bytes.ts';
 import { crc32 } from '../../common/pure/crc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
+import { replaceFile } from '../../common/run/replace-file.ts';
 import {
   decodeProxyEndpoints,
   encodeProxyEndpoints,
@@ -60,13 +61,9 @@ export class EndpointsFile {
    * endpoints or waits for the daemon. Older endpoints that lack a guard are removed.
    */
   async save(endpoints: ProxyEndpoints): Promise<void> {
-    const next = `${this.#path}.new`;
+    const target = { path: this.#path, isDurable: false };
     try {
-      await this.#disk.remove(next);
-      await using file = await this.#disk.open(next, 'create');
-      await file.write(0, encode(endpoints));
-      await file.close();
-      await this.#disk.rename(next, this.#path);
+      await replaceFile(this.#disk, target, (file) => file.write(0, encode(endpoints)));
     } catch (error) {
       if (!isShoalError(error)) throw error;
       this.#log.at('warn', 'endpoint snapshot cannot be written', { error });

@@ -1,6 +1,7 @@
 import type { Disk } from '../../common/ports/disk.ts';
 import { crc32 } from '../../common/pure/crc.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
+import { replaceFile } from '../../common/run/replace-file.ts';
 import {
   decodeSavedHistory,
   encodeSavedHistory,
@@ -29,17 +30,10 @@ export async function saveHistory(
   const body = encodeSavedHistory(newSavedHistory({ timeMs: table.timeMs, aheadMs, series }));
   const checksum = new Uint8Array(checksumBytes);
   new DataView(checksum.buffer).setUint32(0, crc32(body));
-  const temporary = `${path}.tmp`;
-  await disk.remove(temporary);
-  try {
-    await using file = await disk.open(temporary, 'create');
+  await replaceFile(disk, { path, temporary: `${path}.tmp`, isDurable: false }, async (file) => {
     await file.write(0, checksum);
     await file.write(checksumBytes, body);
-    await file.close();
-    await disk.rename(temporary, path);
-  } finally {
-    await disk.remove(temporary);
-  }
+  });
 }
 
 /** @throws ShoalError `notFound`, `corrupt` or `storageFailed` */

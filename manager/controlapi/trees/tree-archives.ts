@@ -1,9 +1,10 @@
-import type { Disk } from '../../../common/ports/disk.ts';
+import type { Disk, DiskFile } from '../../../common/ports/disk.ts';
 import type { Entropy } from '../../../common/ports/entropy.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { maxTreeBytes } from '../../../common/pure/file-tree.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { replaceFile } from '../../../common/run/replace-file.ts';
 import { nonceBytes, tagBytes, type LogCipher } from '../../consensus/wal/cipher.ts';
 
 const blockBytes = 256 * 1024;
@@ -56,12 +57,10 @@ export class TreeArchives {
         await disk.makeDirectory(directory);
         await disk.syncDirectory(directory.slice(0, directory.lastIndexOf('/')));
       }
-      await this.#fill(this.#pathOf(name), hash, pieces);
-      await disk.rename(this.#pathOf(name), this.#pathOf(hash));
-      await disk.syncDirectory(directory);
+      const target = { path: this.#pathOf(hash), temporary: this.#pathOf(name) };
+      await replaceFile(disk, target, (file) => this.#fill(file, hash, pieces));
     } finally {
       this.#writing.delete(name);
-      await this.remove(name);
     }
   }
 
@@ -82,10 +81,9 @@ export class TreeArchives {
     }
   }
 
-  async #fill(path: string, hash: string, pieces: Pieces): Promise<void> {
-    const { disk, cipher, entropy } = this.#place;
+  async #fill(file: DiskFile, hash: string, pieces: Pieces): Promise<void> {
+    const { cipher, entropy } = this.#place;
     const digest = cipher.digest();
-    await using file = await disk.open(path, 'create');
     let index = 0;
     for await (const block of inBlocks(pieces)) {
       if (index * blockBytes + block.length > maxTreeBytes)
@@ -99,7 +97,6 @@ export class TreeArchives {
     const found = hexOf(digest.finish());
     if (found !== hash)
       throw new ShoalError('invalidArgument', `the file tree has the hash ${found}, not ${hash}`);
-    await file.sync();
   }
 
   #pathOf(name: string): string {

@@ -2,6 +2,7 @@ import type { Disk } from '../../../common/ports/disk.ts';
 import type { StoredImage } from '../../../common/ports/image-store.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
+import { replaceFile } from '../../../common/run/replace-file.ts';
 import {
   decodeImageList,
   encodeImageList,
@@ -53,20 +54,12 @@ export class PulledImagesFile {
   }
 
   async #flush(): Promise<void> {
-    const { disk, directory, log } = this.#parts;
+    const { disk, log } = this.#parts;
     const images = this.#unwritten;
     if (images === undefined) return;
-    const fresh = `${this.#path}.new`;
     try {
-      await disk.remove(fresh);
-      await using file = await disk.open(fresh, 'create');
-      await file.write(
-        0,
-        encodeImageList(newImageList({ images: images.map((one) => newNamedImage(one)) })),
-      );
-      await file.sync();
-      await disk.rename(fresh, this.#path);
-      await disk.syncDirectory(directory);
+      const list = newImageList({ images: images.map((one) => newNamedImage(one)) });
+      await replaceFile(disk, { path: this.#path }, (file) => file.write(0, encodeImageList(list)));
       if (this.#unwritten === images) this.#unwritten = undefined;
     } catch (error) {
       if (!isShoalError(error)) throw error;

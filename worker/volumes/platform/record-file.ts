@@ -1,7 +1,9 @@
-import { mkdir, open, readFile, rename, unlink } from 'node:fs/promises';
+import { mkdir, readFile, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { member, numberOf, textOf } from '../../../common/platform/engine/parse.ts';
+import { hostFiles, syncDirectory } from '../../../common/platform/host-files.ts';
 import type { StoredRecord } from '../../../common/ports/volume-host.ts';
+import { replaceFile } from '../../../common/run/replace-file.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { unless } from './file-errors.ts';
 
@@ -35,13 +37,7 @@ export async function writeRecordFile(path: string, { name, record }: RecordFile
   const { lineage, generation, sealedFingerprint } = record;
   const state = [...states].find(([, value]) => value === record.state)?.[0];
   const text = JSON.stringify({ name, lineage, generation, state, sealedFingerprint });
-  {
-    await using file = await open(`${path}.new`, 'w', 0o600);
-    await file.writeFile(`${text}\n`);
-    await file.sync();
-  }
-  await rename(`${path}.new`, path);
-  await syncDirectory(dirname(path));
+  await replaceFile(hostFiles, { path }, (file) => file.writeFile(`${text}\n`));
   // The directory itself may be new.
   await syncDirectory(dirname(dirname(path)));
 }
@@ -53,11 +49,6 @@ export async function makeRecordDirectory(path: string): Promise<void> {
 export async function removeRecordFile(path: string): Promise<void> {
   const removal = unlink(path).then(() => syncDirectory(dirname(path)));
   await unless(['ENOENT'], removal);
-}
-
-export async function syncDirectory(path: string): Promise<void> {
-  await using directory = await open(path, 'r');
-  await directory.sync();
 }
 
 function parsed(text: string): unknown {

@@ -1,18 +1,16 @@
-import { execFile } from 'node:child_process';
 import { chmod, lstat, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
 import { member } from '../../../../common/platform/engine/parse.ts';
+import { syncDirectory } from '../../../../common/platform/host-files.ts';
+import { runProgram } from '../../../../common/platform/programs.ts';
 import type { HostVolume } from '../../../../common/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { nextReplacedId } from '../../../../common/pure/replaced-content.ts';
 import { noSnapshot, type BackupFiles, type StagedRestore } from '../../backup/port.ts';
 import { explained, unless } from '../file-errors.ts';
-import { syncDirectory } from '../record-file.ts';
 import { hasNoEntry } from '../engine-volume-host.ts';
 import { replacedIds, replacedPath } from '../replaced-trees.ts';
 
-const run = promisify(execFile);
 const renewAttempts = 3;
 
 type PathName =
@@ -68,7 +66,7 @@ export class HostBackupFiles implements BackupFiles {
     const args = ['-H', directory, '-ignore_readdir_race', ...changed, ...touch];
     for (let attempt = 0; attempt < renewAttempts; attempt += 1) {
       try {
-        await run('find', args, { signal });
+        await runProgram('find', args, { signal });
         return true;
       } catch {
         // A directory may have vanished during the walk.
@@ -214,7 +212,7 @@ async function fillDurably(
   if (top?.isDirectory() !== true || other !== undefined)
     throw new ShoalError('corrupt', 'the snapshot does not hold exactly one directory');
   await rename(join(filling, top.name), fresh);
-  await run('sync', ['-f', work]).catch(failedProgram('flush the restored files'));
+  await runProgram('sync', ['-f', work]).catch(failedProgram('flush the restored files'));
   await writeNote(volume, restore);
 }
 
@@ -239,7 +237,7 @@ export async function renameDurably(from: string, to: string): Promise<void> {
 
 /** `rm` needs constant memory for any tree, and does not enter mounts. */
 export async function removeTree(path: string): Promise<void> {
-  await run('rm', ['-rf', '--one-file-system', path]).catch(failedProgram(`remove ${path}`));
+  await runProgram('rm', ['-rf', '--one-file-system', path]).catch(failedProgram(`remove ${path}`));
 }
 
 export function failedProgram(action: string): (cause: unknown) => never {

@@ -1,4 +1,3 @@
-import { execFile } from 'node:child_process';
 import { hash } from 'node:crypto';
 import {
   chmod,
@@ -15,15 +14,13 @@ import {
   writeFile,
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { promisify } from 'node:util';
+import { syncDirectory } from '../../../../common/platform/host-files.ts';
+import { runProgram } from '../../../../common/platform/programs.ts';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { PathFiles, PathTarget } from '../../backup/port.ts';
 import { explained, unless } from '../file-errors.ts';
-import { syncDirectory } from '../record-file.ts';
 import { exists, failedProgram, removeTree, renameDurably } from './backup-files.ts';
-
-const run = promisify(execFile);
 
 interface Layout {
   /** The host path, after its links. */
@@ -144,7 +141,7 @@ async function fillDurably(
   if (top === undefined || other !== undefined)
     throw new ShoalError('corrupt', 'the snapshot does not hold exactly one directory or file');
   await renameDurably(join(filling, top), fresh);
-  await run('sync', ['-f', work]).catch(failedProgram('flush the restored files'));
+  await runProgram('sync', ['-f', work]).catch(failedProgram('flush the restored files'));
 }
 
 /** A new disk has `lost+found`, and the engine creates the directories of nested mounts. */

@@ -1,14 +1,12 @@
-import { execFile } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { mkdir, readdir, readlink, statfs, symlink } from 'node:fs/promises';
 import { join } from 'node:path';
-import { promisify } from 'node:util';
+import { syncDirectory } from '../../../../common/platform/host-files.ts';
+import { runProgram } from '../../../../common/platform/programs.ts';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { explained } from '../file-errors.ts';
-import { syncDirectory } from '../record-file.ts';
 
-const run = promisify(execFile);
 /** The services on the same disk keep this much free space, or a twentieth of a smaller disk. */
 const reserveBytes = 1_073_741_824;
 
@@ -75,7 +73,7 @@ export class ScratchSpace {
     const target = await readlink(entry).catch(() => '');
     try {
       for (const path of target.endsWith(name) ? [target, entry] : [entry])
-        await run('rm', ['-rf', '--one-file-system', path]);
+        await runProgram('rm', ['-rf', '--one-file-system', path]);
     } catch {
       // The job's own result matters more.
     }

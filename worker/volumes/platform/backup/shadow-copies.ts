@@ -1,12 +1,12 @@
 import { hash } from 'node:crypto';
 import { mkdir, readdir, readFile, readlink, realpath, stat, symlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
+import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import type { HostVolume } from '../../../../common/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { ShadowCopies, ShadowCopy, TreeSurvey } from '../../backup/shadow-port.ts';
 import { isHostPath } from '../../users.ts';
 import { explained, unless } from '../file-errors.ts';
-import { syncDirectory } from '../record-file.ts';
 import { removeTree } from './backup-files.ts';
 import { HostShadowCopy } from './shadow-copy.ts';
 import { ShadowSpace } from './shadow-space.ts';

@@ -1,7 +1,9 @@
-import { copyFile, mkdir, open, rename, rm, stat, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, rm, stat, writeFile } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { text as readText } from 'node:stream/consumers';
+import { hostFiles } from '../../../../common/platform/host-files.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { replaceFile } from '../../../../common/run/replace-file.ts';
 import type { ShadowCopy, TreeSurvey } from '../../backup/shadow-port.ts';
 import { ConfinedProcess } from '../confined-process.ts';
 import { explained, unless } from '../file-errors.ts';
@@ -86,13 +88,10 @@ export class HostShadowCopy implements ShadowCopy {
       )
         return;
       await mkdir(listings, { recursive: true, mode: 0o700 });
-      await copyFile(join(this.work, 'listing'), partial);
-      await using file = await open(partial);
-      await file.sync();
-      await rename(partial, join(listings, snapshotId));
+      const target = { path: join(listings, snapshotId), temporary: partial };
+      await replaceFile(hostFiles, target, () => copyFile(join(this.work, 'listing'), partial));
     } catch {
       // Without the listing, the next backup reads every file.
-      await rm(partial, { force: true }).catch(() => undefined);
     }
   }
 

@@ -15,6 +15,7 @@ import {
 } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import type { EngineVolumeClient } from '../../../../common/platform/engine/volume-client.ts';
+import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
 import type { HostVolume } from '../../../../common/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
@@ -24,7 +25,6 @@ import { SingleFlight } from '../../../../common/run/single-flight.ts';
 import type { CopyUpdate, TreeHost, TreeSource } from '../../trees/port.ts';
 import { hasNoEntry, requireVisible } from '../engine-volume-host.ts';
 import { explained, unless } from '../file-errors.ts';
-import { syncDirectory } from '../record-file.ts';
 import { openBeneath, openDirectory, pathIn } from './beneath.ts';
 import { settle, unpack } from './unpack.ts';
 import { sha256, updateCopy } from './writable-copy.ts';

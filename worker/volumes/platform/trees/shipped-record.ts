@@ -1,10 +1,11 @@
 // The record of what was shipped into a writable copy. It lies in the volume, so that moves and
 // backups carry it along. A container can therefore forge it, which may affect only that volume.
-import { readFile, rename, rm, stat } from 'node:fs/promises';
+import { readFile, stat } from 'node:fs/promises';
 import { member, textOf } from '../../../../common/platform/engine/parse.ts';
-import { syncDirectory } from '../record-file.ts';
+import { hostFiles } from '../../../../common/platform/host-files.ts';
+import { replaceFile } from '../../../../common/run/replace-file.ts';
 import { hold, pathIn } from './beneath.ts';
-import { writeLeaf } from './unpack.ts';
+import { settle } from './unpack.ts';
 
 export const recordName = '.shoal-files.json';
 const maxRecordBytes = 64 * 1024 * 1024;
@@ -45,10 +46,11 @@ export async function writeShipped(
   const data = Buffer.from(JSON.stringify({ ...record, shipped: [...record.shipped] }));
   // A container's root may read and `chown -R` it, also under `userns-remap`.
   const { uid, gid } = await stat(root);
-  await rm(scratch, { force: true });
-  await writeLeaf(scratch, { path: '', kind: 'file', mode: 0o600, uid, gid, data });
-  await rename(scratch, `${root}/${recordName}`);
-  await syncDirectory(root);
+  const target = { path: `${root}/${recordName}`, temporary: scratch };
+  await replaceFile(hostFiles, target, async (file) => {
+    await file.writeFile(data);
+    await settle(file, { uid, gid, mode: 0o600 });
+  });
 }
 
 function isRow(row: unknown): row is [string, string[]] {
