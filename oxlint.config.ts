@@ -151,6 +151,17 @@ export default defineConfig({
   },
   overrides: [
     {
+      files: ['**/*.ts'],
+      // The two build scripts block, and show a failed program's errors on the terminal.
+      excludeFiles: ['common/platform/programs.ts', 'deploy/{bundle,package}/main.ts', 'test/**'],
+      rules: {
+        'no-restricted-imports': [
+          'error',
+          { paths: ban(['node:child_process', 'child_process'], 'Use common/platform/programs.') },
+        ],
+      },
+    },
+    {
       files: pure.include,
       excludeFiles: pure.exclude,
       rules: {

@@ -154,6 +154,7 @@ const shellBreaches: readonly Breach[] = [
 ];
 
 const everywhereBreaches: readonly Breach[] = [
+  inEdge('program', "import 'node:child_process';\n", 'no-restricted-imports'),
   inEdge(
     'floating',
     'export function a(): void {\n  Promise.resolve(1);\n}\n',

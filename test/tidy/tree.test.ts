@@ -37,6 +37,14 @@ function linkTargets(markdown: string): string[] {
     .map((target) => target.replace(/#.*$/, ''));
 }
 
+test('one module loads child_process by getBuiltinModule, which the linter does not check', () => {
+  const loads = /getBuiltinModule\(\s*'(?:node:)?child_process'/;
+  const sources = files.filter((path) => path.endsWith('.ts') && !path.startsWith('test/'));
+  expect(sources.filter((path) => loads.test(readText(path)))).toEqual([
+    'common/platform/programs.ts',
+  ]);
+});
+
 describe('names', () => {
   test('files are kebab-case and say what is in them', () => {
     expect(files.length).toBeGreaterThan(20);
