@@ -7,7 +7,6 @@ import {
   type WantedNames,
 } from '../render/complete.ts';
 import { dataKinds } from '../render/data-kinds.ts';
-import { textAt } from '../render/json-fields.ts';
 import { replicasText } from '../render/service-list.ts';
 import { printable } from '../render/text.ts';
 import type { CommandContext } from './context.ts';
@@ -91,13 +90,13 @@ async function askNames(
   if (kind === 'network') {
     const networks = await askList(context, '/networks', {}, signal);
     return networks.map((network) => ({
-      value: textAt(network, 'Name'),
-      description: printable(textAt(network, 'Driver')),
+      value: network?.Name ?? '',
+      description: printable(network?.Driver ?? ''),
     }));
   }
   if (kind !== 'service') {
     const objects = await askList(context, dataKinds[kind].path, {}, signal);
-    return objects.map((object) => ({ value: textAt(object, 'Spec', 'Name'), description: '' }));
+    return objects.map((object) => ({ value: object?.Spec?.Name ?? '', description: '' }));
   }
   const services = await listServices(context, {}, signal);
   return services.map((service) => ({

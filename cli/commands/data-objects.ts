@@ -3,11 +3,10 @@ import { encodeBase64 } from '../../common/pure/base64.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { DataKind } from '../render/data-kinds.ts';
 import { renderDataList, renderDataObject, sortDataObjects } from '../render/data-objects.ts';
-import { textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';
-import { apiPath, askList, idOf, parseFilters, printJson } from './resources.ts';
+import { askList, idOf, parseFilters, printJson, getObject } from './resources.ts';
 import type { ListFlags } from './service-ls.ts';
 import { parsePairs } from './spec/shell-words.ts';
 
@@ -68,7 +67,7 @@ export async function runDataLs(
   if (flags.json === true) {
     printJson(context, objects);
   } else if (flags.quiet === true) {
-    const lines = sortDataObjects(objects).map((object) => `${textAt(object, 'ID')}\n`);
+    const lines = sortDataObjects(objects).map((object) => `${object?.ID ?? ''}\n`);
     context.out(lines.join(''));
   } else {
     context.out(renderDataList(kind, objects, context.clock.wallMs(), flags.format));
@@ -91,7 +90,7 @@ export function runDataInspect(
     kind: kind.noun,
     refs,
     flags,
-    get: (ref) => context.api.call({ method: 'GET', path: kind.path + apiPath(ref) }, signal),
+    get: (ref) => getObject(context.api, kind.path, ref, signal),
     render: (value) => renderDataObject(kind, value),
   });
 }

@@ -1,5 +1,5 @@
-import { at, listAt, textAt } from '../render/json-fields.ts';
 import { CliError, type CommandContext } from './context.ts';
+import { getDocker } from './resources.ts';
 
 export interface JoinTokenFlags {
   readonly quiet?: boolean;
@@ -13,27 +13,25 @@ export async function runJoinToken(
   signal: AbortSignal,
 ): Promise<void> {
   if (flags.rotate === true) {
-    const before = await context.api.call({ method: 'GET', path: '/swarm' }, signal);
+    const before = await getDocker(context.api, '/swarm', signal);
     const query = {
-      version: String(at(before, 'Version', 'Index')),
+      version: String(before?.Version?.Index),
       [role === 'worker' ? 'rotateWorkerToken' : 'rotateManagerToken']: 'true',
     };
-    const body = at(before, 'Spec');
+    const body = before?.Spec;
     await context.api.call({ method: 'POST', path: '/swarm/update', query, body }, signal);
     if (flags.quiet !== true) context.out(`Rotated the ${role} join token.\n\n`);
   }
-  const swarm = await context.api.call({ method: 'GET', path: '/swarm' }, signal);
-  const token = textAt(swarm, 'JoinTokens', role === 'worker' ? 'Worker' : 'Manager');
+  const swarm = await getDocker(context.api, '/swarm', signal);
+  const token = (role === 'worker' ? swarm?.JoinTokens?.Worker : swarm?.JoinTokens?.Manager) ?? '';
   if (flags.quiet === true) {
     context.out(`${token}\n`);
     return;
   }
-  const info = await context.api.call({ method: 'GET', path: '/info' }, signal);
-  const managers = listAt(info, 'Swarm', 'RemoteManagers');
-  const self = managers.find(
-    (manager) => textAt(manager, 'NodeID') === textAt(info, 'Swarm', 'NodeID'),
-  );
-  const address = textAt(self ?? managers[0], 'Addr');
+  const info = await getDocker(context.api, '/info', signal);
+  const managers = info?.Swarm?.RemoteManagers ?? [];
+  const self = managers.find((manager) => manager.NodeID === info?.Swarm?.NodeID);
+  const address = (self ?? managers[0])?.Addr ?? '';
   if (address === '') throw new CliError('the swarm names no manager to join at');
   // A shell reads the brackets of an IPv6 address as a file pattern.
   const word = address.startsWith('[') ? `'${address}'` : address;

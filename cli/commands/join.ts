@@ -1,5 +1,6 @@
 import { readInfo } from '../render/views.ts';
 import type { CommandContext } from './context.ts';
+import { getDocker } from './resources.ts';
 
 export interface JoinFlags {
   readonly token: string;
@@ -24,6 +25,6 @@ export async function runJoin(
     Availability: flags.availability,
   };
   await context.api.call({ method: 'POST', path: '/swarm/join', body }, signal);
-  const info = readInfo(await context.api.call({ method: 'GET', path: '/info' }, signal));
+  const info = readInfo(await getDocker(context.api, '/info', signal));
   context.out(`This node joined a swarm as a ${info.isManager ? 'manager' : 'worker'}.\n`);
 }

@@ -1,4 +1,5 @@
-import { type Json, numberAt, textAt } from '../render/json-fields.ts';
+import type { DockerLists } from '../../proto/http/docker-responses.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { shortId } from '../render/text.ts';
 import { readService, type ServiceView } from '../render/views.ts';
 import type { CommandContext } from './context.ts';
@@ -25,7 +26,7 @@ export interface LogSourceIds {
 export class LogNames {
   readonly #context: CommandContext;
   readonly #options: LogNameOptions;
-  readonly #answers = new Map<string, Json>();
+  readonly #answers = new Map<string, unknown>();
   readonly #prefixes = new Map<string, string>();
 
   constructor(context: CommandContext, options: LogNameOptions) {
@@ -43,13 +44,13 @@ export class LogNames {
   }
 
   async #makePrefix({ taskId, nodeId }: LogSourceIds, signal: AbortSignal): Promise<string> {
-    const task = await this.#get('tasks', taskId, signal);
-    const serviceId = textAt(task, 'ServiceID');
-    const slot = numberAt(task, 'Slot') ?? 0;
-    const service = await this.#get('services', serviceId, signal);
+    const task = await this.#get('/tasks', taskId, signal);
+    const serviceId = task?.ServiceID ?? '';
+    const slot = task?.Slot ?? 0;
+    const service = await this.#get('/services', serviceId, signal);
     const view = service === undefined ? undefined : readService(service);
-    const node = this.#options.isResolved ? await this.#get('nodes', nodeId, signal) : undefined;
-    const nodeName = textAt(node, 'Description', 'Hostname') || this.#id(nodeId);
+    const node = this.#options.isResolved ? await this.#get('/nodes', nodeId, signal) : undefined;
+    const nodeName = node?.Description?.Hostname || this.#id(nodeId);
     const name = this.#taskName({ taskId, slot, serviceId, service: view });
     return `${name}@${nodeName}${' '.repeat(slotPadding(slot, view))}`;
   }
@@ -71,16 +72,20 @@ export class LogNames {
     return this.#options.isWhole ? id : shortId(id);
   }
 
-  async #get(kind: string, id: string, signal: AbortSignal): Promise<Json> {
+  async #get<Path extends keyof DockerLists>(
+    list: Path,
+    id: string,
+    signal: AbortSignal,
+  ): Promise<Sparse<DockerLists[Path]>> {
     if (id === '') return undefined;
-    const path = apiPath(kind, id);
-    if (this.#answers.has(path)) return this.#answers.get(path);
+    const path = list + apiPath(id);
+    if (this.#answers.has(path)) return this.#answers.get(path) as Sparse<DockerLists[Path]>;
     const answer = await this.#ask(path, signal);
     this.#answers.set(path, answer);
-    return answer;
+    return answer as Sparse<DockerLists[Path]>;
   }
 
-  async #ask(path: string, signal: AbortSignal): Promise<Json> {
+  async #ask(path: string, signal: AbortSignal): Promise<unknown> {
     try {
       return await this.#context.api.call({ method: 'GET', path }, signal);
     } catch (error) {

@@ -1,6 +1,7 @@
 /** The verbs of `shoal network`. */
+import type { Created, PrunedNetworks } from '../../proto/http/docker-responses.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { networkIdText, renderNetworkList, sortNetworks } from '../render/network-list.ts';
-import { listAt, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';
@@ -15,10 +16,11 @@ export async function runNetworkCreate(
   signal: AbortSignal,
 ): Promise<void> {
   const body = buildNetworkSpec(name, flags);
-  const answer = await context.api.call({ method: 'POST', path: '/networks/create', body }, signal);
-  const warning = textAt(answer, 'Warning');
+  const request = { method: 'POST', path: '/networks/create', body } as const;
+  const answer = (await context.api.call(request, signal)) as Sparse<Created>;
+  const warning = answer?.Warning ?? '';
   if (warning !== '') context.err(`WARNING: ${printable(warning)}\n`);
-  context.out(`${textAt(answer, 'Id')}\n`);
+  context.out(`${answer?.Id ?? ''}\n`);
 }
 
 export interface NetworkLsFlags extends ListFlags {
@@ -75,7 +77,8 @@ export async function runNetworkPrune(
       throw new CliError('nothing was removed; --force skips the question');
     }
   }
-  const answer = await context.api.call({ method: 'POST', path: '/networks/prune', query }, signal);
-  const lines = listAt(answer, 'NetworksDeleted').map((name) => `${printable(String(name))}\n`);
+  const request = { method: 'POST', path: '/networks/prune', query } as const;
+  const answer = (await context.api.call(request, signal)) as Sparse<PrunedNetworks>;
+  const lines = (answer?.NetworksDeleted ?? []).map((name) => `${printable(name)}\n`);
   if (lines.length > 0) context.out(`Deleted Networks:\n${lines.join('')}`);
 }

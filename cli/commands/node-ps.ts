@@ -1,4 +1,3 @@
-import { textAt } from '../render/json-fields.ts';
 import { CliError, type CommandContext } from './context.ts';
 import { askList, getNode, isNotFound, listServices, parseFilters } from './resources.ts';
 import { printTasks, type ServicePsFlags } from './service-ps.ts';
@@ -17,7 +16,7 @@ export async function runNodePs(
   const missing: string[] = [];
   for (const node of nodes.length > 0 ? nodes : ['self']) {
     try {
-      ids.push(textAt(await getNode(context, node, signal), 'ID'));
+      ids.push((await getNode(context, node, signal))?.ID ?? '');
     } catch (error) {
       if (!isNotFound(error)) throw error;
       missing.push(`no such node: ${node}`);

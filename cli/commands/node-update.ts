@@ -1,5 +1,6 @@
 import { bareValue } from '../../common/pure/text.ts';
-import { at, type Json, numberAt, textAt } from '../render/json-fields.ts';
+import type { NodeSpec } from '../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from './context.ts';
 import { apiPath, editsMax, getNode, isOutOfSequence } from './resources.ts';
@@ -15,7 +16,7 @@ export interface NodeUpdateFlags {
 }
 
 /** Returns the fields of a node's spec that change, or undefined to leave the node alone. */
-type NodeEdit = (spec: Json) => object | undefined;
+type NodeEdit = (spec: Sparse<NodeSpec>) => object | undefined;
 
 /** `node update`: changes the availability, role or labels of a node. */
 export async function runNodeUpdate(
@@ -27,14 +28,14 @@ export async function runNodeUpdate(
     throw usageError('nothing to change: give --availability, --role, --label-add or --label-rm');
   const added = editPairs('label', {}, flags.labelAdd, undefined) ?? {};
   const edit: NodeEdit = (spec) => {
-    const labels = at(spec, 'Labels') ?? {};
+    const labels = spec?.Labels ?? {};
     const keys = new Set(Object.keys({ ...labels, ...added }).map(bareValue));
     const missing = flags.labelRm?.find((key) => !keys.has(key));
     if (missing !== undefined)
       throw new CliError(`node ${printable(node)} has no label "${printable(missing)}"`);
     return {
-      Availability: flags.availability ?? at(spec, 'Availability'),
-      Role: flags.role ?? at(spec, 'Role'),
+      Availability: flags.availability ?? spec?.Availability,
+      Role: flags.role ?? spec?.Role,
       Labels: editPairs('label', labels, flags.labelAdd, flags.labelRm) ?? labels,
     };
   };
@@ -48,7 +49,7 @@ export async function runNodeRole(
   { nodes, role }: { readonly nodes: readonly string[]; readonly role: NodeRoleName },
   signal: AbortSignal,
 ): Promise<void> {
-  const edit: NodeEdit = (spec) => (at(spec, 'Role') === role ? undefined : { Role: role });
+  const edit: NodeEdit = (spec) => (spec?.Role === role ? undefined : { Role: role });
   const refusals: string[] = [];
   for (const node of nodes) {
     try {
@@ -72,12 +73,12 @@ export async function changeNode(
 ): Promise<boolean> {
   for (let tries = 1; ; tries += 1) {
     const current = await getNode(context, node, signal);
-    const spec = at(current, 'Spec');
+    const spec = current?.Spec;
     const changes = edit(spec);
     if (changes === undefined) return false;
-    const path = `${apiPath('nodes', textAt(current, 'ID'))}/update`;
-    const query = { version: String(numberAt(current, 'Version', 'Index') ?? 0) };
-    const body = { ...(spec as object), ...changes };
+    const path = `${apiPath('nodes', current?.ID ?? '')}/update`;
+    const query = { version: String(current?.Version?.Index ?? 0) };
+    const body = { ...spec, ...changes };
     try {
       await context.api.call({ method: 'POST', path, query, body }, signal);
       return true;

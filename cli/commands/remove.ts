@@ -1,9 +1,10 @@
+import type { DockerLists } from '../../proto/http/docker-responses.ts';
 import type { RouteKey } from '../../proto/http/shoal-routes.ts';
 import { CliError, type CommandContext, DaemonError } from './context.ts';
-import { apiPath, type ListPath } from './resources.ts';
+import { apiPath } from './resources.ts';
 
 type ParentOf<Key> = Key extends `DELETE ${infer Path}${'/:id' | '/**:name'}` ? Path : never;
-export type RemovalPath = ListPath | ParentOf<RouteKey>;
+export type RemovalPath = keyof DockerLists | ParentOf<RouteKey>;
 
 interface Removal {
   readonly path: RemovalPath;

@@ -1,4 +1,6 @@
-import { type Json, listAt, textAt } from '../render/json-fields.ts';
+import type { Network, Node, Service } from '../../proto/http/docker-objects.ts';
+import type { Accepted, DockerLists, DockerResponses } from '../../proto/http/docker-responses.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import {
   type InfoView,
   type NodeView,
@@ -9,7 +11,13 @@ import {
   type ServiceView,
   type TaskView,
 } from '../render/views.ts';
-import { CliError, type CommandContext, DaemonError, usageError } from './context.ts';
+import {
+  CliError,
+  type CommandContext,
+  DaemonError,
+  usageError,
+  type DaemonApi,
+} from './context.ts';
 
 /** The accepted values of each filter key, from `--filter key=value`. */
 export type Filters = Readonly<Record<string, readonly string[]>>;
@@ -49,25 +57,42 @@ export function filterQuery(filters: Filters): Readonly<Record<string, string>> 
   return { filters: JSON.stringify(Object.fromEntries(encoded)) };
 }
 
-/** Fetches `/info`, which describes the daemon's node and its swarm. */
-export async function getInfo(context: CommandContext, signal: AbortSignal): Promise<InfoView> {
-  return readInfo(await context.api.call({ method: 'GET', path: '/info' }, signal));
+/** Fetches a path of the Docker API that takes no parameters. */
+export async function getDocker<Path extends keyof DockerResponses>(
+  api: DaemonApi,
+  path: Path,
+  signal: AbortSignal,
+): Promise<Sparse<DockerResponses[Path]>> {
+  return (await api.call({ method: 'GET', path }, signal)) as Sparse<DockerResponses[Path]>;
 }
 
-/** The API path of a list that the CLI can print. */
-export type ListPath = '/nodes' | '/services' | '/tasks' | '/networks' | '/secrets' | '/configs';
+/** Fetches one object of a list, by id, name or unique id prefix. @throws DaemonError with status 404 if there is none. */
+export async function getObject<Path extends keyof DockerLists>(
+  api: DaemonApi,
+  list: Path,
+  ref: string,
+  signal: AbortSignal,
+): Promise<Sparse<DockerLists[Path]>> {
+  const path = list + apiPath(ref);
+  return (await api.call({ method: 'GET', path }, signal)) as Sparse<DockerLists[Path]>;
+}
+
+/** Fetches `/info`, which describes the daemon's node and its swarm. */
+export async function getInfo(context: CommandContext, signal: AbortSignal): Promise<InfoView> {
+  return readInfo(await getDocker(context.api, '/info', signal));
+}
 
 /** Fetches a list of objects as raw JSON. Services include their task counts. */
-export async function askList(
+export async function askList<Path extends keyof DockerLists>(
   context: CommandContext,
-  path: ListPath,
+  path: Path,
   filters: Filters,
   signal: AbortSignal,
-): Promise<readonly Json[]> {
+): Promise<readonly Sparse<DockerLists[Path]>[]> {
   const status = path === '/services' ? { status: 'true' } : {};
   const query = { ...status, ...filterQuery(filters) };
   const answer = await context.api.call({ method: 'GET', path, query }, signal);
-  if (Array.isArray(answer)) return answer as readonly Json[];
+  if (Array.isArray(answer)) return answer as readonly Sparse<DockerLists[Path]>[];
   throw new CliError('the daemon answered something else than a list');
 }
 
@@ -101,7 +126,7 @@ export async function listTasks(
 const jsonIndent = 4;
 
 /** Prints a value as indented JSON. */
-export function printJson(context: CommandContext, value: Json): void {
+export function printJson(context: CommandContext, value: unknown): void {
   context.out(`${JSON.stringify(value, null, jsonIndent)}\n`);
 }
 
@@ -113,8 +138,8 @@ export function getService(
   context: CommandContext,
   service: string,
   signal: AbortSignal,
-): Promise<Json> {
-  return context.api.call({ method: 'GET', path: apiPath('services', service) }, signal);
+): Promise<Sparse<Service>> {
+  return getObject(context.api, '/services', service, signal);
 }
 
 /**
@@ -125,11 +150,11 @@ export async function getNode(
   context: CommandContext,
   node: string,
   signal: AbortSignal,
-): Promise<Json> {
+): Promise<Sparse<Node>> {
   const ref = node === 'self' ? (await getInfo(context, signal)).nodeId : node;
   // A node outside a swarm has no id. Send the request anyway, so that the daemon returns its own
   // error.
-  return context.api.call({ method: 'GET', path: apiPath('nodes', ref || 'self') }, signal);
+  return getObject(context.api, '/nodes', ref || 'self', signal);
 }
 
 /** Replaces `self` in the filter `node` with the id of the node that the CLI is connected to. */
@@ -149,10 +174,11 @@ export async function findSwarmNetwork(
   context: CommandContext,
   network: string,
   signal: AbortSignal,
-): Promise<Json> {
+): Promise<Sparse<Network>> {
   const path = apiPath('networks', network);
   try {
-    return await context.api.call({ method: 'GET', path, query: { scope: 'swarm' } }, signal);
+    const query = { scope: 'swarm' };
+    return (await context.api.call({ method: 'GET', path, query }, signal)) as Sparse<Network>;
   } catch (error) {
     if (isNotFound(error)) return undefined;
     throw error;
@@ -160,15 +186,15 @@ export async function findSwarmNetwork(
 }
 
 /** Prints the warnings in a daemon response, one per line. */
-export function printWarnings(context: CommandContext, answer: Json): void {
-  for (const warning of listAt(answer, 'Warnings')) {
-    if (typeof warning === 'string') context.err(`WARNING: ${warning}\n`);
+export function printWarnings(context: CommandContext, answer: unknown): void {
+  for (const warning of (answer as Sparse<Accepted>)?.Warnings ?? []) {
+    context.err(`WARNING: ${warning}\n`);
   }
 }
 
 /** Returns the object id from a create response. */
-export function idOf(answer: Json): string {
-  return textAt(answer, 'ID');
+export function idOf(answer: unknown): string {
+  return (answer as Sparse<Accepted>)?.ID ?? '';
 }
 
 /** True for a 404 response from the daemon. */

@@ -1,4 +1,5 @@
-import { type Json, listAt, textAt } from '../render/json-fields.ts';
+import type { Service } from '../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { renderService } from '../render/service-text.ts';
 import type { CommandContext } from './context.ts';
 import { inspect, type InspectFlags } from './inspect.ts';
@@ -17,15 +18,18 @@ export function runServiceInspect(
 ): Promise<void> {
   const nowMs = context.clock.wallMs();
   const networkNames = new Map<string, string>();
-  const get = async (ref: string): Promise<Json> => {
+  const get = async (ref: string): Promise<Sparse<Service>> => {
     const path = apiPath('services', ref);
     const query = { insertDefaults: 'true' };
-    const service = await context.api.call({ method: 'GET', path, query }, signal);
+    const service = (await context.api.call(
+      { method: 'GET', path, query },
+      signal,
+    )) as Sparse<Service>;
     if (flags.pretty !== true) return service;
-    for (const network of listAt(service, 'Spec', 'TaskTemplate', 'Networks')) {
-      const id = textAt(network, 'Target');
+    for (const network of service?.Spec?.TaskTemplate?.Networks ?? []) {
+      const id = network?.Target ?? '';
       if (networkNames.has(id)) continue;
-      networkNames.set(id, textAt(await findSwarmNetwork(context, id, signal), 'Name') || id);
+      networkNames.set(id, (await findSwarmNetwork(context, id, signal))?.Name || id);
     }
     return service;
   };

@@ -1,11 +1,12 @@
 import { type LogFrame, LogFrames } from '../../common/pure/log-frames.ts';
 import { encodeUtf8 } from '../../common/pure/utf8.ts';
+import type { Task } from '../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { detailsText, type LogLine, parseLogLine, sourceOf } from '../render/log-line.ts';
-import { isTrueAt, type Json } from '../render/json-fields.ts';
 import { printable, printableLog } from '../render/text.ts';
 import { type ByteSink, CliError, type CommandContext, exitCodes } from './context.ts';
 import { LogNames } from './log-names.ts';
-import { apiPath, getService, isNotFound } from './resources.ts';
+import { apiPath, getService, isNotFound, getObject } from './resources.ts';
 import { sinceText } from './since.ts';
 import { parseCount } from './spec/quantities.ts';
 
@@ -123,13 +124,13 @@ async function findTarget(
 ): Promise<LogTarget> {
   try {
     const service = await getService(context, target, signal);
-    const hasTerminal = isTrueAt(service, 'Spec', 'TaskTemplate', 'ContainerSpec', 'TTY');
+    const hasTerminal = service?.Spec?.TaskTemplate?.ContainerSpec?.TTY === true;
     return { path: apiPath('services', target), hasTerminal };
   } catch (error) {
     if (!isNotFound(error)) throw error;
   }
   const task = await findTask(context, target, signal);
-  const hasTerminal = isTrueAt(task, 'Spec', 'ContainerSpec', 'TTY');
+  const hasTerminal = task?.Spec?.ContainerSpec?.TTY === true;
   return { path: apiPath('tasks', target), hasTerminal };
 }
 
@@ -137,9 +138,9 @@ async function findTask(
   context: CommandContext,
   target: string,
   signal: AbortSignal,
-): Promise<Json> {
+): Promise<Sparse<Task>> {
   try {
-    return await context.api.call({ method: 'GET', path: apiPath('tasks', target) }, signal);
+    return await getObject(context.api, '/tasks', target, signal);
   } catch (error) {
     if (isNotFound(error)) throw new CliError(`no such task or service: ${target}`);
     throw error;

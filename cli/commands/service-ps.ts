@@ -1,4 +1,5 @@
-import type { Json } from '../render/json-fields.ts';
+import type { Task } from '../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { renderTaskList, sortTasks, type TaskNames } from '../render/task-list.ts';
 import { readService, readTask, type ServiceView } from '../render/views.ts';
 import { CliError, type CommandContext } from './context.ts';
@@ -46,7 +47,7 @@ export async function runServicePs(
 }
 
 interface ServiceTasks {
-  readonly tasks: readonly Json[];
+  readonly tasks: readonly Sparse<Task>[];
   readonly services: readonly ServiceView[];
   readonly flags: ServicePsFlags;
 }

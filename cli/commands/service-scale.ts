@@ -1,6 +1,7 @@
 import { ScaleLabel } from '../../common/pure/labels.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { at, type Json, numberAt } from '../render/json-fields.ts';
+import type { ServiceSpec } from '../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { readService } from '../render/views.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from './context.ts';
 import { apiPath, getService, printWarnings } from './resources.ts';
@@ -91,19 +92,19 @@ async function scaleService(
       `scale can only be used with replicated services and jobs, and this one is ${mode}`,
     );
   }
-  if (at(current, 'Autoscaling') !== undefined) {
+  if (current?.Autoscaling) {
     throw new ScaleError(
       `the service is autoscaled: change its labels ${ScaleLabel.min} and ${ScaleLabel.max}, or remove all shoal.scale.* labels`,
     );
   }
   const path = `${apiPath('services', id)}/update`;
-  const query = { version: String(numberAt(current, 'Version', 'Index') ?? 0) };
-  const body = withReplicas(at(current, 'Spec'), replicas);
+  const query = { version: String(current?.Version?.Index ?? 0) };
+  const body = withReplicas(current?.Spec, replicas);
   printWarnings(context, await context.api.call({ method: 'POST', path, query, body }, signal));
   return id;
 }
 
 /** Returns the spec with a new replica count, preserving fields that this CLI does not know. */
-function withReplicas(spec: Json, replicas: number): Json {
-  return { ...(spec as object), Mode: editMode(at(spec, 'Mode'), { replicas: String(replicas) }) };
+function withReplicas(spec: Sparse<ServiceSpec>, replicas: number): object {
+  return { ...spec, Mode: editMode(spec?.Mode, { replicas: String(replicas) }) };
 }

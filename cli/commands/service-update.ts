@@ -1,4 +1,6 @@
-import { at, type Json, numberAt, textAt } from '../render/json-fields.ts';
+import type { Service } from '../../proto/http/docker-objects.ts';
+import type { ServiceSpec } from '../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { type CommandContext, usageError } from './context.ts';
 import { apiPath, editsMax, getService, isOutOfSequence, printWarnings } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
@@ -34,8 +36,8 @@ export async function runServiceUpdate(
   const fileEnv = await readEnvFiles(context, flags.envFile, signal);
   const references = await resolveReferences(context, flags, signal);
   const line = { flags, fileEnv, variable: context.variable };
-  const edit = (current: Json): Json =>
-    applyReferences(editServiceSpec(at(current, 'Spec'), line), references);
+  const edit = (current: Sparse<Service>): Sparse<ServiceSpec> =>
+    applyReferences(editServiceSpec(current?.Spec, line), references);
   const id = await changeService(context, { service, query: {}, edit }, signal);
   if (flags.json !== true) context.out(`${service}\n`);
   await waitForService(context, id, { flags }, signal);
@@ -53,7 +55,7 @@ export async function runServiceRollback(
   const change = {
     service,
     query: { rollback: 'previous' },
-    edit: (current: Json): Json => at(current, 'Spec'),
+    edit: (current: Sparse<Service>): Sparse<ServiceSpec> => current?.Spec,
   };
   const id = await changeService(context, change, signal);
   if (flags.json !== true) context.out(`${service}\n`);
@@ -85,7 +87,7 @@ function refuseEdits(flags: ServiceUpdateFlags): void {
 interface ServiceChange {
   readonly service: string;
   readonly query: Readonly<Record<string, string>>;
-  readonly edit: (current: Json) => Json;
+  readonly edit: (current: Sparse<Service>) => Sparse<ServiceSpec>;
 }
 
 /**
@@ -100,11 +102,11 @@ async function changeService(
 ): Promise<string> {
   for (let tries = 1; ; tries += 1) {
     const current = await getService(context, service, signal);
-    const id = textAt(current, 'ID');
+    const id = current?.ID ?? '';
     const request = {
       method: 'POST' as const,
       path: `${apiPath('services', id)}/update`,
-      query: { version: String(numberAt(current, 'Version', 'Index') ?? 0), ...query },
+      query: { version: String(current?.Version?.Index ?? 0), ...query },
       body: edit(current),
     };
     try {

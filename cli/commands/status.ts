@@ -1,13 +1,14 @@
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import type { Node, Service, Task } from '../../proto/http/docker-objects.ts';
 import { problemId, problemKinds, type Problem } from '../../proto/http/problems.ts';
 import type { Risk } from '../../proto/http/risks.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
-import type { Json } from '../render/json-fields.ts';
 import { renderStatus } from '../render/status.ts';
 import { printable } from '../render/text.ts';
 import { readInfo, readNode, readService, readTask, type InfoView } from '../render/views.ts';
 import { CliError, type CommandContext, DaemonError } from './context.ts';
-import { askList, isNotFound, printJson } from './resources.ts';
+import { askList, isNotFound, printJson, getDocker } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
 
 interface StatusFlags {
@@ -16,9 +17,9 @@ interface StatusFlags {
 }
 
 interface Lists {
-  readonly nodes: readonly Json[];
-  readonly services: readonly Json[];
-  readonly tasks: readonly Json[];
+  readonly nodes: readonly Sparse<Node>[];
+  readonly services: readonly Sparse<Service>[];
+  readonly tasks: readonly Sparse<Task>[];
   readonly volumeProblems: readonly VolumeProblem[];
 }
 
@@ -42,7 +43,7 @@ export async function runStatus(
   flags: StatusFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const answer = await context.api.call({ method: 'GET', path: '/info' }, signal);
+  const answer = await getDocker(context.api, '/info', signal);
   const info = readInfo(answer);
   const isAsked = info.swarmState === 'active' && info.isManager;
   const [lists, listed, risks, isRehearsal] = isAsked

@@ -1,5 +1,5 @@
-import { at, textAt } from '../render/json-fields.ts';
 import { CliError, type CommandContext } from './context.ts';
+import { getDocker } from './resources.ts';
 
 export interface UnlockKeyFlags {
   readonly quiet?: boolean;
@@ -8,8 +8,8 @@ export interface UnlockKeyFlags {
 
 /** `unlock`: reads the unlock key from standard input and sends it to a locked manager. */
 export async function runUnlock(context: CommandContext, signal: AbortSignal): Promise<void> {
-  const info = await context.api.call({ method: 'GET', path: '/info' }, signal);
-  const state = textAt(info, 'Swarm', 'LocalNodeState');
+  const info = await getDocker(context.api, '/info', signal);
+  const state = info?.Swarm?.LocalNodeState ?? '';
   if (state === 'inactive') throw new CliError('this node is not part of a swarm');
   if (state !== 'locked') throw new CliError('this node is not locked');
   const body = { UnlockKey: await context.readSecret('Unlock key: ', signal) };
@@ -24,8 +24,8 @@ export async function runUnlockKey(
   signal: AbortSignal,
 ): Promise<void> {
   if (flags.rotate === true) await rotate(context, signal);
-  const response = await context.api.call({ method: 'GET', path: '/swarm/unlockkey' }, signal);
-  const key = textAt(response, 'UnlockKey');
+  const response = await getDocker(context.api, '/swarm/unlockkey', signal);
+  const key = response?.UnlockKey ?? '';
   if (key === '')
     throw new CliError('autolock is off: turn it on with "docker swarm update --autolock=true"');
   if (flags.quiet === true) {
@@ -40,8 +40,8 @@ export async function runUnlockKey(
 }
 
 async function rotate({ api }: CommandContext, signal: AbortSignal): Promise<void> {
-  const swarm = await api.call({ method: 'GET', path: '/swarm' }, signal);
-  if (at(swarm, 'Spec', 'EncryptionConfig', 'AutoLockManagers') !== true) return;
-  const query = { version: String(at(swarm, 'Version', 'Index')), rotateManagerUnlockKey: 'true' };
-  await api.call({ method: 'POST', path: '/swarm/update', query, body: at(swarm, 'Spec') }, signal);
+  const swarm = await getDocker(api, '/swarm', signal);
+  if (swarm?.Spec?.EncryptionConfig?.AutoLockManagers !== true) return;
+  const query = { version: String(swarm?.Version?.Index), rotateManagerUnlockKey: 'true' };
+  await api.call({ method: 'POST', path: '/swarm/update', query, body: swarm?.Spec }, signal);
 }

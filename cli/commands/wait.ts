@@ -11,7 +11,7 @@ import {
   type ProgressScreen,
 } from './context.ts';
 import { followJob } from './follow-job.ts';
-import { apiPath, getService, isNotFound, listTasks } from './resources.ts';
+import { getService, isNotFound, listTasks, getObject } from './resources.ts';
 
 /** Polling interval while waiting for a service, in milliseconds; the same as in the Docker CLI. */
 const pollMs = 200;
@@ -151,8 +151,7 @@ async function findTaskError(
   signal: AbortSignal,
 ): Promise<string> {
   try {
-    const path = apiPath('tasks', taskId);
-    const task = readTask(await context.api.call({ method: 'GET', path }, signal));
+    const task = readTask(await getObject(context.api, '/tasks', taskId, signal));
     return task.error === '' ? '' : `${task.state}: ${task.error}`;
   } catch (error) {
     // The task may already have been deleted; report the outcome without its error.

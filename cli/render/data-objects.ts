@@ -2,24 +2,27 @@
 import { decodeBase64 } from '../../common/pure/base64.ts';
 import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { readUtf8 } from '../../common/pure/utf8.ts';
+import type { DataObject } from '../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { humanDuration } from './age.ts';
 import type { DataKind } from './data-kinds.ts';
 import { formatListing, isPlainTable, listingOf } from './format.ts';
-import { type Json, pairsAt, textAt } from './json-fields.ts';
 import { renderTable } from './table.ts';
-import { compareNatural, printable, printableLog } from './text.ts';
+import { compareNatural, printable, printableLog, sortedPairs } from './text.ts';
 
 /** Sorts secrets or configs by name. */
-export function sortDataObjects(objects: readonly Json[]): readonly Json[] {
+export function sortDataObjects(
+  objects: readonly Sparse<DataObject>[],
+): readonly Sparse<DataObject>[] {
   return objects.toSorted((left, right) =>
-    compareNatural(textAt(left, 'Spec', 'Name'), textAt(right, 'Spec', 'Name')),
+    compareNatural(left?.Spec?.Name ?? '', right?.Spec?.Name ?? ''),
   );
 }
 
 /** The table of `secret ls` or `config ls`. Only secrets have the column DRIVER. */
 export function renderDataList(
   kind: DataKind,
-  objects: readonly Json[],
+  objects: readonly Sparse<DataObject>[],
   nowMs: number,
   format?: string,
 ): string {
@@ -28,11 +31,11 @@ export function renderDataList(
     `${humanDuration(nowMs - (parseRfc3339(time) ?? nowMs))} ago`;
   const sorted = sortDataObjects(objects);
   const rows = sorted.map((object) => [
-    textAt(object, 'ID'),
-    textAt(object, 'Spec', 'Name'),
-    ...ifSecret(textAt(object, 'Spec', 'Driver', 'Name')),
-    age(textAt(object, 'CreatedAt')),
-    age(textAt(object, 'UpdatedAt')),
+    object?.ID ?? '',
+    object?.Spec?.Name ?? '',
+    ...ifSecret(object?.Spec?.Driver?.Name ?? ''),
+    age(object?.CreatedAt ?? ''),
+    age(object?.UpdatedAt ?? ''),
   ]);
   const header = ['ID', 'NAME', ...ifSecret('DRIVER'), 'CREATED', 'UPDATED'];
   if (isPlainTable(format)) return renderTable(header, rows);
@@ -40,27 +43,27 @@ export function renderDataList(
   const listing = listingOf(fields, header, rows);
   const labelled = listing.rows.map((row, index) => ({
     ...row,
-    labels: pairsAt(sorted[index], 'Spec', 'Labels'),
+    labels: sortedPairs(sorted[index]?.Spec?.Labels),
   }));
   return formatListing({ ...listing, rows: labelled }, format);
 }
 
 /** The text of `secret inspect --pretty` or `config inspect --pretty`. Only a config shows its data. */
-export function renderDataObject(kind: DataKind, object: Json): string {
-  const labels = pairsAt(object, 'Spec', 'Labels').map(([key, value]) =>
+export function renderDataObject(kind: DataKind, object: Sparse<DataObject>): string {
+  const labels = sortedPairs(object?.Spec?.Labels).map(([key, value]) =>
     printable(` - ${key}${value === '' ? '' : `=${value}`}`),
   );
-  const time = (field: string): string => {
-    const atMs = parseRfc3339(textAt(object, field));
+  const time = (text: Sparse<string>): string => {
+    const atMs = parseRfc3339(text ?? '');
     return atMs === undefined ? '' : formatRfc3339(atMs);
   };
   const lines = [
-    `ID:\t\t${printable(textAt(object, 'ID'))}`,
-    `Name:\t\t${printable(textAt(object, 'Spec', 'Name'))}`,
+    `ID:\t\t${printable(object?.ID ?? '')}`,
+    `Name:\t\t${printable(object?.Spec?.Name ?? '')}`,
     ...(labels.length === 0 ? [] : ['Labels:', ...labels]),
-    `Created at:\t${time('CreatedAt')}`,
-    `Updated at:\t${time('UpdatedAt')}`,
-    ...(kind.noun === 'config' ? ['Data:', dataText(textAt(object, 'Spec', 'Data'))] : []),
+    `Created at:\t${time(object?.CreatedAt)}`,
+    `Updated at:\t${time(object?.UpdatedAt)}`,
+    ...(kind.noun === 'config' ? ['Data:', dataText(object?.Spec?.Data ?? '')] : []),
   ];
   return lines.map((line) => `${line}\n`).join('');
 }

@@ -6,7 +6,6 @@ import { Template } from '../../common/pure/template/template.ts';
 import { asString, fromJson, isFields, structOf } from '../../common/pure/template/value.ts';
 import type { Functions, TemplateFunction, Value } from '../../common/pure/template/value.ts';
 import { formatFunctions, headerFunctions } from './format-functions.ts';
-import type { Json } from './json-fields.ts';
 import { renderTable } from './table.ts';
 import { printable } from './text.ts';
 
@@ -66,7 +65,7 @@ export function renderList(
 }
 
 /** A line for each object, or one JSON list for the format `json`. */
-export function formatObjects(objects: readonly Json[], format: string): string {
+export function formatObjects(objects: readonly unknown[], format: string): string {
   if (format === 'json') return `${JSON.stringify(objects)}\n`;
   const run = compile(format, formatFunctions);
   return objects.map((object) => `${run(objectValue(object))}\n`).join('');
@@ -114,7 +113,7 @@ function labelMethod(valueOf: (key: string) => string): Functions {
 }
 
 /** The API calls a network's id `Id`, and the Docker CLI's templates call it `ID`. */
-function objectValue(object: Json): Value {
+function objectValue(object: unknown): Value {
   const value = fromJson(object);
   if (!isFields(value) || !value.entries.has('Id')) return value;
   const id: TemplateFunction = { arity: [0, 0], call: () => value.entries.get('Id') };

@@ -1,7 +1,8 @@
+import type { Network } from '../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { formatListing, isPlainTable, type Row } from './format.ts';
-import { isTrueAt, type Json, pairsAt, textAt } from './json-fields.ts';
 import { renderTable } from './table.ts';
-import { compareNatural, shortId } from './text.ts';
+import { compareNatural, shortId, sortedPairs } from './text.ts';
 
 const headers = {
   ID: 'NETWORK ID',
@@ -14,20 +15,18 @@ const headers = {
 };
 
 /** Sorts networks by name. */
-export function sortNetworks(networks: readonly Json[]): readonly Json[] {
-  return networks.toSorted((left, right) =>
-    compareNatural(textAt(left, 'Name'), textAt(right, 'Name')),
-  );
+export function sortNetworks(networks: readonly Sparse<Network>[]): readonly Sparse<Network>[] {
+  return networks.toSorted((left, right) => compareNatural(left?.Name ?? '', right?.Name ?? ''));
 }
 
 /** The id of a network as `network ls` shows it. */
-export function networkIdText(network: Json, isTruncated: boolean): string {
-  return isTruncated ? shortId(textAt(network, 'Id')) : textAt(network, 'Id');
+export function networkIdText(network: Sparse<Network>, isTruncated: boolean): string {
+  return isTruncated ? shortId(network?.Id ?? '') : (network?.Id ?? '');
 }
 
 /** The table of `network ls`. */
 export function renderNetworkList(
-  networks: readonly Json[],
+  networks: readonly Sparse<Network>[],
   isTruncated: boolean,
   format?: string,
 ): string {
@@ -37,20 +36,20 @@ export function renderNetworkList(
   }
   const rows = sortNetworks(networks).map((network) => [
     networkIdText(network, isTruncated),
-    ...['Name', 'Driver', 'Scope'].map((field) => textAt(network, field)),
+    ...[network?.Name, network?.Driver, network?.Scope].map((cell) => cell ?? ''),
   ]);
   return renderTable(['NETWORK ID', 'NAME', 'DRIVER', 'SCOPE'], rows);
 }
 
-function networkRow(network: Json, isTruncated: boolean): Row {
+function networkRow(network: Sparse<Network>, isTruncated: boolean): Row {
   const fields = {
     ID: networkIdText(network, isTruncated),
-    Name: textAt(network, 'Name'),
-    Driver: textAt(network, 'Driver'),
-    Scope: textAt(network, 'Scope'),
-    IPv6: String(isTrueAt(network, 'EnableIPv6')),
-    Internal: String(isTrueAt(network, 'Internal')),
-    CreatedAt: textAt(network, 'Created'),
+    Name: network?.Name ?? '',
+    Driver: network?.Driver ?? '',
+    Scope: network?.Scope ?? '',
+    IPv6: String(network?.EnableIPv6 === true),
+    Internal: String(network?.Internal === true),
+    CreatedAt: network?.Created ?? '',
   };
-  return { fields, labels: pairsAt(network, 'Labels') };
+  return { fields, labels: sortedPairs(network?.Labels) };
 }

@@ -1,6 +1,8 @@
 import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import type { Node, Plugin } from '../../proto/http/docker-objects.ts';
+import type { Amounts, Labels } from '../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { humanBytes } from './quantities.ts';
-import { at, isTrueAt, type Json, listAt, numberAt, textAt } from './json-fields.ts';
 import { capitalize, printable } from './text.ts';
 
 type Row = readonly [name: string, value: string];
@@ -9,7 +11,7 @@ type Row = readonly [name: string, value: string];
 const valueColumn = 24;
 
 /** Renders one node for `node inspect --pretty`. */
-export function renderNode(node: Json): string {
+export function renderNode(node: Sparse<Node>): string {
   return sections(node)
     .flatMap(({ title, rows }) => (rows.length === 0 ? [] : [title, ...rows.map(rowText)]))
     .filter((line) => line !== '')
@@ -23,25 +25,25 @@ interface Section {
   readonly rows: readonly Row[];
 }
 
-function sections(node: Json): readonly Section[] {
-  const spec = at(node, 'Spec');
-  const description = at(node, 'Description');
+function sections(node: Sparse<Node>): readonly Section[] {
+  const spec = node?.Spec;
+  const description = node?.Description;
   return [
     { title: '', rows: identityRows(node) },
-    { title: 'Labels:', rows: labelRows(at(spec, 'Labels')) },
+    { title: 'Labels:', rows: labelRows(spec?.Labels) },
     { title: 'Status:', rows: statusRows(node) },
-    { title: 'Manager Status:', rows: managerRows(at(node, 'ManagerStatus')) },
+    { title: 'Manager Status:', rows: managerRows(node?.ManagerStatus) },
     {
       title: 'Platform:',
       rows: [
-        [' Operating System:', textAt(description, 'Platform', 'OS')],
-        [' Architecture:', textAt(description, 'Platform', 'Architecture')],
+        [' Operating System:', description?.Platform?.OS ?? ''],
+        [' Architecture:', description?.Platform?.Architecture ?? ''],
       ],
     },
-    { title: 'Resources:', rows: resourceRows(at(description, 'Resources')) },
-    { title: 'Plugins:', rows: pluginRows(listAt(description, 'Engine', 'Plugins')) },
-    { title: '', rows: [['Engine Version:', textAt(description, 'Engine', 'EngineVersion')]] },
-    { title: 'Engine Labels:', rows: labelRows(at(description, 'Engine', 'Labels')) },
+    { title: 'Resources:', rows: resourceRows(description?.Resources) },
+    { title: 'Plugins:', rows: pluginRows(description?.Engine?.Plugins ?? []) },
+    { title: '', rows: [['Engine Version:', description?.Engine?.EngineVersion ?? '']] },
+    { title: 'Engine Labels:', rows: labelRows(description?.Engine?.Labels) },
   ];
 }
 
@@ -49,57 +51,56 @@ function rowText([name, value]: Row): string {
   return value === '' ? name : `${name.padEnd(valueColumn - 1)} ${value}`;
 }
 
-function identityRows(node: Json): readonly Row[] {
-  const joinedMs = parseRfc3339(textAt(node, 'CreatedAt')) ?? 0;
+function identityRows(node: Sparse<Node>): readonly Row[] {
+  const joinedMs = parseRfc3339(node?.CreatedAt ?? '') ?? 0;
   return [
-    ['ID:', textAt(node, 'ID')],
-    ['Name:', textAt(node, 'Spec', 'Name')] as const,
-    ['Hostname:', textAt(node, 'Description', 'Hostname')] as const,
+    ['ID:', node?.ID ?? ''],
+    ['Name:', node?.Spec?.Name ?? ''] as const,
+    ['Hostname:', node?.Description?.Hostname ?? ''] as const,
     ['Joined at:', joinedMs <= 0 ? '' : formatRfc3339(joinedMs)] as const,
   ].filter((row): row is [string, string] => row[1] !== '');
 }
 
-function labelRows(labels: Json): readonly Row[] {
-  if (typeof labels !== 'object' || labels === null) return [];
-  return Object.entries(labels)
+function labelRows(labels: Sparse<Labels>): readonly Row[] {
+  return Object.entries(labels ?? {})
     .map(([key, value]) => ` - ${key}${value === '' ? '' : `=${String(value)}`}`)
     .toSorted()
     .map((line) => [line, ''] as const);
 }
 
-function statusRows(node: Json): readonly Row[] {
+function statusRows(node: Sparse<Node>): readonly Row[] {
   const rows: readonly Row[] = [
-    [' State:', capitalize(textAt(node, 'Status', 'State'))],
-    [' Message:', textAt(node, 'Status', 'Message')],
-    [' Availability:', capitalize(textAt(node, 'Spec', 'Availability'))],
-    [' Address:', textAt(node, 'Status', 'Addr')],
+    [' State:', capitalize(node?.Status?.State ?? '')],
+    [' Message:', node?.Status?.Message ?? ''],
+    [' Availability:', capitalize(node?.Spec?.Availability ?? '')],
+    [' Address:', node?.Status?.Addr ?? ''],
   ];
   return rows.filter(([, value]) => value !== '');
 }
 
-function managerRows(manager: Json): readonly Row[] {
-  if (typeof manager !== 'object' || manager === null) return [];
+function managerRows(manager: Sparse<Node['ManagerStatus']>): readonly Row[] {
+  if (!manager) return [];
   return [
-    [' Address:', textAt(manager, 'Addr')],
-    [' Raft Status:', capitalize(textAt(manager, 'Reachability'))],
-    [' Leader:', isTrueAt(manager, 'Leader') ? 'Yes' : 'No'],
+    [' Address:', manager.Addr ?? ''],
+    [' Raft Status:', capitalize(manager.Reachability ?? '')],
+    [' Leader:', manager.Leader === true ? 'Yes' : 'No'],
   ];
 }
 
-function resourceRows(resources: Json): readonly Row[] {
+function resourceRows(resources: Sparse<Amounts>): readonly Row[] {
   return [
-    [' CPUs:', String((numberAt(resources, 'NanoCPUs') ?? 0) / 1e9)],
-    [' Memory:', humanBytes(numberAt(resources, 'MemoryBytes') ?? 0)],
+    [' CPUs:', String((resources?.NanoCPUs ?? 0) / 1e9)],
+    [' Memory:', humanBytes(resources?.MemoryBytes ?? 0)],
   ];
 }
 
 /** One row of plugin names for each plugin type. */
-function pluginRows(plugins: readonly Json[]): readonly Row[] {
-  const kinds = Map.groupBy(plugins, (plugin) => textAt(plugin, 'Type'));
+function pluginRows(plugins: readonly Sparse<Plugin>[]): readonly Row[] {
+  const kinds = Map.groupBy(plugins, (plugin) => plugin?.Type ?? '');
   return [...kinds]
     .toSorted(([left], [right]) => (left < right ? -1 : 1))
     .map(([kind, members]): Row => {
-      const names = members.map((plugin) => textAt(plugin, 'Name'));
+      const names = members.map((plugin) => plugin?.Name ?? '');
       return [` ${kind}:`, names.join(', ')];
     });
 }

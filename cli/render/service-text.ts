@@ -1,39 +1,53 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
+import type { Service, UpdateStatus } from '../../proto/http/docker-objects.ts';
+import type {
+  Amounts,
+  ContainerSpec,
+  DataReference,
+  Healthcheck,
+  Labels,
+  Mount,
+  NetworkAttachment,
+  Placement,
+  Port,
+  Resources,
+  UpdateConfig,
+} from '../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { humanDuration } from './age.ts';
 import { goDuration, humanBytes } from './quantities.ts';
-import { at, isTrueAt, type Json, listAt, numberAt, pairsAt, textAt } from './json-fields.ts';
-import { printable } from './text.ts';
+import { printable, sortedPairs } from './text.ts';
 import { readService } from './views.ts';
 
 /**
  * Renders one service for `service inspect --pretty`, with the wording and order of the Docker CLI.
  */
 export function renderService(
-  service: Json,
+  service: Sparse<Service>,
   nowMs: number,
   networkNames: ReadonlyMap<string, string> = new Map(),
 ): string {
-  const spec = at(service, 'Spec');
-  const template = at(spec, 'TaskTemplate');
-  const container = at(template, 'ContainerSpec');
+  const spec = service?.Spec;
+  const template = spec?.TaskTemplate;
+  const container = template?.ContainerSpec;
   return [
-    `ID:\t\t${textAt(service, 'ID')}`,
-    `Name:\t\t${textAt(spec, 'Name')}`,
-    ...labelLines(at(spec, 'Labels')),
+    `ID:\t\t${service?.ID ?? ''}`,
+    `Name:\t\t${spec?.Name ?? ''}`,
+    ...labelLines(spec?.Labels),
     ...modeLines(service),
-    ...statusLines(at(service, 'UpdateStatus'), nowMs),
-    ...placementLines(at(template, 'Placement')),
-    ...policyLines('UpdateConfig', ' Update order:      ', at(spec, 'UpdateConfig')),
-    ...policyLines('RollbackConfig', ' Rollback order:    ', at(spec, 'RollbackConfig')),
+    ...statusLines(service?.UpdateStatus, nowMs),
+    ...placementLines(template?.Placement),
+    ...policyLines('UpdateConfig', ' Update order:      ', spec?.UpdateConfig),
+    ...policyLines('RollbackConfig', ' Rollback order:    ', spec?.RollbackConfig),
     ...containerLines(container),
-    ...mountLines(listAt(container, 'Mounts')),
-    ...fileLines('Configs', 'ConfigName', container),
-    ...fileLines('Secrets', 'SecretName', container),
-    ...resourceLines(at(template, 'Resources')),
-    ...networkLines(listAt(template, 'Networks'), networkNames),
-    `Endpoint Mode:\t${textAt(service, 'Endpoint', 'Spec', 'Mode') || 'vip'}`,
-    ...portLines(listAt(service, 'Endpoint', 'Ports')),
-    ...healthLines(at(container, 'Healthcheck')),
+    ...mountLines(container?.Mounts ?? []),
+    ...fileLines('Configs', container?.Configs ?? []),
+    ...fileLines('Secrets', container?.Secrets ?? []),
+    ...resourceLines(template?.Resources),
+    ...networkLines(template?.Networks ?? [], networkNames),
+    `Endpoint Mode:\t${service?.Endpoint?.Spec?.Mode || 'vip'}`,
+    ...portLines(service?.Endpoint?.Ports ?? []),
+    ...healthLines(container?.Healthcheck),
   ]
     .map((line) => `${printableLine(line)}\n`)
     .join('');
@@ -44,26 +58,28 @@ function printableLine(line: string): string {
   return line.split('\t').map(printable).join('\t');
 }
 
-function labelLines(labels: Json): readonly string[] {
-  const lines = pairsAt(labels).map(([key, value]) => ` ${key}${value === '' ? '' : `=${value}`}`);
+function labelLines(labels: Sparse<Labels>): readonly string[] {
+  const lines = sortedPairs(labels).map(
+    ([key, value]) => ` ${key}${value === '' ? '' : `=${value}`}`,
+  );
   return lines.length === 0 ? [] : ['Labels:', ...lines];
 }
 
-function modeLines(service: Json): readonly string[] {
+function modeLines(service: Sparse<Service>): readonly string[] {
   const { mode, replicas } = readService(service);
   const name = mode.replaceAll(/\b[a-z]/g, (letter) => letter.toUpperCase());
   const count = replicas === undefined ? [] : [` Replicas:\t${String(replicas)}`];
   return [`Service Mode:\t${name}`, ...count];
 }
 
-function statusLines(status: Json, nowMs: number): readonly string[] {
-  if (textAt(status, 'State') === '') return [];
+function statusLines(status: Sparse<UpdateStatus>, nowMs: number): readonly string[] {
+  if ((status?.State ?? '') === '') return [];
   return [
     'UpdateStatus:',
-    ` State:\t\t${textAt(status, 'State')}`,
-    ...timeLine(' Started:\t', textAt(status, 'StartedAt'), nowMs),
-    ...timeLine(' Completed:\t', textAt(status, 'CompletedAt'), nowMs),
-    ` Message:\t${textAt(status, 'Message')}`,
+    ` State:\t\t${status?.State ?? ''}`,
+    ...timeLine(' Started:\t', status?.StartedAt ?? '', nowMs),
+    ...timeLine(' Completed:\t', status?.CompletedAt ?? '', nowMs),
+    ` Message:\t${status?.Message ?? ''}`,
   ];
 }
 
@@ -73,9 +89,9 @@ function timeLine(name: string, time: string, nowMs: number): readonly string[] 
   return atMs <= 0 ? [] : [`${name}${humanDuration(nowMs - atMs)} ago`];
 }
 
-function placementLines(placement: Json): readonly string[] {
-  const constraints = listAt(placement, 'Constraints').map(String);
-  const maxReplicas = numberAt(placement, 'MaxReplicas') ?? 0;
+function placementLines(placement: Sparse<Placement>): readonly string[] {
+  const constraints = placement?.Constraints ?? [];
+  const maxReplicas = placement?.MaxReplicas ?? 0;
   return [
     'Placement:',
     ...(constraints.length === 0 ? [] : [` Constraints:\t[${constraints.join(' ')}]`]),
@@ -83,34 +99,36 @@ function placementLines(placement: Json): readonly string[] {
   ];
 }
 
-function policyLines(title: string, orderName: string, policy: Json): readonly string[] {
-  if (typeof policy !== 'object' || policy === null) return [];
-  const delay = numberAt(policy, 'Delay') ?? 0;
-  const monitor = numberAt(policy, 'Monitor') ?? 0;
+function policyLines(
+  title: string,
+  orderName: string,
+  policy: Sparse<UpdateConfig>,
+): readonly string[] {
+  if (!policy) return [];
+  const delay = policy.Delay ?? 0;
+  const monitor = policy.Monitor ?? 0;
   return [
     `${title}:`,
-    ` Parallelism:\t${String(numberAt(policy, 'Parallelism') ?? 0)}`,
+    ` Parallelism:\t${String(policy.Parallelism ?? 0)}`,
     ...(delay === 0 ? [] : [` Delay:\t\t${goDuration(delay)}`]),
-    ` On failure:\t${textAt(policy, 'FailureAction')}`,
+    ` On failure:\t${policy.FailureAction ?? ''}`,
     ...(monitor === 0 ? [] : [` Monitoring Period: ${goDuration(monitor)}`]),
-    ` Max failure ratio: ${String(numberAt(policy, 'MaxFailureRatio') ?? 0)}`,
-    `${orderName}${textAt(policy, 'Order')}`,
+    ` Max failure ratio: ${String(policy.MaxFailureRatio ?? 0)}`,
+    `${orderName}${policy.Order ?? ''}`,
   ];
 }
 
-function containerLines(container: Json): readonly string[] {
-  const words = (name: string): string =>
-    listAt(container, name)
-      .map((word) => `${String(word)} `)
-      .join('');
-  const args = words('Args');
-  const env = words('Env');
-  const dir = textAt(container, 'Dir');
-  const user = textAt(container, 'User');
-  const init = at(container, 'Init');
+function containerLines(container: Sparse<ContainerSpec>): readonly string[] {
+  const words = (list: Sparse<readonly string[]>): string =>
+    (list ?? []).map((word) => `${word} `).join('');
+  const args = words(container?.Args);
+  const env = words(container?.Env);
+  const dir = container?.Dir ?? '';
+  const user = container?.User ?? '';
+  const init = container?.Init;
   return [
     'ContainerSpec:',
-    ` Image:\t\t${textAt(container, 'Image')}`,
+    ` Image:\t\t${container?.Image ?? ''}`,
     ...(args === '' ? [] : [` Args:\t\t${args}`]),
     ...(env === '' ? [] : [` Env:\t\t${env}`]),
     ...(dir === '' ? [] : [` Dir:\t\t${dir}`]),
@@ -119,44 +137,44 @@ function containerLines(container: Json): readonly string[] {
   ];
 }
 
-function mountLines(mounts: readonly Json[]): readonly string[] {
+function mountLines(mounts: readonly Sparse<Mount>[]): readonly string[] {
   if (mounts.length === 0) return [];
   const lines = mounts.flatMap((mount) => [
-    ` Target:\t${textAt(mount, 'Target')}`,
-    `  Source:\t${textAt(mount, 'Source')}`,
-    `  ReadOnly:\t${String(isTrueAt(mount, 'ReadOnly'))}`,
-    `  Type:\t\t${textAt(mount, 'Type')}`,
+    ` Target:\t${mount?.Target ?? ''}`,
+    `  Source:\t${mount?.Source ?? ''}`,
+    `  ReadOnly:\t${String(mount?.ReadOnly === true)}`,
+    `  Type:\t\t${mount?.Type ?? ''}`,
   ]);
   return ['Mounts:', ...lines];
 }
 
-function fileLines(field: string, nameField: string, container: Json): readonly string[] {
-  const lines = listAt(container, field).flatMap((reference) => [
-    ` Target:\t${textAt(reference, 'File', 'Name')}`,
-    `  Source:\t${textAt(reference, nameField)}`,
+function fileLines(title: string, references: readonly Sparse<DataReference>[]): readonly string[] {
+  const lines = references.flatMap((reference) => [
+    ` Target:\t${reference?.File?.Name ?? ''}`,
+    `  Source:\t${reference?.SecretName ?? reference?.ConfigName ?? ''}`,
   ]);
-  return lines.length === 0 ? [] : [`${field}:`, ...lines];
+  return lines.length === 0 ? [] : [`${title}:`, ...lines];
 }
 
 function networkLines(
-  networks: readonly Json[],
+  networks: readonly Sparse<NetworkAttachment>[],
   names: ReadonlyMap<string, string>,
 ): readonly string[] {
-  const shown = networks.map((each) => textAt(each, 'Target')).map((id) => names.get(id) ?? id);
+  const shown = networks.map((each) => each?.Target ?? '').map((id) => names.get(id) ?? id);
   return shown.length === 0 ? [] : [`Networks: ${shown.join(' ')}`];
 }
 
-function resourceLines(resources: Json): readonly string[] {
+function resourceLines(resources: Sparse<Resources>): readonly string[] {
   const lines = [
-    ...amountLines('Reservations', at(resources, 'Reservations')),
-    ...amountLines('Limits', at(resources, 'Limits')),
+    ...amountLines('Reservations', resources?.Reservations),
+    ...amountLines('Limits', resources?.Limits),
   ];
   return lines.length === 0 ? [] : ['Resources:', ...lines];
 }
 
-function amountLines(title: string, amounts: Json): readonly string[] {
-  const nanoCpus = numberAt(amounts, 'NanoCPUs') ?? 0;
-  const memoryBytes = numberAt(amounts, 'MemoryBytes') ?? 0;
+function amountLines(title: string, amounts: Sparse<Amounts>): readonly string[] {
+  const nanoCpus = amounts?.NanoCPUs ?? 0;
+  const memoryBytes = amounts?.MemoryBytes ?? 0;
   if (nanoCpus === 0 && memoryBytes === 0) return [];
   return [
     ` ${title}:`,
@@ -165,28 +183,28 @@ function amountLines(title: string, amounts: Json): readonly string[] {
   ];
 }
 
-function portLines(ports: readonly Json[]): readonly string[] {
+function portLines(ports: readonly Sparse<Port>[]): readonly string[] {
   if (ports.length === 0) return [];
   const lines = ports.flatMap((port) => [
-    ` PublishedPort = ${String(numberAt(port, 'PublishedPort') ?? 0)}`,
-    `  Protocol = ${textAt(port, 'Protocol')}`,
-    `  TargetPort = ${String(numberAt(port, 'TargetPort') ?? 0)}`,
-    `  PublishMode = ${textAt(port, 'PublishMode')}`,
-    ...listAt(port, 'Addresses').map((address) => `  Address = ${textAt(address)}`),
+    ` PublishedPort = ${String(port?.PublishedPort ?? 0)}`,
+    `  Protocol = ${port?.Protocol ?? ''}`,
+    `  TargetPort = ${String(port?.TargetPort ?? 0)}`,
+    `  PublishMode = ${port?.PublishMode ?? ''}`,
+    ...(port?.Addresses ?? []).map((address) => `  Address = ${address}`),
   ]);
   return ['Ports:', ...lines];
 }
 
-function healthLines(health: Json): readonly string[] {
-  if (typeof health !== 'object' || health === null) return [];
-  const duration = (name: string): string => goDuration(numberAt(health, name) ?? 0);
-  const tests = listAt(health, 'Test').map((word) => `\t Test = ${String(word)}`);
+function healthLines(health: Sparse<Healthcheck>): readonly string[] {
+  if (!health) return [];
+
+  const tests = (health.Test ?? []).map((word) => `\t Test = ${word}`);
   return [
     'Healthcheck:',
-    `  Interval = ${duration('Interval')}`,
-    `  Retries = ${String(numberAt(health, 'Retries') ?? 0)}`,
-    `  StartPeriod =\t${duration('StartPeriod')}`,
-    `  Timeout =\t${duration('Timeout')}`,
+    `  Interval = ${goDuration(health.Interval ?? 0)}`,
+    `  Retries = ${String(health.Retries ?? 0)}`,
+    `  StartPeriod =\t${goDuration(health.StartPeriod ?? 0)}`,
+    `  Timeout =\t${goDuration(health.Timeout ?? 0)}`,
     ...(tests.length === 0 ? [] : ['  Tests:', ...tests]),
   ];
 }

@@ -82,3 +82,11 @@ function compareText(left: string, right: string): number {
   if (left === right) return 0;
   return left < right ? -1 : 1;
 }
+
+/** The entries of a map such as labels, sorted by key. */
+export function sortedPairs(
+  map: object | null | undefined,
+): readonly (readonly [key: string, value: string])[] {
+  const pairs = Object.entries(map ?? {}).map(([key, value]) => [key, String(value)] as const);
+  return pairs.toSorted(([left], [right]) => (left < right ? -1 : 1));
+}

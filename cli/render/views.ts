@@ -1,5 +1,8 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
-import { at, isTrueAt, type Json, listAt, numberAt, textAt } from './json-fields.ts';
+import type { Node, Service, Task } from '../../proto/http/docker-objects.ts';
+import type { Info } from '../../proto/http/docker-responses.ts';
+import type { Port } from '../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 
 /** A published port, of a service or of one task. */
 export interface PortView {
@@ -107,23 +110,23 @@ export interface InfoView {
 const nanosecondsPerMs = 1_000_000;
 
 /** Parses a service from the API. Missing fields get empty values. */
-export function readService(value: Json): ServiceView {
+export function readService(value: Sparse<Service>): ServiceView {
   const mode = readMode(value);
-  const template = at(value, 'Spec', 'TaskTemplate');
-  const monitor = numberAt(value, 'Spec', 'UpdateConfig', 'Monitor');
+  const template = value?.Spec?.TaskTemplate;
+  const monitor = value?.Spec?.UpdateConfig?.Monitor ?? 0;
   return {
-    id: textAt(value, 'ID'),
-    name: textAt(value, 'Spec', 'Name'),
+    id: value?.ID ?? '',
+    name: value?.Spec?.Name ?? '',
     mode,
-    image: textAt(template, 'ContainerSpec', 'Image'),
+    image: template?.ContainerSpec?.Image ?? '',
     replicas: readReplicas(value, mode),
-    ...(at(value, 'Autoscaling', 'Asleep') === true && { isAsleep: true }),
-    maxPerNode: numberAt(template, 'Placement', 'MaxReplicas') ?? 0,
-    ports: listAt(value, 'Endpoint', 'Ports').map(readPort),
+    ...(value?.Autoscaling?.Asleep === true && { isAsleep: true }),
+    maxPerNode: template?.Placement?.MaxReplicas ?? 0,
+    ports: Array.from(value?.Endpoint?.Ports ?? [], readPort),
     status: readServiceStatus(value),
-    updateState: textAt(value, 'UpdateStatus', 'State'),
-    updateMessage: textAt(value, 'UpdateStatus', 'Message'),
-    monitorMs: monitor === undefined || monitor <= 0 ? undefined : monitor / nanosecondsPerMs,
+    updateState: value?.UpdateStatus?.State ?? '',
+    updateMessage: value?.UpdateStatus?.Message ?? '',
+    monitorMs: monitor <= 0 ? undefined : monitor / nanosecondsPerMs,
   };
 }
 
@@ -131,108 +134,108 @@ export function isJob({ mode }: ServiceView): boolean {
   return mode === 'replicated job' || mode === 'global job';
 }
 
-function readMode(value: Json): ServiceMode {
-  const mode = at(value, 'Spec', 'Mode');
-  if (at(mode, 'Global') !== undefined) return 'global';
-  if (at(mode, 'ReplicatedJob') !== undefined) return 'replicated job';
-  if (at(mode, 'GlobalJob') !== undefined) return 'global job';
+function readMode(value: Sparse<Service>): ServiceMode {
+  const mode = value?.Spec?.Mode;
+  if (mode?.Global) return 'global';
+  if (mode?.ReplicatedJob) return 'replicated job';
+  if (mode?.GlobalJob) return 'global job';
   return 'replicated';
 }
 
-function readReplicas(value: Json, mode: ServiceMode): number | undefined {
-  if (mode === 'replicated') return numberAt(value, 'Spec', 'Mode', 'Replicated', 'Replicas') ?? 1;
+function readReplicas(value: Sparse<Service>, mode: ServiceMode): number | undefined {
+  if (mode === 'replicated') return value?.Spec?.Mode?.Replicated?.Replicas ?? 1;
   if (mode !== 'replicated job') return undefined;
-  return numberAt(value, 'Spec', 'Mode', 'ReplicatedJob', 'TotalCompletions') ?? 1;
+  return value?.Spec?.Mode?.ReplicatedJob?.TotalCompletions ?? 1;
 }
 
-function readServiceStatus(value: Json): ServiceStatusView | undefined {
-  const status = at(value, 'ServiceStatus');
+function readServiceStatus(value: Sparse<Service>): ServiceStatusView | undefined {
+  const status = value?.ServiceStatus;
   if (status === undefined || status === null) return undefined;
   return {
-    running: numberAt(status, 'RunningTasks') ?? 0,
-    desired: numberAt(status, 'DesiredTasks') ?? 0,
-    completed: numberAt(status, 'CompletedTasks') ?? 0,
+    running: status.RunningTasks ?? 0,
+    desired: status.DesiredTasks ?? 0,
+    completed: status.CompletedTasks ?? 0,
   };
 }
 
-function readPort(value: Json): PortView {
+function readPort(value: Sparse<Port>): PortView {
   return {
-    protocol: textAt(value, 'Protocol') || 'tcp',
-    targetPort: numberAt(value, 'TargetPort') ?? 0,
-    publishedPort: numberAt(value, 'PublishedPort') ?? 0,
-    publishMode: textAt(value, 'PublishMode') || 'ingress',
-    addresses: listAt(value, 'Addresses').map((address) => textAt(address)),
+    protocol: value?.Protocol || 'tcp',
+    targetPort: value?.TargetPort ?? 0,
+    publishedPort: value?.PublishedPort ?? 0,
+    publishMode: value?.PublishMode || 'ingress',
+    addresses: value?.Addresses ?? [],
   };
 }
 
 /** Parses a task from the API. Missing fields get empty values. */
-export function readTask(value: Json): TaskView {
+export function readTask(value: Sparse<Task>): TaskView {
   return {
-    id: textAt(value, 'ID'),
-    serviceId: textAt(value, 'ServiceID'),
-    nodeId: textAt(value, 'NodeID'),
-    slot: numberAt(value, 'Slot') ?? 0,
-    jobIteration: numberAt(value, 'JobIteration', 'Index') ?? 0,
-    image: textAt(value, 'Spec', 'ContainerSpec', 'Image'),
-    state: textAt(value, 'Status', 'State'),
-    desiredState: textAt(value, 'DesiredState'),
-    error: textAt(value, 'Status', 'Err'),
-    message: textAt(value, 'Status', 'Message'),
-    restarts: numberAt(value, 'Status', 'Restarts', 'Count'),
-    lastExitCode: numberAt(value, 'Status', 'Restarts', 'LastExitCode'),
-    ports: listAt(value, 'Status', 'PortStatus', 'Ports').map(readPort),
-    createdMs: timeAt(value, 'CreatedAt'),
-    changedMs: timeAt(value, 'Status', 'Timestamp'),
+    id: value?.ID ?? '',
+    serviceId: value?.ServiceID ?? '',
+    nodeId: value?.NodeID ?? '',
+    slot: value?.Slot ?? 0,
+    jobIteration: value?.JobIteration?.Index ?? 0,
+    image: value?.Spec?.ContainerSpec?.Image ?? '',
+    state: value?.Status?.State ?? '',
+    desiredState: value?.DesiredState ?? '',
+    error: value?.Status?.Err ?? '',
+    message: value?.Status?.Message ?? '',
+    restarts: value?.Status?.Restarts?.Count ?? undefined,
+    lastExitCode: value?.Status?.Restarts?.LastExitCode ?? undefined,
+    ports: Array.from(value?.Status?.PortStatus?.Ports ?? [], readPort),
+    createdMs: timeMs(value?.CreatedAt),
+    changedMs: timeMs(value?.Status?.Timestamp),
   };
 }
 
 /** Go's zero time lies in the year 1 and means "unknown", as a missing time does. */
-function timeAt(value: Json, ...path: readonly string[]): number {
-  return Math.max(0, parseRfc3339(textAt(value, ...path)) ?? 0);
+function timeMs(time: Sparse<string>): number {
+  return Math.max(0, parseRfc3339(time ?? '') ?? 0);
 }
 
 /** Parses a node from the API. Missing fields get empty values. */
-export function readNode(value: Json): NodeView {
+export function readNode(value: Sparse<Node>): NodeView {
   return {
-    id: textAt(value, 'ID'),
-    hostname: textAt(value, 'Description', 'Hostname'),
-    state: textAt(value, 'Status', 'State'),
-    message: textAt(value, 'Status', 'Message'),
-    availability: textAt(value, 'Spec', 'Availability'),
-    engineVersion: textAt(value, 'Description', 'Engine', 'EngineVersion'),
+    id: value?.ID ?? '',
+    hostname: value?.Description?.Hostname ?? '',
+    state: value?.Status?.State ?? '',
+    message: value?.Status?.Message ?? '',
+    availability: value?.Spec?.Availability ?? '',
+    engineVersion: value?.Description?.Engine?.EngineVersion ?? '',
     manager: readManager(value),
   };
 }
 
-function readManager(value: Json): ManagerView | undefined {
-  const status = at(value, 'ManagerStatus');
+function readManager(value: Sparse<Node>): ManagerView | undefined {
+  const status = value?.ManagerStatus;
   if (status === undefined || status === null) return undefined;
   return {
-    isLeader: isTrueAt(status, 'Leader'),
-    reachability: textAt(status, 'Reachability'),
-    address: textAt(status, 'Addr'),
+    isLeader: status.Leader === true,
+    reachability: status.Reachability ?? '',
+    address: status.Addr ?? '',
   };
 }
 
 /** Parses `/info`. A response without swarm information counts as inactive. */
-export function readInfo(value: Json): InfoView {
-  const swarm = at(value, 'Swarm');
+export function readInfo(value: Sparse<Info>): InfoView {
+  const swarm = value?.Swarm;
   // Without its engine, the daemon answers with its own version.
-  const isEngineDown = listAt(value, 'Warnings').some(
-    (text) => typeof text === 'string' && text.startsWith('WARNING: engine unavailable'),
+  const isEngineDown = (value?.Warnings ?? []).some((text) =>
+    text.startsWith('WARNING: engine unavailable'),
   );
   return {
-    hostname: textAt(value, 'Name'),
-    engineVersion: isEngineDown ? '' : textAt(value, 'ServerVersion'),
-    nodeId: textAt(swarm, 'NodeID'),
-    nodeAddress: textAt(swarm, 'NodeAddr'),
-    swarmState: textAt(swarm, 'LocalNodeState') || 'inactive',
-    isManager: isTrueAt(swarm, 'ControlAvailable'),
-    error: textAt(swarm, 'Error'),
-    nodes: numberAt(swarm, 'Nodes') ?? 0,
-    managers: numberAt(swarm, 'Managers') ?? 0,
-    clusterId: textAt(swarm, 'Cluster', 'ID'),
-    remoteManagers: listAt(swarm, 'RemoteManagers').map((manager) => textAt(manager, 'Addr')),
-    warnings: listAt(swarm, 'Warnings').filter((warning) => typeof warning === 'string'),
+    hostname: value?.Name ?? '',
+    engineVersion: isEngineDown ? '' : (value?.ServerVersion ?? ''),
+    nodeId: swarm?.NodeID ?? '',
+    nodeAddress: swarm?.NodeAddr ?? '',
+    swarmState: swarm?.LocalNodeState || 'inactive',
+    isManager: swarm?.ControlAvailable === true,
+    error: swarm?.Error ?? '',
+    nodes: swarm?.Nodes ?? 0,
+    managers: swarm?.Managers ?? 0,
+    clusterId: swarm?.Cluster?.ID ?? '',
+    remoteManagers: (swarm?.RemoteManagers ?? []).map((manager) => manager.Addr ?? ''),
+    warnings: swarm?.Warnings ?? [],
   };
 }

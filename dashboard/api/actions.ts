@@ -1,6 +1,6 @@
+import type { Node, Service } from '../../proto/http/docker-objects.ts';
 import type { ReleaseStart, RollbackRequest } from '../../proto/http/stacks.ts';
 import { type Client, exactInteger } from './client.ts';
-import type { Node, Service } from './docker-objects.ts';
 
 export async function scaleService(client: Client, id: string, replicas: number): Promise<void> {
   const { Spec, Version } = await client.getExact<Service>(`/services/${id}`);

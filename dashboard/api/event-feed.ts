@@ -1,7 +1,7 @@
 import { type Signal, signal } from '@preact/signals';
 
+import type { ClusterEvent } from '../../proto/http/docker-objects.ts';
 import { ApiError, chunksOf, type Client, filters } from './client.ts';
-import type { ClusterEvent } from './docker-objects.ts';
 import { keepOpen } from './keep-open.ts';
 
 export type Connection =

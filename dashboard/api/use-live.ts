@@ -1,8 +1,8 @@
 import { useEffect, useState } from 'preact/hooks';
 
+import type { ClusterEvent } from '../../proto/http/docker-objects.ts';
 import type { InputOf, ResponseOf, RouteKey } from '../../proto/http/shoal-routes.ts';
 import { ApiError, messageOf } from './client.ts';
-import type { ClusterEvent } from './docker-objects.ts';
 import { Refresher } from './refresher.ts';
 import { useSession } from './session.ts';
 

@@ -1,6 +1,6 @@
 import type { ComponentChildren, VNode } from 'preact';
 
-import type { Labels } from '../api/docker-objects.ts';
+import type { Labels } from '../../proto/http/docker-specs.ts';
 import { Card } from './card.tsx';
 
 /** A list of names and values. Rows with an empty value are left out. */

@@ -1,8 +1,8 @@
+import type { Task } from '../../proto/http/docker-objects.ts';
 import { useSession } from '../api/session.ts';
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
-import type { Task } from '../api/docker-objects.ts';
 import type { Live } from '../api/use-live.ts';
 import type { Cluster } from '../model/cluster.ts';
 import { compareNames, shortImage } from '../model/format.ts';

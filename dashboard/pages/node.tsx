@@ -1,3 +1,4 @@
+import type { Node, Task } from '../../proto/http/docker-objects.ts';
 import { useHosts } from '../api/use-hosts.ts';
 import { amountsOf, resources } from '../model/host-use.ts';
 import type { VNode } from 'preact';
@@ -5,7 +6,6 @@ import type { VNode } from 'preact';
 import type { NodeSummary } from '../../proto/http/cluster-summary.ts';
 import { setAvailability } from '../api/actions.ts';
 import { filters } from '../api/client.ts';
-import type { Node, Task } from '../api/docker-objects.ts';
 import { useSession } from '../api/session.ts';
 import { useLive, useRoute } from '../api/use-live.ts';
 import { Action } from '../components/action.tsx';

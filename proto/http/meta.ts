@@ -1,5 +1,5 @@
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
-import type { JsonRecord } from './json.ts';
+import type { Versioned } from './docker-objects.ts';
 
 /**
  * The metadata common to all cluster objects in API responses. Times are milliseconds since the
@@ -12,7 +12,7 @@ export interface ShownMeta {
   readonly updatedAtMs: number;
 }
 
-export function writeMeta(meta: ShownMeta): JsonRecord {
+export function writeMeta(meta: ShownMeta): Versioned {
   return {
     ID: meta.id,
     Version: { Index: meta.version },

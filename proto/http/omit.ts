@@ -1,3 +1,4 @@
+import type { Labels } from './docker-specs.ts';
 import type { JsonRecord } from './json.ts';
 
 /**
@@ -17,13 +18,13 @@ export const omit = {
   empty<T>(values: readonly T[]): readonly T[] | undefined {
     return values.length === 0 ? undefined : values;
   },
-  emptyMap(values: ReadonlyMap<string, string>): JsonRecord | undefined {
+  emptyMap(values: ReadonlyMap<string, string>): Labels | undefined {
     return values.size === 0 ? undefined : textRecord(values);
   },
 } as const;
 
 /** Converts a map to an object with sorted keys, as Go encodes maps. */
-export function textRecord(values: ReadonlyMap<string, string>): JsonRecord {
+export function textRecord(values: ReadonlyMap<string, string>): Labels {
   const entries = [...values].sort(([left], [right]) => (left < right ? -1 : 1));
   return Object.fromEntries(entries);
 }

@@ -1,9 +1,9 @@
 // Runs one build, with the `docker` program or through the Engine API.
+import type { ProgressLine } from '../../../proto/http/docker-responses.ts';
 import { buildKitKeys, isRemoteContext, type Recipe } from '../../compose/build/recipes.ts';
 import type { ComposeBuild } from '../../compose/model.ts';
 import { isWithin, type ProjectDisk } from '../../compose/paths/disk.ts';
 import { isSet } from '../../compose/translate/findings.ts';
-import { textAt } from '../../render/json-fields.ts';
 import { CliError, type DaemonApi, DaemonError } from '../context.ts';
 import { contextArchive } from './context-archive.ts';
 import { jsonLines } from './engine.ts';
@@ -187,10 +187,10 @@ async function buildByApi(job: BuildJob, signal: AbortSignal): Promise<boolean> 
   let isBuilt = false;
   try {
     const lines = await engine.stream({ method: 'POST', path: '/build', ...request }, signal);
-    for await (const line of jsonLines(lines)) {
-      if (textAt(line, 'error') !== '') throw new DaemonError(500, textAt(line, 'error'));
-      output(textAt(line, 'stream'));
-      isBuilt ||= textAt(line, 'stream').startsWith('Successfully tagged');
+    for await (const line of jsonLines(lines) as AsyncIterable<ProgressLine>) {
+      if (line.error) throw new DaemonError(500, line.error);
+      output(line.stream ?? '');
+      isBuilt ||= (line.stream ?? '').startsWith('Successfully tagged');
     }
     return isBuilt;
   } catch (error) {

@@ -8,7 +8,8 @@ import {
 import { loadImage } from '../../../common/run/image-archive/load.ts';
 import { readerOf } from '../../../common/run/image-archive/tar.ts';
 import { configDigest } from '../../../common/run/image-archive/untagged-archive.ts';
-import { at, textAt } from '../../render/json-fields.ts';
+import type { Image, Version } from '../../../proto/http/docker-responses.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type DaemonApi, DaemonError } from '../context.ts';
 import { isNotFound } from '../resources.ts';
@@ -24,9 +25,13 @@ export interface EngineImage {
 }
 
 /** Reads a path of the Engine API. Undefined for status 404. */
-export async function getJson(api: DaemonApi, path: string, signal: AbortSignal): Promise<unknown> {
+export async function getJson<Body = object>(
+  api: DaemonApi,
+  path: string,
+  signal: AbortSignal,
+): Promise<Sparse<Body>> {
   try {
-    return await api.call({ method: 'GET', path }, signal);
+    return (await api.call({ method: 'GET', path }, signal)) as Sparse<Body>;
   } catch (error) {
     if (isNotFound(error)) return undefined;
     throw error;
@@ -42,18 +47,18 @@ export async function findImage(
   reference: string,
   signal: AbortSignal,
 ): Promise<EngineImage | undefined> {
-  const image = await getJson(api, `${imagePath(reference)}/json`, signal);
+  const image = await getJson<Image>(api, `${imagePath(reference)}/json`, signal);
   if (image === undefined) return undefined;
-  const layers = (at(image, 'RootFS', 'Layers') ?? []) as readonly string[];
+  const layers = image?.RootFS?.Layers ?? [];
   // Engines differ in the empty settings that they list, and in the classic builder's records.
-  const settings = Object.entries(at(image, 'Config') ?? {})
+  const settings = Object.entries(image?.Config ?? {})
     .filter(([key]) => key !== 'Image' && key !== 'Hostname')
     .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
     .filter((setting) => !/^\w+=(?:null|false|""|\[\]|\{\})$/.test(setting));
-  const content = JSON.stringify([textAt(image, 'Architecture'), layers, settings.toSorted()]);
-  const isTagged = ((at(image, 'RepoTags') ?? []) as readonly string[]).length > 0;
-  const isIndex = /index|list/.test(textAt(image, 'Descriptor', 'mediaType'));
-  return { id: textAt(image, 'Id'), layers, isTagged, isIndex, content };
+  const content = JSON.stringify([image?.Architecture ?? '', layers, settings.toSorted()]);
+  const isTagged = (image?.RepoTags ?? []).length > 0;
+  const isIndex = /index|list/.test(image?.Descriptor?.mediaType ?? '');
+  return { id: image?.Id ?? '', layers, isTagged, isIndex, content };
 }
 
 /** Finds an image by its id, or as the copy of the pushed image with that id. */
@@ -97,8 +102,8 @@ export async function portableId(
 
 /** The engine's platform, such as `linux/amd64`. */
 export async function platformOf(api: DaemonApi, signal: AbortSignal): Promise<string> {
-  const version = await getJson(api, '/version', signal);
-  return `${textAt(version, 'Os')}/${textAt(version, 'Arch')}`;
+  const version = await getJson<Version>(api, '/version', signal);
+  return `${version?.Os ?? ''}/${version?.Arch ?? ''}`;
 }
 
 export async function* jsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator {

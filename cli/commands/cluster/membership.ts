@@ -1,8 +1,10 @@
 import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
-import { type Json, listAt, numberAt, textAt } from '../../render/json-fields.ts';
+import type { Node } from '../../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import { type NodeView, readNode } from '../../render/views.ts';
 import type { DaemonApi } from '../context.ts';
+import { getDocker } from '../resources.ts';
 
 export interface Member extends NodeView {
   /** Undefined unless the node uses IPv4. */
@@ -19,20 +21,20 @@ export interface RunningCluster {
 }
 
 export async function readCluster(api: DaemonApi, signal: AbortSignal): Promise<RunningCluster> {
-  const swarm = await api.call({ method: 'GET', path: '/swarm' }, signal);
-  const nodes = await api.call({ method: 'GET', path: '/nodes' }, signal);
-  const token = (role: string): string => textAt(swarm, 'JoinTokens', role);
+  const swarm = await getDocker(api, '/swarm', signal);
+  const nodes = await getDocker(api, '/nodes', signal);
+
   return {
-    id: textAt(swarm, 'ID'),
+    id: swarm?.ID ?? '',
     api,
-    members: listAt(nodes).map(readMember),
-    dataPathPort: numberAt(swarm, 'DataPathPort') || defaultDataPathPort,
-    tokens: { manager: token('Manager'), worker: token('Worker') },
+    members: (nodes ?? []).map(readMember),
+    dataPathPort: swarm?.DataPathPort || defaultDataPathPort,
+    tokens: { manager: swarm?.JoinTokens?.Manager ?? '', worker: swarm?.JoinTokens?.Worker ?? '' },
   };
 }
 
-function readMember(value: Json): Member {
+function readMember(value: Sparse<Node>): Member {
   const node = readNode(value);
-  const address = node.manager?.address.split(':')[0] ?? textAt(value, 'Status', 'Addr');
+  const address = node.manager?.address.split(':')[0] ?? value?.Status?.Addr ?? '';
   return { ...node, address: parseIpv4(address) };
 }

@@ -1,6 +1,7 @@
 import { printable } from '../../render/text.ts';
 import { type InfoView, readInfo } from '../../render/views.ts';
 import { CliError, type DaemonApi, DaemonError } from '../context.ts';
+import { getDocker } from '../resources.ts';
 import { parseDestination, SshError } from '../ssh-port.ts';
 import { ManagerLink } from './manager-link.ts';
 import type { ClusterPorts } from './ports.ts';
@@ -19,7 +20,7 @@ type Ports = Pick<ClusterPorts, 'ssh' | 'settings'>;
 type Identity = InfoView | CliError;
 
 export function askInfo(api: DaemonApi, signal: AbortSignal): Promise<InfoView> {
-  return api.call({ method: 'GET', path: '/info' }, signal).then(readInfo);
+  return getDocker(api, '/info', signal).then(readInfo);
 }
 
 /** Returns an expected failure as a value. */

@@ -1,6 +1,5 @@
 /** The progress of `cluster reboot`, which is stored in node labels so that any machine can continue an interrupted run. */
 import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels.ts';
-import { at } from '../../render/json-fields.ts';
 import type { CommandContext } from '../context.ts';
 import { changeNode } from '../node-update.ts';
 import type { RollNode } from './roll-nodes.ts';
@@ -37,10 +36,10 @@ export async function writeState(
   signal: AbortSignal,
 ): Promise<void> {
   const edit: Parameters<typeof changeNode>[1]['edit'] = (spec) => {
-    const { [rebootLabel]: _, ...labels } = { ...(at(spec, 'Labels') as RollNode['labels']) };
+    const { [rebootLabel]: _, ...labels } = { ...spec?.Labels };
     const value = [state?.bootId, state?.availability].filter(Boolean).join(',');
     return {
-      Availability: to ?? at(spec, 'Availability'),
+      Availability: to ?? spec?.Availability,
       Labels: {
         ...labels,
         ...(state && { [rebootLabel]: value }),

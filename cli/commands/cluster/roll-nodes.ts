@@ -1,5 +1,6 @@
 /** What `cluster upgrade` and `cluster reboot` need to know of nodes, and the order in which they take them. */
-import { at, type Json, textAt } from '../../render/json-fields.ts';
+import type { Node } from '../../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import { compareNatural } from '../../render/text.ts';
 import { type NodeView, readNode } from '../../render/views.ts';
 
@@ -11,16 +12,16 @@ export interface RollNode extends NodeView {
   readonly labels: Readonly<Record<string, string>>;
 }
 
-export function readRollNode(value: Json): RollNode {
+export function readRollNode(value: Sparse<Node>): RollNode {
   const node = readNode(value);
-  const reported = textAt(value, 'Status', 'Addr');
+  const reported = value?.Status?.Addr ?? '';
   return {
     ...node,
     name: node.hostname || node.id,
     address:
       node.manager?.address.replace(/:\d+$/, '') ||
       (reported.includes(':') ? `[${reported}]` : reported),
-    labels: (at(value, 'Spec', 'Labels') ?? {}) as RollNode['labels'],
+    labels: (value?.Spec?.Labels ?? {}) as RollNode['labels'],
   };
 }
 

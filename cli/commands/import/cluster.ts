@@ -1,117 +1,15 @@
 // What an import reads from either cluster. Swarm mode and Shoal serve the same API.
+import type {
+  DataObject,
+  Network,
+  Node,
+  Service,
+  Task,
+} from '../../../proto/http/docker-objects.ts';
+import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { CommandContext, DaemonApi } from '../context.ts';
 import { apiPath, filterQuery, type Filters } from '../resources.ts';
-
-type Labels = Readonly<Record<string, string>>;
-
-export interface Mount {
-  readonly Type: string;
-  readonly Source?: string;
-  readonly Target: string;
-  readonly ReadOnly?: boolean;
-  readonly VolumeOptions?: {
-    readonly DriverConfig?: { readonly Name?: string; readonly Options?: Labels };
-  };
-}
-
-export interface Port {
-  readonly Protocol: string;
-  readonly TargetPort: number;
-  readonly PublishedPort?: number;
-  readonly PublishMode: string;
-}
-
-/** The fields of a ServiceSpec that an import looks at. All others are passed on unchanged. */
-export interface Spec {
-  readonly Name: string;
-  readonly Labels?: Labels;
-  readonly Mode: {
-    readonly Replicated?: { readonly Replicas: number };
-    readonly Global?: object;
-  };
-  readonly TaskTemplate: {
-    readonly ContainerSpec?: {
-      readonly Image: string;
-      readonly Mounts?: readonly Mount[];
-      readonly Secrets?: readonly { readonly SecretID: string; readonly SecretName: string }[];
-      readonly Configs?: readonly { readonly ConfigID: string; readonly ConfigName: string }[];
-    };
-    readonly Placement?: {
-      readonly Constraints?: readonly string[];
-      readonly Preferences?: readonly object[];
-      readonly MaxReplicas?: number;
-    };
-    readonly Networks?: readonly { readonly Target: string }[];
-  };
-  readonly Networks?: readonly { readonly Target: string }[];
-  readonly EndpointSpec?: { readonly Ports?: readonly Port[] };
-}
-
-interface Stored<Of> {
-  readonly ID: string;
-  readonly Version: { readonly Index: number };
-  readonly Spec: Of;
-}
-
-export interface Service extends Stored<Spec> {
-  readonly Endpoint?: { readonly Ports?: readonly Port[] };
-  readonly UpdateStatus?: { readonly State?: string };
-}
-
-export interface Node extends Stored<{
-  readonly Labels?: Labels;
-  readonly Role: string;
-  readonly Availability: string;
-}> {
-  readonly Description: {
-    readonly Hostname?: string;
-    readonly Platform?: { readonly OS: string; readonly Architecture: string };
-    readonly Engine?: { readonly Labels?: Labels };
-  };
-  readonly Status: { readonly State: string };
-}
-
-export interface Task {
-  readonly ID: string;
-  readonly ServiceID: string;
-  readonly NodeID?: string;
-  readonly Slot?: number;
-  readonly DesiredState: string;
-  readonly Status: {
-    readonly State: string;
-    readonly Err?: string;
-    readonly ContainerStatus?: { readonly ContainerID?: string };
-  };
-  readonly NetworksAttachments?: readonly {
-    readonly Network: {
-      readonly ID: string;
-      readonly Spec: { readonly IPAMOptions?: { readonly Configs?: readonly object[] } };
-    };
-  }[];
-}
-
-export interface Network {
-  readonly Id: string;
-  readonly Name: string;
-  readonly Driver: string;
-  readonly Labels?: Labels | null;
-  readonly Options?: Labels | null;
-  readonly Internal?: boolean;
-  readonly Attachable?: boolean;
-  readonly Ingress?: boolean;
-  readonly EnableIPv6?: boolean;
-  readonly IPAM?: { readonly Config?: readonly { readonly Subnet?: string }[] | null };
-}
-
-/** A secret or a config. */
-export type DataObject = Stored<{
-  readonly Name: string;
-  readonly Labels?: Labels;
-  readonly Data?: string;
-  readonly Templating?: object;
-  readonly Driver?: object;
-}>;
 
 export interface Cluster {
   readonly nodes: readonly Node[];
@@ -160,7 +58,7 @@ export async function readCluster(api: DaemonApi, signal: AbortSignal): Promise<
   return { nodes, services, tasks, networks, secrets, configs };
 }
 
-export function networkTargets(spec: Spec): readonly string[] {
+export function networkTargets(spec: ServiceSpec): readonly string[] {
   return (spec.TaskTemplate.Networks ?? spec.Networks ?? []).map(({ Target }) => Target);
 }
 
@@ -183,6 +81,6 @@ export function mayRun({ NodeID, DesiredState, Status }: Task): boolean {
   return NodeID !== undefined || !['shutdown', 'remove'].includes(DesiredState);
 }
 
-export function isJob({ Mode }: Spec): boolean {
+export function isJob({ Mode }: ServiceSpec): boolean {
   return Mode.Replicated === undefined && Mode.Global === undefined;
 }

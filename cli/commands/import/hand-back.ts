@@ -1,17 +1,10 @@
 // Undoes an import. Every step can be repeated, so an interrupted run continues from the start.
+import type { Node, Service } from '../../../proto/http/docker-objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, DaemonError } from '../context.ts';
 import { apiPath } from '../resources.ts';
-import {
-  groupOf,
-  hostnameOf,
-  list,
-  mayRun,
-  type Import,
-  type Node,
-  type Service,
-} from './cluster.ts';
+import { groupOf, hostnameOf, list, mayRun, type Import } from './cluster.ts';
 import { joined } from './findings.ts';
 import { sourceLabel } from './plan-objects.ts';
 import { setState, type MovedService, type MoveRecord } from './record.ts';

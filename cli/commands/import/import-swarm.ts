@@ -1,4 +1,5 @@
-import { isTrueAt, numberAt, textAt } from '../../render/json-fields.ts';
+import type { Node, Swarm } from '../../../proto/http/docker-objects.ts';
+import type { Info } from '../../../proto/http/docker-responses.ts';
 import { printable } from '../../render/text.ts';
 import { getJson } from '../build/engine.ts';
 import type { DockerHost } from '../build/host.ts';
@@ -79,24 +80,24 @@ export async function runImportSwarm(
 
 /** Checks that the two APIs lead to managers of two clusters. Returns why secrets cannot be read, if so. */
 async function checkClusters(run: Import, signal: AbortSignal): Promise<string | undefined> {
-  const info = await getJson(run.swarm, '/info', signal);
-  const own = await getJson(run.api, '/swarm', signal);
-  if (!isTrueAt(info, 'Swarm', 'ControlAvailable'))
+  const info = await getJson<Info>(run.swarm, '/info', signal);
+  const own = await getJson<Swarm>(run.api, '/swarm', signal);
+  if (info?.Swarm?.ControlAvailable !== true)
     throw new CliError(
       'the Docker Engine is not a manager of a swarm: run this on one, or name one in DOCKER_HOST',
     );
-  if (textAt(info, 'Swarm', 'Cluster', 'ID') === textAt(own, 'ID'))
+  if ((info?.Swarm?.Cluster?.ID ?? '') === (own?.ID ?? ''))
     throw new CliError(
       "DOCKER_HOST or the Docker context leads to Shoal: name the engine of one of the swarm's managers",
     );
-  const port = numberAt(own, 'DataPathPort');
-  if (port === numberAt(info, 'Swarm', 'Cluster', 'DataPathPort'))
+  const port = own?.DataPathPort;
+  if (port === info?.Swarm?.Cluster?.DataPathPort)
     throw new CliError(
       `both clusters use UDP port ${port} for overlay networks: create Shoal's with another --data-path-port`,
     );
-  const node = await getJson(run.swarm, `/nodes/${textAt(info, 'Swarm', 'NodeID')}`, signal);
-  if (textAt(node, 'Spec', 'Availability') === 'active') return undefined;
-  return `a task on ${textAt(node, 'Description', 'Hostname')} must read the secrets: make that node active in the swarm, or use another manager`;
+  const node = await getJson<Node>(run.swarm, `/nodes/${info?.Swarm?.NodeID ?? ''}`, signal);
+  if (node?.Spec?.Availability === 'active') return undefined;
+  return `a task on ${node?.Description?.Hostname ?? ''} must read the secrets: make that node active in the swarm, or use another manager`;
 }
 
 /** Without names, every stack is a group of its own. */

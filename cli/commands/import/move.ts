@@ -1,10 +1,11 @@
 // Carries out an import. Every step can be repeated, so an interrupted run continues from the start.
 import { encodeBase64 } from '../../../common/pure/base64.ts';
+import type { DataObject } from '../../../proto/http/docker-objects.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
 import { apiPath, printWarnings } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { list, mayRun, type DataObject, type Import } from './cluster.ts';
+import { list, mayRun, type Import } from './cluster.ts';
 import { joined } from './findings.ts';
 import { sourceLabel, type Objects } from './plan-objects.ts';
 import type { Move, MovedService } from './record.ts';

@@ -1,14 +1,7 @@
 // The networks, secrets, configs and node labels that an import creates.
 import { parseCidr, subnetsOverlap } from '../../../common/pure/ipv4.ts';
-import {
-  groupOf,
-  hostnameOf,
-  networkTargets,
-  type DataObject,
-  type Network,
-  type Node,
-  type Service,
-} from './cluster.ts';
+import type { DataObject, Network, Node, Service } from '../../../proto/http/docker-objects.ts';
+import { groupOf, hostnameOf, networkTargets } from './cluster.ts';
 import { joined, type Findings } from './findings.ts';
 import { isMarked } from './specs.ts';
 import type { Survey } from './survey.ts';

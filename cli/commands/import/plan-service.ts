@@ -1,9 +1,11 @@
 // Whether one service can move, and to which nodes.
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { VolumeLabel } from '../../../common/pure/labels.ts';
+import type { Service, Task } from '../../../proto/http/docker-objects.ts';
+import type { Port } from '../../../proto/http/docker-specs.ts';
 import { parseUntrustedJson } from '../../../proto/http/json.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
-import { hostnameOf, isRunning, mayRun, type Port, type Service, type Task } from './cluster.ts';
+import { hostnameOf, isRunning, mayRun } from './cluster.ts';
 import { joined, type Findings } from './findings.ts';
 import { pathMounts, usesOf, volumeMounts } from './plan-volumes.ts';
 import type { MovedService } from './record.ts';

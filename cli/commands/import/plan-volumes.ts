@@ -3,15 +3,9 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import { showsHost } from '../../../common/pure/volume-options.ts';
-import {
-  hostnameOf,
-  isJob,
-  isRunning,
-  mayRun,
-  type Mount,
-  type Service,
-  type Task,
-} from './cluster.ts';
+import type { Service, Task } from '../../../proto/http/docker-objects.ts';
+import type { Mount } from '../../../proto/http/docker-specs.ts';
+import { hostnameOf, isJob, isRunning, mayRun } from './cluster.ts';
 import { joined, type Findings } from './findings.ts';
 import type { MovedVolume } from './record.ts';
 import { placeOf, type Survey } from './survey.ts';

@@ -1,5 +1,6 @@
+import type { Service } from '../../../proto/http/docker-objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import { groupOf, isJob, mayRun, networkTargets, type Service } from './cluster.ts';
+import { groupOf, isJob, mayRun, networkTargets } from './cluster.ts';
 import { Findings } from './findings.ts';
 import { planObjects, type Objects, type Scope } from './plan-objects.ts';
 import { planService } from './plan-service.ts';

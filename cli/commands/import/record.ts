@@ -1,10 +1,12 @@
 // The record of an import is a config of the swarm, so any manager can continue or undo the import.
 import { decodeBase64, encodeBase64 } from '../../../common/pure/base64.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import type { DataObject } from '../../../proto/http/docker-objects.ts';
+import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import { parseExactJson } from '../../../proto/http/json.ts';
 import type { DaemonApi } from '../context.ts';
 import { apiPath } from '../resources.ts';
-import { list, type DataObject, type Spec } from './cluster.ts';
+import { list } from './cluster.ts';
 
 /** On a record, its state. On a service of the swarm, that an import has stopped it. */
 export const stateLabel = 'shoal.import';
@@ -19,8 +21,8 @@ export interface Place {
 export interface MovedService {
   /** The service's id and spec in the swarm. The spec names the ports that the swarm has assigned. */
   readonly id: string;
-  readonly spec: Spec;
-  readonly shoalSpec: Spec;
+  readonly spec: ServiceSpec;
+  readonly shoalSpec: ServiceSpec;
   /** Where its tasks ran, by slot, as far as those nodes have joined Shoal. */
   readonly places: readonly Place[];
   /** How many tasks must run for the service to count as up. */

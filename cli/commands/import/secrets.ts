@@ -2,12 +2,13 @@
 import { concatBytes } from '../../../common/pure/bytes.ts';
 import { LogFrames } from '../../../common/pure/log-frames.ts';
 import { blockBytes, tarHeader } from '../../../common/run/image-archive/tar.ts';
+import type { DataObject } from '../../../proto/http/docker-objects.ts';
 import { numberAt, textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
 import { getJson, jsonLines } from '../build/engine.ts';
 import { CliError, type DaemonApi } from '../context.ts';
 import { apiPath } from '../resources.ts';
-import { mayRun, type DataObject, type Import } from './cluster.ts';
+import { mayRun, type Import } from './cluster.ts';
 import { remove, tasksOf, until } from './services.ts';
 
 /** The name of the task's service and of its image. */

@@ -1,17 +1,10 @@
 // Changing the services of either cluster, and waiting for their tasks.
+import type { Service, Task } from '../../../proto/http/docker-objects.ts';
+import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type DaemonApi } from '../context.ts';
 import { apiPath, editsMax, isNotFound, isOutOfSequence } from '../resources.ts';
-import {
-  hostnameOf,
-  isRunning,
-  list,
-  mayRun,
-  type Import,
-  type Service,
-  type Spec,
-  type Task,
-} from './cluster.ts';
+import { hostnameOf, isRunning, list, mayRun, type Import } from './cluster.ts';
 import { joined } from './findings.ts';
 import type { MovedService } from './record.ts';
 import { stopped } from './specs.ts';
@@ -45,7 +38,7 @@ export async function until(
 export async function update(
   api: DaemonApi,
   ref: string,
-  change: (service: Service) => Spec | undefined,
+  change: (service: Service) => ServiceSpec | undefined,
   signal: AbortSignal,
 ): Promise<void> {
   for (let attempt = 1; ; attempt += 1) {

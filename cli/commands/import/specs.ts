@@ -1,9 +1,11 @@
 // The forms that a service's spec takes during an import.
-import type { Cluster, Network, Node, Port, Service, Spec } from './cluster.ts';
+import type { Network, Node, Service } from '../../../proto/http/docker-objects.ts';
+import type { Port, ServiceSpec } from '../../../proto/http/docker-specs.ts';
+import type { Cluster } from './cluster.ts';
 import { stateLabel } from './record.ts';
 
 /** Returns the spec with the ingress ports that the cluster has assigned, which it would not assign again. */
-export function withAssignedPorts({ Spec: spec, Endpoint }: Service): Spec {
+export function withAssignedPorts({ Spec: spec, Endpoint }: Service): ServiceSpec {
   const asked = spec.EndpointSpec?.Ports;
   if (asked === undefined) return spec;
   const isSame = (one: Port, other: Port): boolean =>
@@ -26,10 +28,10 @@ export function constrainedId(constraint: string): string | undefined {
 
 /** Replaces the swarm's ids of nodes, networks, secrets and configs in a spec. */
 export function translated(
-  spec: Spec,
+  spec: ServiceSpec,
   { swarm, shoal }: { readonly swarm: Cluster; readonly shoal: Cluster },
   twins: ReadonlyMap<string, Node>,
-): Spec {
+): ServiceSpec {
   const { Networks: legacy, TaskTemplate: task, ...rest } = spec;
   const { ContainerSpec: container, Placement: placement } = task;
   const idOf = (kind: 'secrets' | 'configs', name: string): string =>
@@ -63,14 +65,14 @@ export function translated(
 }
 
 /** Returns the spec without tasks and ports, and with the label that says so. */
-export function stopped(spec: Spec, label: boolean): Spec {
+export function stopped(spec: ServiceSpec, label: boolean): ServiceSpec {
   const idle = spec.Mode.Replicated
     ? withReplicas(spec, 0)
     : withPlacement(spec, ['node.id==stopped-by-shoal-import']);
   return { ...(label ? marked(idle) : idle), EndpointSpec: { ...spec.EndpointSpec, Ports: [] } };
 }
 
-export function marked(spec: Spec): Spec {
+export function marked(spec: ServiceSpec): ServiceSpec {
   return { ...spec, Labels: { ...spec.Labels, [stateLabel]: 'stopped' } };
 }
 
@@ -78,7 +80,7 @@ export function isMarked({ Spec }: Service): boolean {
   return Spec.Labels?.[stateLabel] !== undefined;
 }
 
-export function withReplicas(spec: Spec, Replicas: number): Spec {
+export function withReplicas(spec: ServiceSpec, Replicas: number): ServiceSpec {
   return { ...spec, Mode: { Replicated: { Replicas } } };
 }
 
@@ -86,7 +88,11 @@ export function withReplicas(spec: Spec, Replicas: number): Spec {
  * Confines a replicated service to the nodes `allowed`, and spreads it evenly over them. Both
  * clusters keep the tasks when only the placement is changed back.
  */
-export function confined(spec: Spec, allowed: readonly string[], nodes: readonly Node[]): Spec {
+export function confined(
+  spec: ServiceSpec,
+  allowed: readonly string[],
+  nodes: readonly Node[],
+): ServiceSpec {
   if (allowed.length === 0 || spec.Mode.Replicated === undefined) return spec;
   const others = nodes.filter(({ ID }) => !allowed.includes(ID));
   const isSingle = new Set(allowed).size === 1;
@@ -94,12 +100,12 @@ export function confined(spec: Spec, allowed: readonly string[], nodes: readonly
   return withPlacement(spec, added);
 }
 
-export function onePerNode(spec: Spec): Spec {
+export function onePerNode(spec: ServiceSpec): ServiceSpec {
   const Placement = { ...spec.TaskTemplate.Placement, MaxReplicas: 1 };
   return { ...spec, TaskTemplate: { ...spec.TaskTemplate, Placement } };
 }
 
-function withPlacement(spec: Spec, added: readonly string[]): Spec {
+function withPlacement(spec: ServiceSpec, added: readonly string[]): ServiceSpec {
   const { Placement: old } = spec.TaskTemplate;
   const Constraints = [...(old?.Constraints ?? []), ...added];
   const Placement = { ...old, Constraints, Preferences: [] };

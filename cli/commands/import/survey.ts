@@ -1,10 +1,12 @@
 import { swarmNodeLabel } from '../../../common/pure/beside-swarm.ts';
+import type { Node } from '../../../proto/http/docker-objects.ts';
+import type { Image } from '../../../proto/http/docker-responses.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
-import { pairsAt } from '../../render/json-fields.ts';
+import { sortedPairs } from '../../render/text.ts';
 import { getJson } from '../build/engine.ts';
 import { apiPath } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { hostnameOf, readCluster, type Cluster, type Import, type Node } from './cluster.ts';
+import { hostnameOf, readCluster, type Cluster, type Import } from './cluster.ts';
 import type { Place } from './record.ts';
 
 /** Both clusters at one moment. */
@@ -28,10 +30,14 @@ export async function survey(run: Import, signal: AbortSignal): Promise<Survey> 
   for (const { Spec } of swarm.services) {
     const image = Spec.TaskTemplate.ContainerSpec?.Image;
     if (image === undefined || imageVolumes.has(image)) continue;
-    const found = await getJson(run.swarm, apiPath('images', ...image.split('/'), 'json'), signal);
+    const found = await getJson<Image>(
+      run.swarm,
+      apiPath('images', ...image.split('/'), 'json'),
+      signal,
+    );
     imageVolumes.set(
       image,
-      pairsAt(found, 'Config', 'Volumes').map(([path]) => path),
+      sortedPairs(found?.Config?.Volumes).map(([path]) => path),
     );
   }
   return { swarm, shoal, volumes, imageVolumes, twins: twinsOf(shoal.nodes) };

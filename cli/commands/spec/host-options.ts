@@ -1,6 +1,7 @@
 import { listItems } from '../../../common/pure/host-options.ts';
 import { HostOptionLabel } from '../../../common/pure/labels.ts';
-import { at, type Json, textAt } from '../../render/json-fields.ts';
+import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import { type Draft, draftIfAny, given } from './template.ts';
 
 /** Flags that set `shoal.container.*` labels. The manager validates the values. */
@@ -20,7 +21,10 @@ export interface HostOptionFlags {
  *
  * @param spec the service that is updated, if any
  */
-export function hostOptionLabelsOf(flags: HostOptionFlags, spec?: Json): Draft | undefined {
+export function hostOptionLabelsOf(
+  flags: HostOptionFlags,
+  spec?: Sparse<ServiceSpec>,
+): Draft | undefined {
   return draftIfAny({
     [HostOptionLabel.privileged]: given(flags.privileged, String),
     [HostOptionLabel.devices]: editDevices(flags, spec),
@@ -31,15 +35,15 @@ export function hostOptionLabelsOf(flags: HostOptionFlags, spec?: Json): Draft |
 }
 
 /** A device is identified by its path on the host: adding it again replaces it. */
-function editDevices(flags: HostOptionFlags, spec: Json): string | undefined {
+function editDevices(flags: HostOptionFlags, spec: Sparse<ServiceSpec>): string | undefined {
   const added = flags.device ?? flags.deviceAdd ?? [];
   const removed = flags.deviceRm ?? [];
   if (added.length + removed.length === 0) return undefined;
   const name = HostOptionLabel.devices;
-  const own = at(spec, 'TaskTemplate', 'ContainerSpec', 'Labels');
-  const labels = at(own, name) === undefined ? at(spec, 'Labels') : own;
+  const own = spec?.TaskTemplate?.ContainerSpec?.Labels;
+  const devices = own?.[name] ?? spec?.Labels?.[name] ?? '';
   const dropped = new Set([...added, ...removed].map(hostPathOf));
-  const kept = listItems(textAt(labels, name) ?? '').filter((one) => !dropped.has(hostPathOf(one)));
+  const kept = listItems(devices).filter((one) => !dropped.has(hostPathOf(one)));
   return [...kept, ...added].join(',');
 }
 

@@ -1,5 +1,6 @@
 import { limits } from '../../../common/pure/limits.ts';
-import { at, type Json } from '../../render/json-fields.ts';
+import type { Mode } from '../../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import { usageError } from '../context.ts';
 import { parseCount } from './quantities.ts';
 import { type Draft, draft, given } from './template.ts';
@@ -25,15 +26,15 @@ export function buildMode(flags: ModeFlags): Draft {
 }
 
 /** The `Mode` of a service with other counts, or undefined when the flags set none. */
-export function editMode(mode: Json, flags: ModeFlags): Draft | undefined {
-  const job = at(mode, 'ReplicatedJob');
+export function editMode(mode: Sparse<Mode>, flags: ModeFlags): Draft | undefined {
+  const job = mode?.ReplicatedJob ?? undefined;
   const { replicas, maxConcurrent } = parseCounts(flags, job !== undefined);
   if (replicas === undefined && maxConcurrent === undefined) return undefined;
   if (job !== undefined) {
     const counts = draft({ MaxConcurrent: maxConcurrent, TotalCompletions: replicas });
-    return { ReplicatedJob: { ...(job as Draft), ...counts } };
+    return { ReplicatedJob: { ...job, ...counts } };
   }
-  if (at(mode, 'Replicated') !== undefined) return { Replicated: { Replicas: replicas } };
+  if (mode?.Replicated) return { Replicated: { Replicas: replicas } };
   throw usageError('--replicas can only be used with replicated services and jobs');
 }
 

@@ -1,5 +1,6 @@
+import type { NetworkAttachment, ServiceSpec } from '../../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import { type DataKind, dataKinds } from '../../render/data-kinds.ts';
-import { at, type Json, listAt, textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { askList, findSwarmNetwork } from '../resources.ts';
@@ -91,7 +92,7 @@ async function resolveFiles(
   if (references.length === 0) return [];
   const name = references.map(({ source }) => source);
   const found = await askList(context, kind.path, { name }, signal);
-  const ids = new Map(found.map((each) => [textAt(each, 'Spec', 'Name'), textAt(each, 'ID')]));
+  const ids = new Map(found.map((each) => [each?.Spec?.Name ?? '', each?.ID ?? '']));
   return references.map(({ source, file }) => {
     const id = ids.get(source);
     if (id === undefined) throw new CliError(`${kind.noun} not found: ${printable(source)}`);
@@ -110,13 +111,13 @@ async function resolveNetworks(
     const network = await findSwarmNetwork(context, reference.Target, signal);
     // If the lookup failed, pass the name on, so that the daemon reports whether the network is
     // missing or has the wrong scope.
-    added.push({ ...reference, Target: textAt(network, 'Id') || reference.Target });
+    added.push({ ...reference, Target: network?.Id || reference.Target });
   }
   const removed: string[] = [];
   for (const name of removedNames) {
     const network = await findSwarmNetwork(context, name, signal);
     if (network === undefined) throw new CliError(`network ${printable(name)} not found`);
-    removed.push(textAt(network, 'Id'));
+    removed.push(network?.Id ?? '');
   }
   return { added, removed };
 }
@@ -125,17 +126,21 @@ async function resolveNetworks(
  * Applies the changes to a service spec. Removals come first, so one update can replace a secret under the same target.
  * @throws CliError if the service would be attached to a network twice.
  */
-export function applyReferences(spec: Json, changes: ReferenceChanges): Draft {
-  const template = at(spec, 'TaskTemplate');
-  const container = at(template, 'ContainerSpec');
-  const files = (field: string, kind: DataKind, change: ListChange): Json =>
-    editList(listAt(container, field), change, [kind.nameField, kind.idField]);
-  const networks = editList(listAt(template, 'Networks'), changes.networks, ['Target']);
+export function applyReferences(spec: Sparse<ServiceSpec>, changes: ReferenceChanges): Draft {
+  const template = spec?.TaskTemplate;
+  const container = template?.ContainerSpec;
+  const networks = editList(template?.Networks, changes.networks, (one) => [one.Target]);
   return merge(spec, {
     TaskTemplate: merge(template, {
       ContainerSpec: merge(container, {
-        Secrets: files('Secrets', dataKinds.secret, changes.secrets),
-        Configs: files('Configs', dataKinds.config, changes.configs),
+        Secrets: editList(container?.Secrets, changes.secrets, (one) => [
+          one.SecretName,
+          one.SecretID,
+        ]),
+        Configs: editList(container?.Configs, changes.configs, (one) => [
+          one.ConfigName,
+          one.ConfigID,
+        ]),
       }),
       Networks: given(networks, requireDistinct),
     }),
@@ -146,18 +151,20 @@ export function applyReferences(spec: Json, changes: ReferenceChanges): Draft {
  * Applies removals, then additions, to a list in the spec. @returns `undefined` if the change is
  * empty.
  */
-function editList(
-  list: readonly Json[],
+function editList<Item>(
+  list: readonly Item[] | null | undefined,
   { added, removed }: ListChange,
-  keyFields: readonly string[],
-): readonly Json[] | undefined {
+  keysOf: (item: Item) => readonly Sparse<string>[],
+): readonly (Item | Draft)[] | undefined {
   if (added.length === 0 && removed.length === 0) return undefined;
-  const kept = list.filter((each) => !keyFields.some((key) => removed.includes(textAt(each, key))));
+  const kept = (list ?? []).filter(
+    (each) => !keysOf(each).some((key) => removed.includes(key ?? '')),
+  );
   return [...kept, ...added];
 }
 
-function requireDistinct(networks: readonly Json[]): readonly Json[] {
-  const targets = networks.map((network) => textAt(network, 'Target'));
+function requireDistinct(networks: readonly Sparse<NetworkAttachment>[]): typeof networks {
+  const targets = networks.map((network) => network?.Target ?? '');
   const twice = targets.find((target, index) => targets.indexOf(target) !== index);
   if (twice === undefined) return networks;
   throw new CliError(`service is already attached to network ${printable(twice)}`);

@@ -1,5 +1,17 @@
 import { bareValue } from '../../../common/pure/text.ts';
-import { at, type Json, listAt, numberAt, textAt } from '../../render/json-fields.ts';
+import type {
+  ContainerSpec,
+  EndpointSpec,
+  Healthcheck,
+  Labels,
+  Mount,
+  Placement,
+  Port,
+  ServiceSpec,
+  TaskSpec,
+  UpdateConfig,
+} from '../../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import { usageError } from '../context.ts';
 import { hostOptionLabelsOf, type HostOptionFlags } from './host-options.ts';
 import { editMode } from './mode.ts';
@@ -60,47 +72,49 @@ export interface EditCommandLine {
  * absent is not an error.
  * @throws CliError with the exit code for usage, naming the flag.
  */
-export function editServiceSpec(spec: Json, line: EditCommandLine): Json {
+export function editServiceSpec(spec: Sparse<ServiceSpec>, line: EditCommandLine): Draft {
   const { flags } = line;
   return merge(spec, {
-    Labels: editPairs('label', at(spec, 'Labels'), flags.labelAdd, flags.labelRm),
-    TaskTemplate: editTemplate(at(spec, 'TaskTemplate'), line, hostOptionLabelsOf(flags, spec)),
-    Mode: editMode(at(spec, 'Mode'), flags),
-    UpdateConfig: editPolicy(at(spec, 'UpdateConfig'), updateFields(flags)),
-    RollbackConfig: editPolicy(at(spec, 'RollbackConfig'), rollbackFields(flags)),
-    EndpointSpec: editEndpoint(at(spec, 'EndpointSpec'), flags),
+    Labels: editPairs('label', spec?.Labels, flags.labelAdd, flags.labelRm),
+    TaskTemplate: editTemplate(spec?.TaskTemplate, line, hostOptionLabelsOf(flags, spec)),
+    Mode: editMode(spec?.Mode, flags),
+    UpdateConfig: editPolicy(spec?.UpdateConfig, updateFields(flags)),
+    RollbackConfig: editPolicy(spec?.RollbackConfig, rollbackFields(flags)),
+    EndpointSpec: editEndpoint(spec?.EndpointSpec, flags),
   });
 }
 
 function editTemplate(
-  template: Json,
+  template: Sparse<TaskSpec>,
   line: EditCommandLine,
   options: Draft | undefined,
 ): Draft | undefined {
   const { flags } = line;
-  const resources = at(template, 'Resources');
-  const limit = given(limitFields(flags), (fields) => merge(at(resources, 'Limits'), fields));
+  const resources = template?.Resources;
+  const limit = given(limitFields(flags), (fields) => merge(resources?.Limits, fields));
   const reservation = given(reservationFields(flags), (fields) =>
-    merge(at(resources, 'Reservations'), fields),
+    merge(resources?.Reservations, fields),
   );
   const hasResources = limit !== undefined || reservation !== undefined;
-  const forced = nextCount(at(template, 'ForceUpdate'));
+  const forced = nextCount(template?.ForceUpdate);
   return merge(template, {
-    ContainerSpec: editContainer(at(template, 'ContainerSpec'), line, options),
+    ContainerSpec: editContainer(template?.ContainerSpec, line, options),
     Resources: hasResources
       ? merge(resources, { Limits: limit, Reservations: reservation })
       : undefined,
-    RestartPolicy: given(restartFields(flags), (fields) =>
-      merge(at(template, 'RestartPolicy'), fields),
-    ),
-    Placement: editPlacement(at(template, 'Placement'), flags),
+    RestartPolicy: given(restartFields(flags), (fields) => merge(template?.RestartPolicy, fields)),
+    Placement: editPlacement(template?.Placement, flags),
     ForceUpdate: flags.force === true ? forced : undefined,
   });
 }
 
-function editContainer(container: Json, line: EditCommandLine, options: Draft | undefined): Draft {
+function editContainer(
+  container: Sparse<ContainerSpec>,
+  line: EditCommandLine,
+  options: Draft | undefined,
+): Draft {
   const { flags } = line;
-  const labels = at(container, 'Labels');
+  const labels = container?.Labels;
   const edited = editPairs(
     'container-label',
     labels,
@@ -111,9 +125,9 @@ function editContainer(container: Json, line: EditCommandLine, options: Draft | 
     Image: flags.image,
     Args: given(flags.args, (text) => splitWords('--args', text)),
     Labels: options === undefined ? edited : merge(edited ?? labels, options),
-    Env: editEnv(listAt(container, 'Env'), line),
-    Mounts: editMounts(listAt(container, 'Mounts'), flags),
-    Healthcheck: editHealth(at(container, 'Healthcheck'), flags),
+    Env: editEnv(container?.Env ?? [], line),
+    Mounts: editMounts(container?.Mounts ?? [], flags),
+    Healthcheck: editHealth(container?.Healthcheck, flags),
     ...containerFields(flags),
   });
 }
@@ -121,12 +135,12 @@ function editContainer(container: Json, line: EditCommandLine, options: Draft | 
 /** Applies `--<flag>-add` and `--<flag>-rm` to `pairs`; undefined if neither was given. */
 export function editPairs(
   flag: string,
-  pairs: Json,
+  pairs: Sparse<Labels>,
   added: readonly string[] | undefined,
   removed: readonly string[] | undefined,
 ): Draft | undefined {
   if (added === undefined && removed === undefined) return undefined;
-  const edited = { ...(pairs as Draft | undefined), ...parsePairs(`--${flag}-add`, added ?? []) };
+  const edited = { ...pairs, ...parsePairs(`--${flag}-add`, added ?? []) };
   return Object.fromEntries(Object.entries(edited).filter(([key]) => !isAmong(removed, key)));
 }
 
@@ -136,22 +150,27 @@ function isAmong(typed: readonly string[] | undefined, stored: string): boolean 
 }
 
 function editEnv(
-  env: readonly Json[],
+  env: readonly string[],
   { flags, fileEnv, variable }: EditCommandLine,
-): readonly Json[] | undefined {
+): readonly string[] | undefined {
   const added = [...(fileEnv ?? []), ...(flags.envAdd ?? [])];
   if (added.length === 0 && flags.envRm === undefined) return undefined;
-  const values = new Map<string, Json>();
+  const values = new Map<string, string>();
   for (const word of [...env, ...parseEnv(added, variable)]) {
-    values.set(String(word).split('=', 1)[0] ?? '', word);
+    values.set(word.split('=', 1)[0] ?? '', word);
   }
   for (const name of values.keys()) if (isAmong(flags.envRm, name)) values.delete(name);
   return [...values.values()];
 }
 
-function editMounts(mounts: readonly Json[], flags: EditFlags): readonly Json[] | undefined {
+function editMounts(
+  mounts: readonly Sparse<Mount>[],
+  flags: EditFlags,
+): readonly Sparse<Mount>[] | undefined {
   if (flags.mountAdd === undefined && flags.mountRm === undefined) return undefined;
-  const byTarget = new Map<string, Json>(mounts.map((mount) => [textAt(mount, 'Target'), mount]));
+  const byTarget = new Map<string, Sparse<Mount>>(
+    mounts.map((mount) => [mount?.Target ?? '', mount]),
+  );
   for (const mount of (flags.mountAdd ?? []).map(parseMount)) byTarget.set(mount.Target, mount);
   for (const target of byTarget.keys()) if (isAmong(flags.mountRm, target)) byTarget.delete(target);
   return [...byTarget.values()];
@@ -161,37 +180,38 @@ function editMounts(mounts: readonly Json[], flags: EditFlags): readonly Json[] 
  * Applies the health check flags. Setting any `--health-*` flag re-enables a check that was
  * disabled.
  */
-function editHealth(health: Json, flags: EditFlags): Draft | undefined {
+function editHealth(health: Sparse<Healthcheck>, flags: EditFlags): Draft | undefined {
   const fields = healthFields(flags);
   if (fields === 'none') return { Test: ['NONE'] };
   if (fields === undefined) return undefined;
-  const isOff = listAt(health, 'Test')[0] === 'NONE';
+  const isOff = health?.Test?.[0] === 'NONE';
   return merge(isOff ? {} : health, fields);
 }
 
-function editPlacement(placement: Json, flags: EditFlags): Draft | undefined {
+function editPlacement(placement: Sparse<Placement>, flags: EditFlags): Draft | undefined {
   const MaxReplicas = maxPerNode(flags);
   const isConstrained = flags.constraintAdd !== undefined || flags.constraintRm !== undefined;
   if (!isConstrained && MaxReplicas === undefined) return undefined;
-  const constraints = [...listAt(placement, 'Constraints'), ...(flags.constraintAdd ?? [])];
-  const left = [...new Set(constraints)].filter(
-    (each) => !isAmong(flags.constraintRm, String(each)),
-  );
+  const constraints = [...(placement?.Constraints ?? []), ...(flags.constraintAdd ?? [])];
+  const left = [...new Set(constraints)].filter((each) => !isAmong(flags.constraintRm, each));
   return merge(placement, { Constraints: isConstrained ? left : undefined, MaxReplicas });
 }
 
-function editPolicy(policy: Json, fields: Draft | undefined): Draft | undefined {
+function editPolicy(policy: Sparse<UpdateConfig>, fields: Draft | undefined): Draft | undefined {
   return given(fields, (changed) => merge(policy ?? updateDefaults, changed));
 }
 
-function editEndpoint(endpoint: Json, flags: EditFlags): Draft | undefined {
-  const Ports = editPorts(listAt(endpoint, 'Ports'), flags);
+function editEndpoint(endpoint: Sparse<EndpointSpec>, flags: EditFlags): Draft | undefined {
+  const Ports = editPorts(endpoint?.Ports ?? [], flags);
   return given(draftIfAny({ Mode: flags.endpointMode, Ports }), (fields) =>
     merge(endpoint, fields),
   );
 }
 
-function editPorts(before: readonly Json[], flags: EditFlags): readonly Json[] | undefined {
+function editPorts(
+  before: readonly Sparse<Port>[],
+  flags: EditFlags,
+): readonly Sparse<Port>[] | undefined {
   if (flags.publishAdd === undefined && flags.publishRm === undefined) return undefined;
   const removed = (flags.publishRm ?? []).map(parseRemovedPort);
   const ports = before.filter((port) => !removed.some((each) => isSamePort(each, port)));
@@ -217,22 +237,22 @@ function parseRemovedPort(text: string): RemovedPort {
  * Matches a port for `--publish-rm`. As in the Docker CLI, it compares the target port and
  * protocol.
  */
-function isSamePort(removed: RemovedPort, port: Json): boolean {
-  return numberAt(port, 'TargetPort') === removed.target && protocolOf(port) === removed.protocol;
+function isSamePort(removed: RemovedPort, port: Sparse<Port>): boolean {
+  return port?.TargetPort === removed.target && protocolOf(port) === removed.protocol;
 }
 
 /**
  * True when an added port has the same published port and protocol as an existing one, and so
  * replaces it.
  */
-function isReplacedBy(port: Json, added: PortSpec): boolean {
+function isReplacedBy(port: Sparse<Port>, added: PortSpec): boolean {
   return (
     added.PublishedPort !== undefined &&
-    numberAt(port, 'PublishedPort') === added.PublishedPort &&
+    port?.PublishedPort === added.PublishedPort &&
     protocolOf(port) === added.Protocol
   );
 }
 
-function protocolOf(port: Json): string {
-  return textAt(port, 'Protocol') || 'tcp';
+function protocolOf(port: Sparse<Port>): string {
+  return port?.Protocol || 'tcp';
 }

@@ -1,3 +1,4 @@
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import { usageError } from '../context.ts';
 import {
   parseCount,
@@ -72,8 +73,8 @@ export function draftIfAny(fields: Draft): Draft | undefined {
 }
 
 /** Returns a copy of `object` in which the defined values of `fields` override its own. */
-export function merge(object: unknown, fields: Draft): Draft {
-  return { ...(object as object | undefined), ...draft(fields) };
+export function merge(object: Sparse<object>, fields: Draft): Draft {
+  return { ...object, ...draft(fields) };
 }
 
 /** Parses a flag with `read`, or returns `undefined` if the flag was not given. */

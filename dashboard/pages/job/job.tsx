@@ -1,9 +1,9 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import type { Task } from '../../../proto/http/docker-objects.ts';
 import type { Job, JobRunInfo } from '../../../proto/http/jobs.ts';
 import { filters } from '../../api/client.ts';
-import type { Task } from '../../api/docker-objects.ts';
 import { useSession } from '../../api/session.ts';
 import { useLive, useRoute } from '../../api/use-live.ts';
 import { Action } from '../../components/action.tsx';

@@ -1,9 +1,9 @@
 import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 
+import type { Task } from '../../../proto/http/docker-objects.ts';
 import type { JobRunInfo } from '../../../proto/http/jobs.ts';
 import { chunksOf, type Client } from '../../api/client.ts';
-import type { Task } from '../../api/docker-objects.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
 import { Card, Empty } from '../../components/card.tsx';
 import { LogBox, LogRow } from '../../components/log-box.tsx';

@@ -1,9 +1,9 @@
 import type { ServiceSummary } from '../../../proto/http/cluster-summary.ts';
+import type { Service } from '../../../proto/http/docker-objects.ts';
 import { isJob } from '../../model/health.ts';
 import type { VNode } from 'preact';
 
 import { changeImage, restartService, rollBackService, scaleService } from '../../api/actions.ts';
-import type { Service } from '../../api/docker-objects.ts';
 import { useSession } from '../../api/session.ts';
 import { Action } from '../../components/action.tsx';
 import { Facts } from '../../components/facts.tsx';

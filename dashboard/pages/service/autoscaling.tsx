@@ -1,6 +1,6 @@
 import type { VNode } from 'preact';
 
-import type { Autoscaling } from '../../api/docker-objects.ts';
+import type { Autoscaling } from '../../../proto/http/docker-objects.ts';
 import { Card } from '../../components/card.tsx';
 import { Facts } from '../../components/facts.tsx';
 

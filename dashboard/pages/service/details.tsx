@@ -1,7 +1,7 @@
 import type { VNode } from 'preact';
 
 import type { Resources, ServiceSummary } from '../../../proto/http/cluster-summary.ts';
-import type { Service } from '../../api/docker-objects.ts';
+import type { Service } from '../../../proto/http/docker-objects.ts';
 import { Card } from '../../components/card.tsx';
 import { Facts } from '../../components/facts.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';

@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
-import type { Service, Task } from '../../api/docker-objects.ts';
+import type { Service, Task } from '../../../proto/http/docker-objects.ts';
 import { useLogs } from '../../api/use-logs.ts';
 import { Badge } from '../../components/badge.tsx';
 import { Card } from '../../components/card.tsx';

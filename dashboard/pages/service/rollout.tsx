@@ -1,3 +1,4 @@
+import type { Service, Task } from '../../../proto/http/docker-objects.ts';
 import { promoteService } from '../../api/actions.ts';
 import { useSession } from '../../api/session.ts';
 import { Action } from '../../components/action.tsx';
@@ -5,7 +6,6 @@ import type { VNode } from 'preact';
 
 import type { ServiceSummary } from '../../../proto/http/cluster-summary.ts';
 import { filters } from '../../api/client.ts';
-import type { Service, Task } from '../../api/docker-objects.ts';
 import { useLive } from '../../api/use-live.ts';
 import { Card } from '../../components/card.tsx';
 import { Bar } from '../../components/meter.tsx';

@@ -1,10 +1,10 @@
+import type { Service, Task } from '../../../proto/http/docker-objects.ts';
 import { capitalize } from '../../model/format.ts';
 import { ChangesCard } from './changes.tsx';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
 import { filters } from '../../api/client.ts';
-import type { Service, Task } from '../../api/docker-objects.ts';
 import { useSession } from '../../api/session.ts';
 import { useLive } from '../../api/use-live.ts';
 import { LabelsCard } from '../../components/facts.tsx';

@@ -1,8 +1,10 @@
 import type { GivenRoot } from '../../../common/ports/cluster-api.ts';
 import { type ClusterLifecycle } from '../../../proto/gen/objects.ts';
 import { type ClusterSpec, newClusterSpec } from '../../../proto/gen/specs.ts';
+import type * as Docker from '../../../proto/http/docker-objects.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { readLogDriver, writeLogDriver } from './log-driver.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { writeTlsInfo } from './node.ts';
@@ -31,7 +33,7 @@ const defaults: ClusterSpec = newClusterSpec({
 });
 
 /** Formats the cluster as the Docker API's ClusterInfo. */
-export function writeCluster({ meta, spec, lifecycle }: ShownCluster): JsonRecord {
+export function writeCluster({ meta, spec, lifecycle }: ShownCluster): SparseFields<Docker.Swarm> {
   return {
     ...writeMeta(meta),
     Spec: writeClusterSpec(spec),

@@ -5,8 +5,10 @@ import {
   type Mount,
   MountType,
 } from '../../../proto/gen/specs.ts';
+import type * as Docker from '../../../proto/http/docker-specs.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { isEmptyRecord, omit } from '../../../proto/http/omit.ts';
+import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { writeFileReferences } from './file-references.ts';
 import { writePrivileges } from './privileges.ts';
 import { mountTypeNames, enumName } from './enum-names.ts';
@@ -107,7 +109,9 @@ function omitEmpty(record: JsonRecord): JsonRecord | undefined {
   return isEmptyRecord(record) ? undefined : record;
 }
 
-function writeHealthcheck(health: HealthConfig | undefined): JsonRecord | undefined {
+function writeHealthcheck(
+  health: HealthConfig | undefined,
+): SparseFields<Docker.Healthcheck> | undefined {
   if (health === undefined) return undefined;
   return {
     Test: omit.empty(health.test),

@@ -1,10 +1,11 @@
 import { encodeBase64 } from '../../../common/pure/base64.ts';
 import type { NodeDescription, NodeStatus } from '../../../proto/gen/objects.ts';
 import { newNodeSpec, type NodeSpec } from '../../../proto/gen/specs.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type * as Docker from '../../../proto/http/docker-objects.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
+import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { availabilityNames, nodeStateNames, roleNames, enumName } from './enum-names.ts';
 import { writeGenericResources } from './generic-resources.ts';
 
@@ -20,7 +21,7 @@ export interface ShownNode {
 }
 
 /** Formats a node as the Docker API's Node. */
-export function writeNode(node: ShownNode): JsonRecord {
+export function writeNode(node: ShownNode): SparseFields<Docker.Node> {
   const { description } = node.status;
   return {
     ...writeMeta(node.meta),
@@ -47,7 +48,7 @@ export function writeNode(node: ShownNode): JsonRecord {
   };
 }
 
-function writeDescription(description: NodeDescription): JsonRecord {
+function writeDescription(description: NodeDescription): SparseFields<Docker.Node['Description']> {
   return {
     Hostname: omit.text(description.hostname),
     Platform: {
@@ -80,7 +81,7 @@ interface TlsFacts {
  * Formats `TLSInfo`. Clients compare it to see whether a node's certificate is from the cluster's
  * current root CA.
  */
-export function writeTlsInfo(tls: TlsFacts): JsonRecord {
+export function writeTlsInfo(tls: TlsFacts): SparseFields<Docker.TlsInfo> {
   return {
     TrustRoot: omit.text(tls.trustRootPem),
     CertIssuerSubject: omit.text(encodeBase64(tls.issuerSubject)),

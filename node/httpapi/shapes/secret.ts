@@ -2,10 +2,11 @@ import type { SecretInput, SecretView } from '../../../common/ports/secret-api.t
 import { decodeBase64, encodeBase64 } from '../../../common/pure/base64.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { newSecretSpec } from '../../../proto/gen/specs.ts';
+import type * as Docker from '../../../proto/http/docker-objects.ts';
 import type { JsonFields } from '../../../proto/http/json-fields.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
 import { writeMeta } from '../../../proto/http/meta.ts';
 import { textRecord } from '../../../proto/http/omit.ts';
+import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { notSupportedYet } from '../../../proto/http/unsupported.ts';
 
 /** Reads a SecretSpec or a ConfigSpec of the Docker API. @throws ShoalError `invalidArgument {field}`, `notImplemented {field}` */
@@ -30,7 +31,7 @@ export function readSecretInput(fields: JsonFields): SecretInput {
 }
 
 /** Formats a secret or config as the Docker API's Secret or Config. */
-export function writeSecret({ meta, spec, data }: SecretView): JsonRecord {
+export function writeSecret({ meta, spec, data }: SecretView): SparseFields<Docker.DataObject> {
   return {
     ...writeMeta(meta),
     Spec: {

@@ -22,7 +22,7 @@ export function writeWithDefaults(spec: ServiceSpec): JsonRecord {
   const { update = updateDefaults, rollback = updateDefaults } = spec;
   const written = writeServiceSpec({ ...spec, task, update, rollback });
   const template = writeTaskTemplate(task);
-  return { ...written, TaskTemplate: { ...template, Resources: template['Resources'] ?? {} } };
+  return { ...written, TaskTemplate: { ...template, Resources: template.Resources ?? {} } };
 }
 
 function taskWithDefaults(task: TaskSpec): TaskSpec {

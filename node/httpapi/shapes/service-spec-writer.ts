@@ -8,7 +8,9 @@ import type {
   TaskSpec,
   UpdateConfig,
 } from '../../../proto/gen/specs.ts';
+import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { writeContainerSpec } from './container-spec-writer.ts';
+import type * as Docker from '../../../proto/http/docker-specs.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { writeLogDriver } from './log-driver.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
@@ -26,7 +28,7 @@ import { jsonInteger } from '../../../common/pure/wide-integer.ts';
 import { writeGenericResources } from './generic-resources.ts';
 
 /** A ServiceSpec as the Docker API shows it. */
-export function writeServiceSpec(spec: ServiceSpec): JsonRecord {
+export function writeServiceSpec(spec: ServiceSpec): SparseFields<Docker.ServiceSpec> {
   return {
     Name: omit.text(spec.name),
     Labels: textRecord(spec.labels),
@@ -39,12 +41,12 @@ export function writeServiceSpec(spec: ServiceSpec): JsonRecord {
 }
 
 /** A task's spec as the Docker API shows it in services. */
-export function writeTaskTemplate(task: TaskSpec): JsonRecord {
+export function writeTaskTemplate(task: TaskSpec): SparseFields<Docker.TaskSpec> {
   return { ...writeTaskSpec(task), Runtime: task.runtime || containerRuntime };
 }
 
 /** A task's spec as the Docker API shows it in tasks. */
-export function writeTaskSpec(task: TaskSpec): JsonRecord {
+export function writeTaskSpec(task: TaskSpec): SparseFields<Docker.TaskSpec> {
   return {
     ContainerSpec: task.container === undefined ? undefined : writeContainerSpec(task.container),
     Resources: writeResources(task),
@@ -62,14 +64,14 @@ export function writeTaskSpec(task: TaskSpec): JsonRecord {
   };
 }
 
-export function writeEndpointSpec(endpoint: EndpointSpec): JsonRecord {
+export function writeEndpointSpec(endpoint: EndpointSpec): SparseFields<Docker.EndpointSpec> {
   return {
     Mode: enumName(endpointModeNames, endpoint.mode),
     Ports: omit.empty(endpoint.ports.map(writePort)),
   };
 }
 
-export function writePort(port: PortConfig): JsonRecord {
+export function writePort(port: PortConfig): SparseFields<Docker.Port> {
   return {
     Name: omit.text(port.name),
     Protocol: enumName(protocolNames, port.protocol),
@@ -79,7 +81,7 @@ export function writePort(port: PortConfig): JsonRecord {
   };
 }
 
-function writeMode(mode: ServiceMode | undefined): JsonRecord {
+function writeMode(mode: ServiceMode | undefined): SparseFields<Docker.Mode> {
   switch (mode?.mode?.kind) {
     case 'replicated':
       return { Replicated: { Replicas: mode.mode.value.replicas } };
@@ -98,7 +100,7 @@ function writeMode(mode: ServiceMode | undefined): JsonRecord {
   }
 }
 
-function writeResources(task: TaskSpec): JsonRecord | undefined {
+function writeResources(task: TaskSpec): SparseFields<Docker.Resources> | undefined {
   const { limits, reservations, swapBytes, memorySwappiness } = task;
   if ([limits, reservations, memorySwappiness].every((part) => part === undefined))
     return undefined;
@@ -134,7 +136,9 @@ function writeRestartPolicy(policy: RestartPolicy | undefined): JsonRecord | und
   };
 }
 
-function writePlacement(placement: Placement | undefined): JsonRecord | undefined {
+function writePlacement(
+  placement: Placement | undefined,
+): SparseFields<Docker.Placement> | undefined {
   if (placement === undefined) return undefined;
   return {
     Constraints: omit.empty(placement.constraints),
@@ -151,7 +155,9 @@ function writePlacement(placement: Placement | undefined): JsonRecord | undefine
   };
 }
 
-function writeUpdateConfig(config: UpdateConfig | undefined): JsonRecord | undefined {
+function writeUpdateConfig(
+  config: UpdateConfig | undefined,
+): SparseFields<Docker.UpdateConfig> | undefined {
   if (config === undefined) return undefined;
   return {
     Parallelism: config.parallelism,

@@ -7,9 +7,11 @@ import {
   UpdateState,
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type * as Docker from '../../../proto/http/docker-objects.ts';
 import type { JsonRecord } from '../../../proto/http/json.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit } from '../../../proto/http/omit.ts';
+import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { writeWithDefaults } from './service-defaults.ts';
 import { writeEndpointSpec, writePort, writeServiceSpec } from './service-spec-writer.ts';
 import { updateStateNames, enumName } from './enum-names.ts';
@@ -43,7 +45,7 @@ interface ServiceFormat {
 export function writeService(
   service: ShownService,
   { insertDefaults = false, knowsLegacyNetworks = false }: ServiceFormat = {},
-): JsonRecord {
+): SparseFields<Docker.Service> {
   const write = (spec: ServiceSpec, writeSpec = writeServiceSpec): JsonRecord =>
     knowsLegacyNetworks && spec.hasLegacyNetworks
       ? withLegacyNetworks(writeSpec(spec))
@@ -68,7 +70,10 @@ export function writeService(
 }
 
 /** `Autoscaling` is not in Docker's API. It appears only with the `shoal.scale.*` labels. */
-function writeAutoscaling({ spec, scale }: ShownService): JsonRecord | undefined {
+function writeAutoscaling({
+  spec,
+  scale,
+}: ShownService): SparseFields<Docker.Autoscaling> | undefined {
   const { scaling } = spec;
   if (scaling === undefined) return undefined;
   return {
@@ -111,7 +116,7 @@ function writeJobStatus({ runs }: ServiceJob): JsonRecord {
  * Formats a service's `Endpoint`: the requested `Spec` and the allocated ports and addresses. Empty
  * until something is allocated.
  */
-function writeEndpoint({ spec, endpoint }: ShownService): JsonRecord {
+function writeEndpoint({ spec, endpoint }: ShownService): SparseFields<Docker.Service['Endpoint']> {
   const allocated = (endpoint?.ports.length ?? 0) + (endpoint?.virtualIps.length ?? 0);
   return {
     Spec: spec.endpoint === undefined || allocated === 0 ? {} : writeEndpointSpec(spec.endpoint),
@@ -128,7 +133,9 @@ function writeEndpoint({ spec, endpoint }: ShownService): JsonRecord {
   };
 }
 
-function writeUpdateStatus(lifecycle: ServiceLifecycle | undefined): JsonRecord | undefined {
+function writeUpdateStatus(
+  lifecycle: ServiceLifecycle | undefined,
+): SparseFields<Docker.UpdateStatus> | undefined {
   if (lifecycle === undefined || lifecycle.updateState === UpdateState.updateNone) return undefined;
   const { startedAtMs, completedAtMs } = lifecycle;
   // An update that resumes for a returning node still has the completion time of its earlier run.

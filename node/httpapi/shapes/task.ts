@@ -1,7 +1,8 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { TaskAddress, TaskState, TaskStatus } from '../../../proto/gen/objects.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type * as Docker from '../../../proto/http/docker-objects.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
+import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { type ShownNetwork, writeAttachedNetwork } from './network.ts';
 import { omit } from '../../../proto/http/omit.ts';
 import { writePort } from './service-spec-writer.ts';
@@ -67,7 +68,7 @@ function attachmentsJson(
   return `,"NetworksAttachments":[${items.join(',')}]`;
 }
 
-function writeStatus(status: TaskStatus): JsonRecord {
+function writeStatus(status: TaskStatus): SparseFields<Docker.TaskStatus> {
   const hasContainer = status.containerId !== '';
   return {
     Timestamp: formatRfc3339(status.timestampMs),
@@ -83,7 +84,10 @@ function writeStatus(status: TaskStatus): JsonRecord {
 }
 
 /** Shoal's addition for a container that its node restarts in place. */
-function writeRestarts({ restart, localRestarts }: TaskStatus): JsonRecord | undefined {
+function writeRestarts({
+  restart,
+  localRestarts,
+}: TaskStatus): SparseFields<Docker.TaskStatus['Restarts']> | undefined {
   if (restart === undefined) return undefined;
   return {
     Count: localRestarts,
