@@ -10,5 +10,6 @@ export function sinceText(text: string, nowMs: number, flag = '--since'): string
   if (!/^[\d.]+[a-zµ]/.test(text)) {
     throw usageError(`${flag} "${text}" is no time; give one such as 2026-11-24T12:00:00Z or 42m`);
   }
-  return ((nowMs - parseDurationNanoseconds(flag, text) / 1e6) / 1000).toFixed(3);
+  const agoMs = parseDurationNanoseconds(flag, text, Infinity) / 1e6;
+  return (Math.max(0, nowMs - agoMs) / 1000).toFixed(3);
 }

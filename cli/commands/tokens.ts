@@ -59,13 +59,8 @@ function bundleHelp(directory: string): string {
 `;
 }
 
-/** Accepts a number of days, such as `90d`, besides Go's durations. */
 function parseTtl(text: string): number {
-  const days = /^(\d+)d$/.exec(text)?.[1];
-  const seconds =
-    days === undefined
-      ? Math.ceil(parseDurationNanoseconds('--ttl', text, Infinity) / 1e9)
-      : Number(days) * 86_400;
+  const seconds = Math.ceil(parseDurationNanoseconds('--ttl', text, Infinity) / 1e9);
   if (seconds > 0 && seconds < 2 ** 32) return seconds;
   throw usageError(`--ttl "${text}" is out of range; leave it out for a token that never expires`);
 }

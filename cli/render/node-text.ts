@@ -1,8 +1,8 @@
+import { humanBytes } from '../../common/pure/byte-size.ts';
 import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { Node, Plugin } from '../../proto/http/docker-objects.ts';
 import type { Amounts, Labels } from '../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../proto/http/sparse.ts';
-import { humanBytes } from './quantities.ts';
 import { capitalize, printable } from './text.ts';
 
 type Row = readonly [name: string, value: string];

@@ -1,3 +1,5 @@
+import { humanBytes } from '../../common/pure/byte-size.ts';
+import { formatDuration } from '../../common/pure/duration.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { Service, UpdateStatus } from '../../proto/http/docker-objects.ts';
 import type {
@@ -15,7 +17,6 @@ import type {
 } from '../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../proto/http/sparse.ts';
 import { humanDuration } from './age.ts';
-import { goDuration, humanBytes } from './quantities.ts';
 import { printable, sortedPairs } from './text.ts';
 import { readService } from './views.ts';
 
@@ -110,9 +111,9 @@ function policyLines(
   return [
     `${title}:`,
     ` Parallelism:\t${String(policy.Parallelism ?? 0)}`,
-    ...(delay === 0 ? [] : [` Delay:\t\t${goDuration(delay)}`]),
+    ...(delay === 0 ? [] : [` Delay:\t\t${formatDuration(delay)}`]),
     ` On failure:\t${policy.FailureAction ?? ''}`,
-    ...(monitor === 0 ? [] : [` Monitoring Period: ${goDuration(monitor)}`]),
+    ...(monitor === 0 ? [] : [` Monitoring Period: ${formatDuration(monitor)}`]),
     ` Max failure ratio: ${String(policy.MaxFailureRatio ?? 0)}`,
     `${orderName}${policy.Order ?? ''}`,
   ];
@@ -201,10 +202,10 @@ function healthLines(health: Sparse<Healthcheck>): readonly string[] {
   const tests = (health.Test ?? []).map((word) => `\t Test = ${word}`);
   return [
     'Healthcheck:',
-    `  Interval = ${goDuration(health.Interval ?? 0)}`,
+    `  Interval = ${formatDuration(health.Interval ?? 0)}`,
     `  Retries = ${String(health.Retries ?? 0)}`,
-    `  StartPeriod =\t${goDuration(health.StartPeriod ?? 0)}`,
-    `  Timeout =\t${goDuration(health.Timeout ?? 0)}`,
+    `  StartPeriod =\t${formatDuration(health.StartPeriod ?? 0)}`,
+    `  Timeout =\t${formatDuration(health.Timeout ?? 0)}`,
     ...(tests.length === 0 ? [] : ['  Tests:', ...tests]),
   ];
 }

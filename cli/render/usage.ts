@@ -1,6 +1,6 @@
+import { humanBytes } from '../../common/pure/byte-size.ts';
 import type { ClusterUsage, NodeUsage, ServiceUsage } from '../../proto/http/usage.ts';
 import { clip } from './progress-screen.ts';
-import { humanBytes } from './quantities.ts';
 import { renderTable } from './table.ts';
 import { compareNatural, printable } from './text.ts';
 

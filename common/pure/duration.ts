@@ -7,13 +7,33 @@ const nanosecondsPerUnit: Readonly<Record<string, number>> = {
   m: 60e9,
   h: 3600e9,
 };
+const hoursPerUnit: Readonly<Record<string, number>> = { d: 24, w: 168 };
+const part = /(\d+(?:\.\d*)?|\.\d+)(ns|us|µs|ms|s|m|h|d|w)/gy;
 
-/** Reads a non-negative Go duration, such as `1m30s`, as nanoseconds. Returns undefined for other text. */
+/**
+ * Reads a non-negative duration, such as `1m30s` or `2d`, as nanoseconds. The forms are Compose's:
+ * those of Go, and days and weeks. Returns undefined for other text.
+ */
 export function parseDuration(text: string): number | undefined {
-  if (!/^(?:0|(?:(?:\d+\.?\d*|\.\d+)(?:ns|us|µs|ms|s|m|h))+)$/.test(text)) return undefined;
-  let total = 0;
-  for (const [, amount, unit] of text.matchAll(/([\d.]+)(ns|us|µs|ms|s|m|h)/g)) {
-    total += Number(amount) * (nanosecondsPerUnit[unit ?? ''] ?? 0);
+  if (text === '0') return 0;
+  let [total, length] = [0, 0];
+  for (const [found, amount, unit = ''] of text.matchAll(part)) {
+    // Days become hours first. Another order rounds differently, which would change deployed specs.
+    total += Number(amount) * (hoursPerUnit[unit] ?? 1) * (nanosecondsPerUnit[unit] ?? 3600e9);
+    length += found.length;
   }
-  return Math.round(total);
+  return length > 0 && length === text.length ? Math.round(total) : undefined;
+}
+
+/** Writes a duration as Go does, such as `1h0m30s` or `1.5ms`. */
+export function formatDuration(nanoseconds: number): string {
+  if (nanoseconds < 0) return `-${formatDuration(-nanoseconds)}`;
+  if (nanoseconds === 0) return '0s';
+  if (nanoseconds < 1e3) return `${nanoseconds}ns`;
+  if (nanoseconds < 1e6) return `${nanoseconds / 1e3}µs`;
+  if (nanoseconds < 1e9) return `${nanoseconds / 1e6}ms`;
+  const minutes = Math.floor(nanoseconds / 60e9);
+  const seconds = `${((nanoseconds % 60e9) / 1e9).toFixed(9).replace(/\.?0+$/, '')}s`;
+  if (minutes === 0) return seconds;
+  return `${minutes < 60 ? '' : `${Math.floor(minutes / 60)}h`}${minutes % 60}m${seconds}`;
 }

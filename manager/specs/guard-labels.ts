@@ -42,12 +42,14 @@ export function guardLabelsOf(labels: ReadonlyMap<string, string>): string[] {
 }
 
 function parseRate(text: string): Partial<RouteGuards> | undefined {
-  const [, count = '', period = ''] = /^(\d+) *\/ *(\d*[smh])$/.exec(text.toLowerCase()) ?? [];
+  const [, count = '', period = ''] = /^(\d+) *\/ *(\S+)$/.exec(text.toLowerCase()) ?? [];
   const rateRequests = countOf(count, maxRateRequests);
   const ratePeriodMs = (parseDuration(period.length === 1 ? `1${period}` : period) ?? 0) / 1e6;
   if (rateRequests === undefined || ratePeriodMs === 0) return undefined;
   if (ratePeriodMs > maxRatePeriodMs)
     refuse(GuardLabel.rateLimit, text, 'the period must be at most 24h');
+  if (ratePeriodMs % 1000 !== 0)
+    refuse(GuardLabel.rateLimit, text, 'the period must be a whole number of seconds');
   return { rateRequests, ratePeriodMs };
 }
 

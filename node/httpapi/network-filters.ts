@@ -1,3 +1,4 @@
+import { parseDuration } from '../../common/pure/duration.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { Filters } from '../../common/ports/cluster-api.ts';
@@ -44,9 +45,6 @@ function hasLabels(labels: ReadonlyMap<string, string>, all: readonly string[]):
   });
 }
 
-const unitsMs: Readonly<Record<string, number>> = { ms: 1, s: 1000, m: 60_000, h: 3_600_000 };
-const durationPart = /(\d{1,12}(?:\.\d{1,9})?)(ms|s|m|h)/gy;
-
 /**
  * Parses the `until` filter: Unix seconds, a duration before now (`1h30m`), or a date with an
  * optional time, in UTC unless it names a zone.
@@ -56,12 +54,8 @@ function readUntil([text, ...others]: readonly string[], wallMs: number): number
   if (others.length > 0)
     throw new ShoalError('invalidArgument', 'more than one until filter specified');
   if (/^\d{1,12}(?:\.\d{1,9})?$/.test(text)) return Number(text) * 1000;
-  const parts = [...text.matchAll(durationPart)];
-  if (text !== '' && parts.map(([part]) => part).join('') === text)
-    return parts.reduce(
-      (ms, [, count, unit = '']) => ms - Number(count) * (unitsMs[unit] ?? 0),
-      wallMs,
-    );
+  const agoNs = parseDuration(text);
+  if (agoNs !== undefined) return wallMs - agoNs / 1e6;
   for (const rest of ['', 'Z', ':00Z', 'T00:00:00Z']) {
     const ms = parseRfc3339(text + rest);
     if (ms !== undefined) return ms;

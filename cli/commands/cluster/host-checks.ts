@@ -1,4 +1,4 @@
-import { humanBytes } from '../../render/quantities.ts';
+import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { printable } from '../../render/text.ts';
 import type { ShoalPackages } from './ports.ts';
 import { compareVersions } from './roll-nodes.ts';

@@ -2,9 +2,7 @@ import { parseByteSize } from '../../../common/pure/byte-size.ts';
 import { parseDuration } from '../../../common/pure/duration.ts';
 import { usageError } from '../context.ts';
 
-/**
- * Parses a non-negative Go duration, such as `1m30s` or `500ms`, into nanoseconds, the API's unit.
- */
+/** Parses the duration of a flag into nanoseconds, the API's unit. */
 export function parseDurationNanoseconds(
   flag: string,
   text: string,
@@ -18,7 +16,7 @@ export function parseDurationNanoseconds(
   return total;
 }
 
-/** Parses `--cert-expiry` into nanoseconds. It is the only duration that may exceed 2^53 ns. */
+/** Parses `--cert-expiry` into nanoseconds. Unlike the durations of a service, it may exceed 2^53 ns. */
 export function parseCertExpiry(text: string): number {
   return parseDurationNanoseconds('--cert-expiry', text, 2 ** 62);
 }

@@ -1,6 +1,6 @@
 // The shapes of single values, and of lists and mappings of them.
 import { parseByteSize } from '../../../common/pure/byte-size.ts';
-import { parseDuration } from '../../../common/pure/duration.ts';
+import { parseDuration, formatDuration } from '../../../common/pure/duration.ts';
 import { laterWins } from './merge.ts';
 import { resolvePath } from './posix-path.ts';
 import { kindOf, type Reading, type Shape } from './shape.ts';
@@ -84,31 +84,15 @@ export const bytes: Shape = {
 };
 
 export const duration: Shape = {
-  scalar: (value) => {
-    const inHours = String(value).replaceAll(
-      /(?<![\d.])([\d.]+)([dw])/g,
-      (_, amount: string, unit: string) => `${Number(amount) * (unit === 'd' ? 24 : 168)}h`,
-    );
-    return durationText(
-      parseDuration(inHours) ?? refuse('it must be a duration with a unit, such as 30s or 1m30s'),
-    );
-  },
+  scalar: (value) =>
+    formatDuration(
+      parseDuration(String(value)) ??
+        refuse('it must be a duration with a unit, such as 30s or 1m30s'),
+    ),
 };
 
 /** A duration for which zero is the same as none. */
 export const period: Shape = { ...duration, present: (value) => (value === '0s' ? '' : value) };
-
-/** Go's format, such as `1h0m30s` or `1.5ms`. */
-function durationText(nanoseconds: number): string {
-  if (nanoseconds === 0) return '0s';
-  if (nanoseconds < 1e3) return `${nanoseconds}ns`;
-  if (nanoseconds < 1e6) return `${nanoseconds / 1e3}µs`;
-  if (nanoseconds < 1e9) return `${nanoseconds / 1e6}ms`;
-  const minutes = Math.floor(nanoseconds / 60e9);
-  const seconds = `${((nanoseconds % 60e9) / 1e9).toFixed(9).replace(/\.?0+$/, '')}s`;
-  if (minutes === 0) return seconds;
-  return `${minutes < 60 ? '' : `${Math.floor(minutes / 60)}h`}${minutes % 60}m${seconds}`;
-}
 
 /** Permission bits. Text is octal, with or without a leading zero. */
 export const fileMode: Shape = {

@@ -13,7 +13,7 @@ import { putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../submit.ts';
-import { checkLabelLevel } from '../validate/labels.ts';
+import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
 
 /**
  * Sets a spec's rollout settings from its `shoal.update.*` labels. Labels that an older release stored stay without effect until one changes.
@@ -30,6 +30,7 @@ export function withRollout(view: StoreView, spec: ServiceSpec, row?: ServiceRow
   if (rollout === undefined) return { ...spec, rollout };
   const name = rollout.canaryShare > 0 ? RolloutLabel.canary : RolloutLabel.maxErrors;
   checkLabelLevel(view, name);
+  checkDurationLevel(view, spec, RolloutLabel.canary);
   if (spec.route === undefined)
     throw labelError(`label ${name} needs an HTTP route: set ${RouteLabel.host}`);
   const obstacle = rollout.canaryShare > 0 ? obstacleToCanary(view, spec, current) : undefined;

@@ -9,7 +9,7 @@ import type { StoreView } from '../../store/view.ts';
 import { guardPublishedPorts, guardRoutePorts, type Guard } from '../routes/route-ports.ts';
 import { withSecretId } from '../routes/route-secret.ts';
 import type { SpecChange } from './ports.ts';
-import { checkLabelLevel } from '../validate/labels.ts';
+import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
 
 /**
  * Sets a spec's route from its `shoal.http.*` labels.
@@ -23,11 +23,10 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
   if (current !== undefined && hasSameRouteLabels(spec.labels, current.labels))
     return { ...spec, route: withSecretId(view, current.route) };
   const route = parseRouteLabels(spec.labels);
-  if (route !== undefined && isJobSpec(spec))
-    throw labelError(`label ${RouteLabel.host} cannot be used with a job`);
-  if (route !== undefined)
-    for (const name of [RouteLabel.host, ...guardLabelsOf(spec.labels)])
-      checkLabelLevel(view, name);
+  if (route === undefined) return { ...spec, route };
+  if (isJobSpec(spec)) throw labelError(`label ${RouteLabel.host} cannot be used with a job`);
+  for (const name of [RouteLabel.host, ...guardLabelsOf(spec.labels)]) checkLabelLevel(view, name);
+  checkDurationLevel(view, spec, GuardLabel.rateLimit);
   return { ...spec, route: withSecretId(view, route) };
 }
 

@@ -13,7 +13,7 @@ import { parseScaleLabels } from '../../specs/scale-labels.ts';
 import { replicasOf, withReplicas } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { checkLabelLevel } from '../validate/labels.ts';
+import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
 
 /**
  * Stores what the `shoal.scale.*` labels ask for beside the spec, which must have its route and its
@@ -35,6 +35,7 @@ export function withScaling(
   const scaling = isOff ? undefined : parseScaleLabels(spec.labels);
   if (scaling === undefined) return { ...spec, scaling };
   checkLabelLevel(view, ScaleLabel.max);
+  for (const name of [ScaleLabel.downAfter, ScaleLabel.idle]) checkDurationLevel(view, spec, name);
   checkScalable(spec, scaling);
   return withReplicas({ ...spec, scaling }, current?.scaling && statedReplicas(current));
 }

@@ -7,6 +7,7 @@ import {
   labelWord,
   MoveLabel,
   serviceLabels,
+  GuardLabel,
 } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { balancingOf, isSameBalancing } from '../../specs/balancing-labels.ts';
@@ -52,6 +53,24 @@ export function checkLabelLevel(
 ): void {
   // A mistyped `shoal.backup.*` label is stored with the volume settings too.
   checkFeatureLevel(cluster, serviceLabels.get(name)?.feature ?? 'volumes', subject);
+}
+
+/**
+ * Refuses a valid duration that a manager of level 3 cannot parse, because that manager would refuse later updates of the service.
+ * @throws ShoalError `levelTooLow`
+ */
+export function checkDurationLevel(
+  cluster: { readonly level: number },
+  { labels }: ServiceSpec,
+  name: string,
+): void {
+  const newForm = name === GuardLabel.rateLimit ? /\/(?! *\d*[smh]$)/ : /[\d.][dw]/;
+  if (newForm.test(labelWord(labels, name) ?? ''))
+    checkFeatureLevel(
+      cluster,
+      'durationForms',
+      `label ${name}: give the time in s, m or h; this form needs`,
+    );
 }
 
 /** @param subject begins the message and ends with its verb. @throws ShoalError `levelTooLow` */

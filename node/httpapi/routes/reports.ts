@@ -1,9 +1,6 @@
+import { parseDuration } from '../../../common/pure/duration.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import {
-  type HistoryRange,
-  historyRanges,
-  isHistoryRange,
-} from '../../../common/pure/history-ranges.ts';
+import { type HistoryRange, historyRanges } from '../../../common/pure/history-ranges.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { filtersParameter, type Query, timeParameter } from '../query.ts';
@@ -51,7 +48,9 @@ function limitParameter(query: Query<'limit'>): number | undefined {
 
 function rangeParameter(query: Query<'range'>): HistoryRange {
   const text = query.get('range') || '15m';
-  if (isHistoryRange(text)) return text;
-  const [shown, known] = [JSON.stringify(text.slice(0, 64)), Object.keys(historyRanges).join(', ')];
+  const ranges = Object.keys(historyRanges) as HistoryRange[];
+  const range = ranges.find((one) => parseDuration(one) === parseDuration(text));
+  if (range !== undefined) return range;
+  const [shown, known] = [JSON.stringify(text.slice(0, 64)), ranges.join(', ')];
   throw new ShoalError('invalidArgument', `range: ${shown} is not one of ${known}`);
 }

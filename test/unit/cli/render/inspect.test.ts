@@ -2,8 +2,9 @@
 import { expect, test } from 'vitest';
 
 import { renderNode } from '../../../../cli/render/node-text.ts';
-import { goDuration, humanBytes } from '../../../../cli/render/quantities.ts';
 import { renderService } from '../../../../cli/render/service-text.ts';
+import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { formatDuration } from '../../../../common/pure/duration.ts';
 import { nodeJson, nowMs, portJson, serviceJson } from '../../../lib/cli/cli-objects.ts';
 import { expectGolden } from '../../../lib/golden.ts';
 
@@ -98,7 +99,7 @@ test.each([
   [90_000_000_000, '1m30s'],
   [3_600_000_000_000, '1h0m0s'],
 ])('%d ns are %s', (nanoseconds, text) => {
-  expect(goDuration(nanoseconds)).toBe(text);
+  expect(formatDuration(nanoseconds)).toBe(text);
 });
 
 test.each([

@@ -1,4 +1,7 @@
 // The `shoal.scale.*` labels in the control API, and what updates and deploys do to the autoscaler's count.
+import { withRollout } from '../../../../manager/controlapi/services/rollout.ts';
+import { withRoute } from '../../../../manager/controlapi/services/route.ts';
+import { withScaling } from '../../../../manager/controlapi/services/scaling.ts';
 import { isExclusive } from '../../../../manager/homes/mounts.ts';
 import { clusterSamples } from '../../../../manager/metrics/cluster-samples.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
@@ -103,6 +106,36 @@ describe('labels', () => {
     fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
     const request = { kind: 'create', id: 'web', spec: volumeSpec('web', options(byCpu)) };
     expect(() => admit(view, request)).toThrow('label shoal.scale.max needs a newer version');
+  });
+
+  test.each([
+    ['shoal.scale.idle', '1D', '24h'],
+    ['shoal.scale.down-after', '.5d', '12h'],
+    ['shoal.update.canary', '10%:1d', '10%:24h'],
+    ['shoal.http.rate-limit', '5/d', '5 / 24H'],
+    ['shoal.http.rate-limit', '5/1m30s', '5/90s'],
+  ])('%s=%s needs level 4, and means %s', (name, form, oldForm) => {
+    const settings = (level: number, text: string) => {
+      const { view, fixture } = new DeciderRig();
+      const value = newCluster({
+        id: 'c',
+        spec: newClusterSpec(),
+        lifecycle: newClusterLifecycle({ level }),
+      });
+      fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
+      const spec = volumeSpec('web', options({ min: '0', max: '3', rate: '5' }));
+      const labels = new Map(spec.labels)
+        .set('shoal.http.host', 'web.test')
+        .set('shoal.http.port', '80')
+        .set(name, text);
+      const { route, scaling, rollout } = withRollout(
+        view,
+        withScaling(view, withRoute(view, { ...spec, labels })),
+      );
+      return { route, scaling, rollout };
+    };
+    expect(() => settings(3, form)).toThrow(`label ${name}: give the time in s, m or h`);
+    expect(settings(4, form)).toEqual(settings(3, oldForm));
   });
 
   test('that an older release stored have no effect, and the update says so', () => {

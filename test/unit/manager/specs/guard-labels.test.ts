@@ -38,7 +38,7 @@ describe('the guard labels', () => {
     Object.entries({
       allow: ['', ',', '10.0.0.0/33', 'office'],
       auth: ['', 'secret:', 'users'],
-      'rate-limit': ['', '100', '0/s', '1/0s', '1/25h', '1/d'],
+      'rate-limit': ['', '100', '0/s', '1/0s', '1/25h', '1/w', '1/1.5s'],
       'connection-limit': ['', '0', '1.5', '50001'],
       'max-body': ['', '0', '-1', 'big'],
       'redirect-from': ['', 'shop.test', '*.old.test', 'http://old.test'],

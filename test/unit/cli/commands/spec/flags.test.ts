@@ -5,6 +5,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { CliError, exitCodes } from '../../../../../cli/commands/context.ts';
+import { sinceText } from '../../../../../cli/commands/since.ts';
 import { parseMount } from '../../../../../cli/commands/spec/mount.ts';
 import { parsePublish } from '../../../../../cli/commands/spec/publish.ts';
 import {
@@ -134,17 +135,27 @@ describe('--mount', () => {
 
 describe('quantities', () => {
   test.each([
+    ['1d', '99913600.000'],
+    ['365d', '68464000.000'],
+    ['9999w', '0.000'],
+  ])('--since %s is %s', (text, seconds) => {
+    expect(sinceText(text, 1e11)).toBe(seconds);
+  });
+
+  test.each([
     ['0', 0],
     ['500ms', 500e6],
     ['10s', 10e9],
     ['1m30s', 90e9],
     ['1.5h', 5400e9],
     ['1us2ns', 1002],
+    ['1d', 86_400e9],
+    ['1w.5d1h', 181 * 3600e9],
   ])('a duration %s is %d ns', (text, nanoseconds) => {
     expect(parseDurationNanoseconds('--d', text)).toBe(nanoseconds);
   });
 
-  test.each(['', '5', '-1s', '1 s', '1d', 's', '1..5s', '1s '])('"%s" is no duration', (text) => {
+  test.each(['', '5', '-1s', '1 s', '1y', 's', '1..5s', '1s '])('"%s" is no duration', (text) => {
     expect(refusalOf(() => parseDurationNanoseconds('--d', text))).toBe(
       `--d "${text}" is not a duration; give one such as 500ms, 10s or 1m30s`,
     );
