@@ -51,11 +51,11 @@ export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
   return route;
 }
 
-/** True when both sets of labels have the same `shoal.http.*` values. */
-export function hasSameRouteLabels(left: Labels, right: Labels): boolean {
-  const names = [...Object.values(RouteLabel), ...Object.values(GuardLabel)];
-  return names.every((name) => left.get(name) === right.get(name));
-}
+/** The names of all `shoal.http.*` labels. */
+export const routeLabels: readonly string[] = [
+  ...Object.values(RouteLabel),
+  ...Object.values(GuardLabel),
+];
 
 /** Returns a route's TLS mode as the value of `shoal.http.tls`. */
 export function tlsLabelValue({ tls, tlsSecret }: HttpRoute): string {

@@ -3,9 +3,10 @@ import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.
 import { Table } from '../../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { SecretCertificates } from '../../https/secret-certificate.ts';
-import { hasSameRouteLabels } from '../../specs/route-labels.ts';
+import { routeLabels } from '../../specs/route-labels.ts';
 import { parseUserList } from '../../specs/user-list.ts';
 import type { StoreView } from '../../store/view.ts';
+import { keepsLabels } from '../validate/dormant-labels.ts';
 
 /**
  * Records the ids of the secrets that a route names, which keeps them from being removed.
@@ -39,7 +40,7 @@ export function checkRouteSecret(
   spec: ServiceSpec,
   current?: ServiceSpec,
 ): void {
-  if (current !== undefined && hasSameRouteLabels(spec.labels, current.labels)) return;
+  if (current !== undefined && keepsLabels(routeLabels, spec, current)) return;
   const { route } = spec;
   const read = route?.tls === RouteTls.secret ? secrets?.read(view, route.tlsSecret) : undefined;
   if (typeof read === 'string') throw labelError(`label ${RouteLabel.tls}: ${read}`);

@@ -13,7 +13,7 @@ import { tlsLabelValue } from '../../specs/route-labels.ts';
 import { routeOwner, routeSettingsOf } from '../../specs/routes.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { dormantLabelWarning } from '../services/labels.ts';
+import { dormantLabelWarning } from '../validate/dormant-labels.ts';
 
 export function routeSummary(
   view: StoreView,

@@ -7,10 +7,16 @@ import {
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hasTmpfsOptions } from '../../store/container-options.ts';
 import type { StoreView } from '../../store/view.ts';
+import { labelsInEffect, type LabelSet } from '../validate/dormant-labels.ts';
 import { checkFeatureLevel, checkLabelLevel } from '../validate/labels.ts';
 import { withPortAddresses } from './port-addresses.ts';
 
 const containerName = /^[a-z\d][\w.-]{0,254}$/i;
+
+export const behaviourLabels: LabelSet = {
+  asked: (spec) => new Map(asked(spec)),
+  isActive: ({ behaviours }, name) => behaviours.has(name),
+};
 
 /**
  * Stores the labels of `ComposeLabel` that are in effect beside the spec. A label that an older
@@ -24,8 +30,7 @@ export function withBehaviours(
   spec: ServiceSpec,
   current?: ServiceSpec,
 ): ServiceSpec {
-  const dormant = current === undefined ? undefined : dormantBehaviours(current);
-  const behaviours = new Map(asked(spec).filter(([name, value]) => dormant?.get(name) !== value));
+  const behaviours = labelsInEffect(behaviourLabels, spec, current);
   for (const [name, value] of behaviours) {
     const isValid =
       name === ComposeLabel.containerName
@@ -37,11 +42,6 @@ export function withBehaviours(
   if (hasTmpfsOptions(spec.task))
     checkFeatureLevel(view, 'composeBehaviours', 'tmpfs options need');
   return withPortAddresses(view, { ...spec, behaviours }, current);
-}
-
-/** The labels that the spec has and that are not in effect. */
-export function dormantBehaviours(spec: ServiceSpec): ReadonlyMap<string, string> {
-  return new Map(asked(spec).filter(([name]) => !spec.behaviours.has(name)));
 }
 
 function asked({ labels }: ServiceSpec): readonly (readonly [string, string])[] {

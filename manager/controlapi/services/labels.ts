@@ -7,7 +7,18 @@ import { labelWarnings } from '../../../common/pure/label-warnings.ts';
 import { GuardLabel, RolloutLabel, RouteLabel, ScaleLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { guardLabelsOf } from '../../specs/guard-labels.ts';
-import { dormantBehaviours } from './behaviours.ts';
+import {
+  dormantLabels,
+  dormantLabelWarning,
+  labelsInEffect,
+  type LabelSet,
+} from '../validate/dormant-labels.ts';
+import { behaviourLabels } from './behaviours.ts';
+
+const optionLabels: LabelSet = {
+  asked: askedOptions,
+  isActive: ({ task }, name) => task?.container?.hostOptions.has(name) === true,
+};
 
 /**
  * Copies the `shoal.container.*` labels into the task spec, so that a changed label replaces the tasks and a rollback restores it.
@@ -20,10 +31,7 @@ import { dormantBehaviours } from './behaviours.ts';
 export function withHostOptions(spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
   const { task } = spec;
   if (task?.container === undefined) return spec;
-  const dormant = current === undefined ? new Map<string, string>() : dormantOptions(current);
-  const hostOptions = new Map(
-    [...askedOptions(spec)].filter(([name, value]) => dormant.get(name) !== value),
-  );
+  const hostOptions = labelsInEffect(optionLabels, spec, current);
   parseHostOptions(hostOptions);
   return { ...spec, task: { ...task, container: { ...task.container, hostOptions } } };
 }
@@ -43,7 +51,9 @@ export function serviceLabelWarnings(spec: ServiceSpec): string[] {
 export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   const isRouteDormant = spec.route === undefined && spec.labels.has(RouteLabel.host);
   const scale = spec.scaling ? [] : Object.values(ScaleLabel).filter((one) => spec.labels.has(one));
-  const names = [...dormantOptions(spec).keys(), ...dormantBehaviours(spec).keys(), ...scale];
+  const names = [optionLabels, behaviourLabels]
+    .flatMap((set) => [...dormantLabels(set, spec).keys()])
+    .concat(scale);
   const rollout = Object.values(RolloutLabel).filter(
     (one) => !spec.rollout && spec.labels.has(one),
   );
@@ -52,10 +62,6 @@ export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   return [...names, ...rollout, ...(isRouteDormant ? [RouteLabel.host] : [])].map(
     dormantLabelWarning,
   );
-}
-
-export function dormantLabelWarning(name: string): string {
-  return `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`;
 }
 
 /**
@@ -95,9 +101,4 @@ function sleepWarnings({ labels, endpoint }: ServiceSpec): string[] {
   return [
     `with ${min}=0, only the route wakes the service or keeps it awake: the published ports do not`,
   ];
-}
-
-function dormantOptions(spec: ServiceSpec): Map<string, string> {
-  const active = spec.task?.container?.hostOptions;
-  return new Map([...askedOptions(spec)].filter(([name]) => active?.has(name) !== true));
 }

@@ -13,6 +13,7 @@ import { putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../submit.ts';
+import { keepsLabels } from '../validate/dormant-labels.ts';
 import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
 
 /**
@@ -24,8 +25,7 @@ import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
 export function withRollout(view: StoreView, spec: ServiceSpec, row?: ServiceRow): ServiceSpec {
   if (row !== undefined) checkOpenCanary(row, spec);
   const current = row?.current.spec;
-  const names = Object.values(RolloutLabel);
-  const isSame = names.every((name) => spec.labels.get(name) === current?.labels.get(name));
+  const isSame = keepsLabels(Object.values(RolloutLabel), spec, current);
   const rollout = isSame ? current?.rollout : parseRolloutLabels(spec.labels);
   if (rollout === undefined) return { ...spec, rollout };
   const name = rollout.canaryShare > 0 ? RolloutLabel.canary : RolloutLabel.maxErrors;

@@ -3,11 +3,12 @@ import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
 import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { hasSameRouteLabels, parseRouteLabels } from '../../specs/route-labels.ts';
+import { routeLabels, parseRouteLabels } from '../../specs/route-labels.ts';
 import { routeClaims, routeOwner } from '../../specs/routes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { guardPublishedPorts, guardRoutePorts, type Guard } from '../routes/route-ports.ts';
 import { withSecretId } from '../routes/route-secret.ts';
+import { keepsLabels } from '../validate/dormant-labels.ts';
 import type { SpecChange } from './ports.ts';
 import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
 
@@ -20,7 +21,7 @@ import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
  * @throws ShoalError `invalidSpec {field}`, `levelTooLow`
  */
 export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): ServiceSpec {
-  if (current !== undefined && hasSameRouteLabels(spec.labels, current.labels))
+  if (current !== undefined && keepsLabels(routeLabels, spec, current))
     return { ...spec, route: withSecretId(view, current.route) };
   const route = parseRouteLabels(spec.labels);
   if (route === undefined) return { ...spec, route };

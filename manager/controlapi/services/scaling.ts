@@ -13,6 +13,7 @@ import { parseScaleLabels } from '../../specs/scale-labels.ts';
 import { replicasOf, withReplicas } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { keepsLabels } from '../validate/dormant-labels.ts';
 import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
 
 /**
@@ -30,8 +31,8 @@ export function withScaling(
   spec: ServiceSpec,
   current?: ServiceSpec,
 ): ServiceSpec {
-  const isSame = (name: string): boolean => spec.labels.get(name) === current?.labels.get(name);
-  const isOff = current?.scaling === undefined && Object.values(ScaleLabel).every(isSame);
+  const isOff =
+    current?.scaling === undefined && keepsLabels(Object.values(ScaleLabel), spec, current);
   const scaling = isOff ? undefined : parseScaleLabels(spec.labels);
   if (scaling === undefined) return { ...spec, scaling };
   checkLabelLevel(view, ScaleLabel.max);

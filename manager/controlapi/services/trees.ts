@@ -9,7 +9,16 @@ import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, newTreeMount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hashesOf } from '../../homes/file-trees.ts';
 import type { StoreView } from '../../store/view.ts';
+import { labelsInEffect, type LabelSet } from '../validate/dormant-labels.ts';
 import { checkLabelLevel } from '../validate/labels.ts';
+
+const treeLabels: LabelSet = {
+  asked: ({ task, labels }) =>
+    new Map([
+      [filesLabel, task?.container?.labels.get(filesLabel) ?? labels.get(filesLabel) ?? ''],
+    ]),
+  isActive: (spec) => hashesOf(spec).length > 0,
+};
 
 export interface TreeAdmission {
   readonly role: ApiRole | undefined;
@@ -34,8 +43,8 @@ export function withTrees(
 ): ServiceSpec {
   const { task } = spec;
   if (task?.container === undefined) return spec;
-  const isDormant = labelOf(spec) === labelOf(current) && hashesOf(current).length === 0;
-  const references = isDormant ? [] : parseTreeReferences(labelOf(spec));
+  const label = labelsInEffect(treeLabels, spec, current).get(filesLabel);
+  const references = label === undefined ? [] : parseTreeReferences(label);
   if (references.length > 0) checkLabelLevel(view, filesLabel);
   const earlier = [spec, current].flatMap((one) => one?.task?.container?.trees ?? []);
   const trees = references.map((reference) => {
@@ -50,10 +59,6 @@ export function withTrees(
     return newTreeMount({ ...reference, keepsSetId });
   });
   return { ...spec, task: { ...task, container: { ...task.container, trees } } };
-}
-
-function labelOf(spec: ServiceSpec | undefined): string {
-  return spec?.task?.container?.labels.get(filesLabel) ?? spec?.labels.get(filesLabel) ?? '';
 }
 
 /** The node checks a target that is a template. */

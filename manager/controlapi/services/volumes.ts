@@ -16,8 +16,9 @@ import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { labelsInEffect } from '../validate/dormant-labels.ts';
 import { checkLabelLevel } from '../validate/labels.ts';
-import { askedVolumeLabels, checkVolumeLabels } from '../validate/volume-labels.ts';
+import { checkVolumeLabels, volumeLabels } from '../validate/volume-labels.ts';
 
 /**
  * Stores the service's volume settings beside its spec: the labels that are in effect, and the
@@ -33,7 +34,7 @@ export function withVolumeSettings(
   row?: ServiceRow,
 ): ServiceSpec {
   const current = row?.current.spec;
-  const labels = labelsInEffect(given, current);
+  const labels = labelsInEffect(volumeLabels, given, current);
   if (!hasFeature(view, 'volumes')) {
     for (const name of labels.keys()) checkLabelLevel(view, name);
     return given;
@@ -50,13 +51,6 @@ export function withVolumeSettings(
   const spec = { ...given, volumes: newVolumeSettings({ labels, defaultPolicy, firstSlot }) };
   checkVolumeLabels(spec);
   return spec;
-}
-
-function labelsInEffect(spec: ServiceSpec, current: ServiceSpec | undefined): Map<string, string> {
-  const before = current === undefined ? new Map<string, string>() : askedVolumeLabels(current);
-  const isDormant = (name: string, value: string): boolean =>
-    before.get(name) === value && current?.volumes?.labels.has(name) !== true;
-  return new Map([...askedVolumeLabels(spec)].filter(([name, value]) => !isDormant(name, value)));
 }
 
 /** A first policy label decides the default too, so that dropping the label later does not drop the protection. */

@@ -3,6 +3,7 @@ import { CronLabel, labelError, labelRule } from '../../../common/pure/labels.ts
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { cronOf, parseOverlap } from '../../specs/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
+import { keepsLabels } from './dormant-labels.ts';
 
 const patternLengthMax = 500;
 const shownLengthMax = 100;
@@ -71,11 +72,10 @@ export function patternProblem(
 /** A service that got such a label from a release without cron can still be updated. */
 function checkUnused(spec: ServiceSpec, current: ServiceSpec | undefined): void {
   for (const label of Object.values(CronLabel)) {
-    const value = spec.labels.get(label);
-    if (value === undefined) continue;
+    if (!spec.labels.has(label)) continue;
     // A misspelt schedule label would otherwise run the job at once.
     if (isJobSpec(spec)) refuse(spec, label, `needs the label ${CronLabel.schedule}`);
-    if (value !== current?.labels.get(label))
+    if (!keepsLabels([label], spec, current))
       refuse(spec, label, 'needs a job: use mode replicated-job or global-job');
   }
 }

@@ -3,6 +3,7 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { dependenciesOf, parseDependencies } from '../../store/dependency-label.ts';
 import type { StoreView } from '../../store/view.ts';
+import { keepsLabels } from './dormant-labels.ts';
 import { checkFeatureLevel, checkLabelLevel } from './labels.ts';
 
 /**
@@ -13,7 +14,7 @@ import { checkFeatureLevel, checkLabelLevel } from './labels.ts';
  * @throws ShoalError `invalidSpec {field}` for bad syntax or a cycle; `levelTooLow` while a manager that ignores the label could become the leader
  */
 export function checkDependencies(view: StoreView, spec: ServiceSpec, current?: ServiceSpec): void {
-  if (spec.labels.get(dependsOnLabel) === current?.labels.get(dependsOnLabel)) return;
+  if (keepsLabels([dependsOnLabel], spec, current)) return;
   const parsed = parseDependencies(spec);
   if (typeof parsed === 'string') throw labelError(parsed);
   const cycle = findCycle(view, spec);

@@ -13,6 +13,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { balancingOf, isSameBalancing } from '../../specs/balancing-labels.ts';
 import { hasFeature, type Feature } from '../../store/levels.ts';
 import { asksToRebalance } from '../../specs/move-labels.ts';
+import { keepsLabels } from './dormant-labels.ts';
 
 /**
  * Validates the labels that have no parser of their own. An unchanged label passes, because an
@@ -27,7 +28,7 @@ export function checkLabels(
 ): void {
   const { labels } = spec;
   const stored = context.current?.labels ?? new Map<string, string>();
-  const isChanged = (name: string): boolean => labels.get(name) !== stored.get(name);
+  const isChanged = (name: string): boolean => !keepsLabels([name], spec, context.current);
   for (const [name, value] of labels) {
     if (serviceLabels.get(name)?.hasParser === true || !isChanged(name)) continue;
     if (!isAllowedWord(name, value.trim().toLowerCase())) throw labelValueError(name, value);

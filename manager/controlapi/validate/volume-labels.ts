@@ -11,9 +11,15 @@ import {
   policyOf,
 } from '../../homes/policy.ts';
 import { isDeployed } from '../../homes/writers.ts';
+import { dormantLabels, dormantLabelWarning, type LabelSet } from './dormant-labels.ts';
+
+export const volumeLabels: LabelSet = {
+  asked: askedVolumeLabels,
+  isActive: ({ volumes }, name) => volumes?.labels.has(name) === true,
+};
 
 /** The spec's `shoal.volumes*` and `shoal.backup.*` labels, without the spaces that a label file may leave. */
-export function askedVolumeLabels({ labels }: ServiceSpec): Map<string, string> {
+function askedVolumeLabels({ labels }: ServiceSpec): Map<string, string> {
   const isOurs = (name: string): boolean =>
     name === policyLabel || name === pathsLabel || name.startsWith('shoal.backup.');
   return new Map(
@@ -29,12 +35,7 @@ export function checkVolumeLabels(spec: ServiceSpec): void {
 
 /** Warnings about what the volume policy changes, and about labels that have no effect. `pending` says why extra replicas would not start. */
 export function volumeWarnings(spec: ServiceSpec, pending?: string): string[] {
-  const dormant = [...askedVolumeLabels(spec).keys()]
-    .filter((name) => spec.volumes?.labels.has(name) !== true)
-    .map(
-      (name) =>
-        `label ${name} was stored by an older version of Shoal and has no effect: remove it and add it again to apply it`,
-    );
+  const dormant = [...dormantLabels(volumeLabels, spec).keys()].map(dormantLabelWarning);
   const others = [orderWarning(spec), scaleWarning(spec, pending), idleWarning(spec)];
   return [...dormant, ...others.filter((text) => text !== undefined)];
 }
