@@ -32,6 +32,8 @@ export function renderReference(tree: CommandInfo): string {
     'Results go to standard output; progress, warnings and errors go to standard error. On a terminal progress is drawn in',
     'place, elsewhere a line is written for each change.',
     '',
+    'A duration is one or more numbers with a unit, such as `90s`, `1h30m` or `1.5d`. The units are `ns`, `us`, `ms`, `s`, `m`, `h`, `d` (24 hours) and `w` (7 days).',
+    '',
     ...exitCodeTable(),
     '',
     '## Global options',

@@ -13,6 +13,8 @@ This page is generated from \`common/pure/labels.ts\`. Each name links to the pa
 Set a service label with \`--label\`, or under \`deploy.labels\` in a stack file. An unknown \`shoal.*\` label on a service gets a warning. *Level* is the [cluster level](../guides/upgrading.md) that
 introduced the label. *Capability* is what a node must announce to run the service's tasks; a node of an older release may lack it.
 
+A duration has the same forms as on [the command line](cli.md). Below level 4, a label takes no days or weeks, and the period of a rate limit takes only a whole number with one unit.
+
 | label | set on | values | default | a change replaces tasks | level | capability |
 |---|---|---|---|---|---|---|
 `;
