@@ -24,6 +24,7 @@ import {
   volumeRow,
   slotsBoundTo,
 } from '../homes/users.ts';
+import { taskCode } from '../specs/task-code.ts';
 import { isAsleep, replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
@@ -84,7 +85,7 @@ function ofHold(hold: VolumeHold | undefined): readonly Finding[] {
 function refusedAtHome(view: StoreView, task: TaskRow): VolumeHold | undefined {
   const volume = isUnplaced(task) ? gateOf(view, task).anchor?.id : undefined;
   const reason = taskError(task, view);
-  if (volume === undefined || !reason.includes('no suitable node')) return undefined;
+  if (volume === undefined || taskCode(task, view) !== 'no-node') return undefined;
   const remedy = `see "shoal explain ${task.revision.spec.name}"${orMove(volume)}`;
   return { volume, kind: 'waiting', reason, remedy };
 }

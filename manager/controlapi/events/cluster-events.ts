@@ -9,6 +9,7 @@ import {
   type ServiceLifecycle,
 } from '../../../proto/gen/objects.ts';
 import { nodeAvailabilityName, NodeRole } from '../../../proto/gen/specs.ts';
+import { reportedCode } from '../../specs/task-code.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
@@ -233,7 +234,7 @@ function describeHealth(
  * so only a check in the spec makes a task `healthy`.
  */
 function healthOf(task: TaskRow): 'healthy' | 'unhealthy' | undefined {
-  if (task.error.endsWith('unhealthy container')) return 'unhealthy';
+  if (reportedCode(task) === 'unhealthy') return 'unhealthy';
   if (!isUp(task)) return undefined;
   const kind = task.revision.spec.task?.container?.healthcheck?.test[0] ?? 'NONE';
   return kind === 'NONE' ? undefined : 'healthy';

@@ -1,0 +1,25 @@
+import { swarmErrorCode, unplacedCode } from '../../common/pure/older-texts.ts';
+import type { TaskRow } from '../store/rows.ts';
+import { taskError } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { isStoppedForReboot } from './exits.ts';
+
+/** Why a node has given a task an error. `exited` is an exit code other than 0, and `failed` is any other cause. */
+type ReportedCode = 'unhealthy' | 'exited' | 'reboot' | 'failed';
+
+/** Why a task has an error. `held` is a wait for a dependency or a volume. */
+type TaskCode = ReportedCode | 'no-address' | 'no-node' | 'extra-replica' | 'held';
+
+/** The code of `task.error`; undefined if that is empty. */
+export function reportedCode(task: TaskRow): ReportedCode | undefined {
+  if (task.error === '') return undefined;
+  return isStoppedForReboot(task) ? 'reboot' : (swarmErrorCode(task.error) ?? 'failed');
+}
+
+/** The code of `taskError`; undefined if that is empty. Decide by the code, and only show the text. */
+export function taskCode(task: TaskRow, view: StoreView): TaskCode | undefined {
+  if (task.error !== '') return reportedCode(task);
+  if (task.networkError !== '') return 'no-address';
+  const explanation = taskError(task, view);
+  return explanation === '' ? undefined : (unplacedCode(explanation) ?? 'held');
+}
