@@ -110,3 +110,19 @@ test.each([
 ])('%d bytes are %s', (bytes, text) => {
   expect(humanBytes(bytes)).toBe(text);
 });
+
+test('a null field is shown like an absent one', () => {
+  const withEmpty = (none: null | undefined): string => {
+    const ContainerSpec = {
+      Args: none,
+      Mounts: none,
+      Secrets: [{ File: none }],
+      Healthcheck: none,
+    };
+    const TaskTemplate = { ContainerSpec, Resources: { Limits: none }, Networks: none };
+    const Spec = { Labels: none, Mode: { Global: none }, UpdateConfig: none, TaskTemplate };
+    const node = { Spec, ManagerStatus: none, Description: { Engine: { Plugins: none } } };
+    return renderService({ Spec, Endpoint: { Ports: none } }, nowMs) + renderNode(node);
+  };
+  expect(withEmpty(null)).toBe(withEmpty(undefined));
+});
