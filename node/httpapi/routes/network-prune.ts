@@ -1,3 +1,4 @@
+import { formatDuration, parseDuration } from '../../../common/pure/duration.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { isPredefinedNetwork, networkIdLabel } from '../../../common/pure/network-kinds.ts';
 import type { ClusterApi, Filters, NetworkView } from '../../../common/ports/cluster-api.ts';
@@ -24,7 +25,7 @@ export async function pruneNetworks(
   const filters = filtersParameter(call.request.query, filterKeys);
   const isPruned = pruneFilter(filters, clock.wallMs());
   const bridges = await new EngineNetworks(engine, call).bridges();
-  const answer = await engine.ask(sparingBridges(call, filters), apiEngineAnswerMs);
+  const answer = await engine.ask(engineCall(call, filters), apiEngineAnswerMs);
   if (answer.status !== 200) return relayAnswer(answer);
   const hidden = new Set([...bridges.values()].map((bridge) => bridge.text('Name')));
   const local = new JsonFields(decodeJson(answer)).texts('NetworksDeleted');
@@ -40,11 +41,20 @@ export async function pruneNetworks(
  * client sent its own, none is added: the engine combines them with AND, which would spare fewer
  * networks. The node then recreates its bridges.
  */
-function sparingBridges(call: Call, filters: Filters): Call {
-  if ((filters.get('label!') ?? []).length > 0) return call;
-  const all = { ...Object.fromEntries(filters), 'label!': [networkIdLabel] };
+function engineCall(call: Call, filters: Filters): Call {
+  const all = {
+    ...Object.fromEntries(filters),
+    'label!': filters.get('label!')?.length ? filters.get('label!') : [networkIdLabel],
+    until: filters.get('until')?.map(withoutDays),
+  };
   const query = new URLSearchParams({ filters: JSON.stringify(all) });
   return { ...call, request: { ...call.request, query } };
+}
+
+/** The engine reads only Go's durations, which have no days or weeks. */
+function withoutDays(time: string): string {
+  const agoNs = /[dw]/.test(time) ? parseDuration(time) : undefined;
+  return agoNs === undefined ? time : formatDuration(agoNs);
 }
 
 /** Resolves to the names of the networks that were removed. */

@@ -75,9 +75,11 @@ test.each([
 
 describe('prune', () => {
   test.each([
-    ['{}', ['shoal.network.id']],
-    ['{"label!":["keep"]}', ['keep']],
-  ])('with filters %s has the engine spare %j, and names no bridge', async (filters, spared) => {
+    ['{}', { 'label!': ['shoal.network.id'] }],
+    ['{"label!":["keep"]}', { 'label!': ['keep'] }],
+    ['{"until":["1d"]}', { 'label!': ['shoal.network.id'], until: ['24h0m0s'] }],
+    ['{"until":["0"]}', { 'label!': ['shoal.network.id'], until: ['0'] }],
+  ])('with filters %s sends the engine %j, and names no bridge', async (filters, passed) => {
     const api = withBridge();
     api.engine.json('/networks/prune', { NetworksDeleted: ['mine', 'shoal_x'] });
     const { json } = await api.ask(
@@ -86,7 +88,7 @@ describe('prune', () => {
     );
     expect(json).toEqual({ NetworksDeleted: ['mine'] });
     const sent = new URL(api.engine.requests.at(-1)?.path ?? '', 'http://engine');
-    expect(JSON.parse(sent.searchParams.get('filters') ?? '')).toEqual({ 'label!': spared });
+    expect(JSON.parse(sent.searchParams.get('filters') ?? '')).toEqual(passed);
   });
 
   const hourMs = 3_600_000;
@@ -101,6 +103,7 @@ describe('prune', () => {
   test.each([
     ['until', '1h30m', true],
     ['until', '2h30m', false],
+    ['until', '1d', false],
     ['until', '90001', true],
     ['until', '1970-01-02', false],
     ['until', '1970-01-02T02:00', true],
