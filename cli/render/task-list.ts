@@ -76,7 +76,7 @@ function taskCells(task: TaskView, { name, names, options }: RowContext): readon
     names.nodes.get(task.nodeId) ?? task.nodeId,
     capitalize(task.desiredState),
     stateText(task, options.nowMs) + restartsText(task),
-    errorText(withHealthNote(task.error, task.message), options.isWhole),
+    errorText(withHealthNote(task.error, task), options.isWhole),
     task.ports.map(taskPortText).join(','),
   ];
 }

@@ -2,6 +2,7 @@ import { destination, pino, stdTimeFunctions } from 'pino';
 import type { Logger } from 'pino';
 
 import type { Log, LogFields, LogLevel } from '../ports/log.ts';
+import { withoutOutput } from '../pure/older-texts.ts';
 
 /**
  * Writes JSON lines to standard error, synchronously, so that the last line before a crash is not
@@ -36,6 +37,8 @@ export function processLog(
     {
       level,
       base: fields,
+      // An error repeats its message in its stack and in the errors that it causes.
+      hooks: { streamWrite: withoutOutput },
       timestamp: stdTimeFunctions.isoTime,
       formatters: { level: (label) => ({ level: label }) },
     },

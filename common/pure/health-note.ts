@@ -1,7 +1,5 @@
 // A task's status message ends with the output of its failed health check. Its error keeps swarm mode's text.
-
-/** How the note begins, as a regular expression. The rest is as private as the task's log. */
-export const healthNoteStart: string = String.raw`health check output \(exit code -?\d+\)`;
+import { splitHealthNote } from './older-texts.ts';
 
 /** Characters kept from the end of the output, where programs print their error. */
 const outputLength = 500;
@@ -13,15 +11,27 @@ export function healthNote(exitCode: number, output: string): string {
   return `health check output (exit code ${exitCode}): ${end || '(none)'}`;
 }
 
-const notePattern = new RegExp(`${healthNoteStart}.*`);
-
-/** The note in a task's status message; empty if it has none. */
-export function healthNoteOf(message: string): string {
-  return notePattern.exec(message)?.[0] ?? '';
+interface Status {
+  readonly message: string;
+  readonly output?: string;
 }
 
-/** Appends the note in `message`, if any, to `text`. A note that `text` has is replaced. */
-export function withHealthNote(text: string, message: string): string {
-  const bare = text.replace(notePattern, '').replace(/; $/, '');
-  return [bare, healthNoteOf(message)].filter(Boolean).join('; ');
+/** The note of a task's status; empty if it has none. */
+export function healthNoteOf({ message, output }: Status): string {
+  return output || splitHealthNote(message).output;
+}
+
+/** The status message without the note. */
+export function bareMessage({ message }: Status): string {
+  return splitHealthNote(message).message;
+}
+
+/** The status message with the note, as the node has reported it. */
+export function reportedMessage(status: Status): string {
+  return status.output ? withHealthNote(status.message, status) : status.message;
+}
+
+/** Appends the note of `status`, if any, to `text`. */
+export function withHealthNote(text: string, status: Status): string {
+  return [text, healthNoteOf(status)].filter(Boolean).join('; ');
 }

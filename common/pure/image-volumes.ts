@@ -7,11 +7,6 @@ export function startedMessage(unmounted: readonly string[]): string {
   return unmounted.length === 0 ? 'started' : prefix + unmounted.join(', ');
 }
 
-/** The paths that a status message names, as text; undefined for any other message. */
-export function anonymousVolumesIn(message: string): string | undefined {
-  return message.startsWith(prefix) ? message.slice(prefix.length) : undefined;
-}
-
 /** True for a name that the engine has made up for a volume. */
 export function isAnonymousName(name: string): boolean {
   return /^[\da-f]{64}$/.test(name);

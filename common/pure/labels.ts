@@ -1,6 +1,6 @@
 // Every `shoal.*` label that users set. The names are stored: never rename one. docs/reference/labels.md is generated from this file.
 import type { Capability } from './capabilities.ts';
-import { ShoalError } from './errors.ts';
+import { type ErrorFields, ShoalError } from './errors.ts';
 
 export interface LabelDescription {
   readonly name: string;
@@ -376,14 +376,15 @@ export function labelRule(name: string): string {
 }
 
 /** The error for labels that cannot be accepted. The message must name the label. */
-export function labelError(message: string): ShoalError {
-  return new ShoalError('invalidSpec', message, { fields: { field: 'Labels' } });
+export function labelError(message: string, fields: ErrorFields = {}): ShoalError {
+  return new ShoalError('invalidSpec', message, { fields: { field: 'Labels', ...fields } });
 }
 
 export function labelValueError(
   name: string,
   value: string,
   rule: string = labelRule(name),
+  fields: ErrorFields = {},
 ): ShoalError {
-  return labelError(`invalid value ${JSON.stringify(value)} for label ${name}: ${rule}`);
+  return labelError(`invalid value ${JSON.stringify(value)} for label ${name}: ${rule}`, fields);
 }

@@ -44,15 +44,9 @@ export function crashDelayMs(policy: Policy | undefined, lastDelayMs: number): n
 
 /** The message of a task whose container waits for no more than its policy's delay. */
 export const restartDelayText = 'waiting to restart';
-const crashLoopPrefix = 'crash loop: ';
 
 export function crashLoopText(delayMs: number): string {
-  return `${crashLoopPrefix}restart delayed by ${Math.ceil(delayMs / 100) / 10}s`;
-}
-
-/** False when a stopped container's message names an obstacle, which time alone may not remove. */
-export function isDelayText(message: string): boolean {
-  return message.startsWith(restartDelayText) || message.startsWith(crashLoopPrefix);
+  return `crash loop: restart delayed by ${Math.ceil(delayMs / 100) / 10}s`;
 }
 
 /** The most exit times that a task's status holds. */

@@ -17,11 +17,6 @@ export const conflictNotice = 'not updated, because a container has changed them
 /** Starts the message of a task that cannot get its files yet. */
 export const waitingForFiles = "waiting for the task's files: ";
 
-/** The part of a task's message that lists conflicts; empty if there is none. */
-export function noticeIn(message: string): string {
-  return message.includes(conflictNotice) ? message.slice(message.indexOf(conflictNotice)) : '';
-}
-
 export function isTreeHash(text: string): boolean {
   return /^[\da-f]{64}$/.test(text);
 }

@@ -107,8 +107,7 @@ interface TaskRowProps extends Omit<TasksCardProps, 'tasks'> {
 
 function TaskRow({ task, name, cluster, of, onShell }: TaskRowProps): VNode {
   const node = cluster.nodeById.get(task.NodeID ?? '');
-  const { State, Err, Message = '', Timestamp, Restarts } = task.Status;
-  const check = /health check output .*/.exec(Message)?.[0];
+  const { State, Err, Output, Timestamp, Restarts } = task.Status;
   // A node that is down cannot report that its tasks have ended.
   const isLost = node?.State === 'down' && State === 'running';
   return (
@@ -120,7 +119,7 @@ function TaskRow({ task, name, cluster, of, onShell }: TaskRowProps): VNode {
           <span title={task.ID}>{name}</span>
         )}
         {Err !== undefined && <div class="detail">{Err}</div>}
-        {check !== undefined && <div class="detail">{check}</div>}
+        {Output !== undefined && <div class="detail">{Output}</div>}
         {Restarts !== undefined && Restarts.Count > 0 && (
           <div class="detail">
             Restarts: {Restarts.Count}

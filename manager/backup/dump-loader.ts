@@ -10,7 +10,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import { newerCopy, twinsOfLostHome } from '../homes/adoption.ts';
 import { backupSources } from '../homes/backups.ts';
-import { activeOperation, beginOperation, readVolume } from '../homes/changes.ts';
+import { failureCode, activeOperation, beginOperation, readVolume } from '../homes/changes.ts';
 import { isReporting } from '../homes/copies.ts';
 import {
   awaitsLoad,
@@ -89,7 +89,11 @@ export class DumpLoader {
         ? undefined
         : update('dump load interrupted', { operationId: '', isRunning: false });
     const failed = rows.find((row) => !isEmptied(row, dump));
-    if (failed) return fail(scope, dump, failed.operation?.error || 'the volume was not emptied');
+    if (failed) {
+      const { operation } = failed;
+      const isCancelled = operation && failureCode(operation) === 'cancelled';
+      return fail(scope, dump, operation?.error || 'the volume was not emptied', isCancelled);
+    }
     if (!isOwnCopy) return update('volume emptied for its dump', { isOwnCopy: true });
     if (taskOf(view, dump) !== undefined) {
       this.#attempts.set(operationId, false);
@@ -200,9 +204,8 @@ function begin(
 }
 
 /** Shoal never empties a host path, so another attempt on one would only hide the error. */
-function fail(scope: RestoreScope, dump: PendingDump, cause: string): Write {
-  const isLasting =
-    cause.startsWith('cancelled') || dump.entries.some(({ name }) => isHostPath(name));
+function fail(scope: RestoreScope, dump: PendingDump, cause: string, isCancelled = false): Write {
+  const isLasting = isCancelled || dump.entries.some(({ name }) => isHostPath(name));
   const failures = isLasting ? loadAttemptsMax : dump.load.failures + 1;
   const error = cause.slice(0, limits.taskTextLength).toWellFormed();
   return change(scope, dump, 'dump load failed', {

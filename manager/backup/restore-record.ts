@@ -73,10 +73,12 @@ export function beginRestore(
     ],
     ...order.survey.volumes.map(({ row, chosen }) => [
       // A change set writes the home only once.
-      ...failOperation(row, 'cancelled by the restore of the cluster', nowMs).slice(
-        0,
-        order.setting.rehearse ? 1 : undefined,
-      ),
+      ...failOperation(
+        view,
+        row,
+        { code: 'cancelled', error: 'cancelled by the restore of the cluster' },
+        nowMs,
+      ).slice(0, order.setting.rehearse ? 1 : undefined),
       ...(order.setting.rehearse ? [ownLineage(row, nowMs)] : []),
       ...noteBackups(view, row.id, chosen, nowMs),
     ]),

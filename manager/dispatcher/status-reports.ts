@@ -1,7 +1,9 @@
 import { equalBytes } from '../../common/pure/bytes.ts';
+import { reportedMessage } from '../../common/pure/health-note.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
+import { splitHealthNote } from '../../common/pure/older-texts.ts';
 import type { Op } from '../../proto/gen/changeset.ts';
 import type { TaskReport } from '../../proto/gen/dispatcher.ts';
 import { encodeNodeStatus, newNodeStatus, NodeState, TaskState } from '../../proto/gen/objects.ts';
@@ -54,7 +56,7 @@ export function planReports(
       continue;
     }
     if (report.status === undefined) continue;
-    const value = bounded(withRestart(view, task, report.status), view.clusterMs);
+    const value = bounded(withRestart(view, task, report.status), view);
     if (isNews(task, value)) {
       ops.push(putOp({ ...homeOf.taskStatus, key: task.id }, { kind: 'taskStatus', value }));
     }
@@ -62,13 +64,14 @@ export function planReports(
   return { ops, unknown };
 }
 
-/** Prepares a task status for the store: truncates its texts and stamps it with cluster time. */
-function bounded(status: TaskStatus, clusterMs: number): TaskStatus {
+/** Prepares a task status for the store: truncates its texts, sets its output apart, and stamps it with cluster time. */
+function bounded(status: TaskStatus, view: StoreView): TaskStatus {
+  const message = status.message.slice(0, limits.taskTextLength);
   return {
     ...status,
-    message: status.message.slice(0, limits.taskTextLength),
+    ...(hasFeature(view, 'statusCodes') ? splitHealthNote(message) : { message, output: '' }),
     error: status.error.slice(0, limits.taskTextLength),
-    appliedAtMs: clusterMs,
+    appliedAtMs: view.clusterMs,
   };
 }
 
@@ -95,7 +98,7 @@ function isNews(task: TaskRow, status: TaskStatus): boolean {
     return !isTerminal(task) && status.state > task.reportedState;
   }
   return (
-    status.message !== task.message ||
+    reportedMessage(status) !== reportedMessage(task) ||
     status.error !== task.error ||
     status.containerId !== task.containerId ||
     status.restart?.phase !== task.restart?.phase ||

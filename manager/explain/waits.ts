@@ -1,4 +1,4 @@
-import { withHealthNote } from '../../common/pure/health-note.ts';
+import { bareMessage, withHealthNote } from '../../common/pure/health-note.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { TaskState, taskStateName } from '../../proto/gen/objects.ts';
 import type { WaitingTasks } from '../../proto/http/explanation.ts';
@@ -15,7 +15,6 @@ import { nodeNameOf } from '../timeline/names.ts';
 import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../specs/exits.ts';
 import { isDown } from '../homes/copies.ts';
 import { restartsInPlace } from '../homes/in-place.ts';
-import { isDelayText } from '../../common/pure/restart-rules.ts';
 
 export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
 
@@ -68,7 +67,7 @@ export function waitOf(
       return { Cause: 'predecessor', Blocked: false, Message: 'waits for the old task to stop' };
   }
   const state = taskStateName(taskState(task));
-  const remark = withHealthNote(task.error || (startingRemarks[state] ?? ''), task.message);
+  const remark = withHealthNote(task.error || (startingRemarks[state] ?? ''), task);
   const Message = remark === '' ? `is ${state}` : `is ${state}: ${remark}`;
   return { Cause: 'starting', Blocked: false, Message };
 }
@@ -95,10 +94,10 @@ function inPlaceWait(task: TaskRow): Wait | undefined {
   if (!isRestarting(task)) return undefined;
   if (isStoppedForReboot(task))
     return { Cause: 'restart', Blocked: true, Message: `is ${task.error}` };
-  if (awaitsRestart(task) && !isDelayText(task.message))
+  if (awaitsRestart(task) && task.restart?.isBlocked === true)
     return { Cause: 'restart', Blocked: true, Message: `cannot restart: ${task.message}` };
-  const text = `is restarting (${withHealthNote(task.message, '')}): ${task.error}`;
-  return { Cause: 'restart', Blocked: false, Message: withHealthNote(text, task.message) };
+  const text = `is restarting (${bareMessage(task)}): ${task.error}`;
+  return { Cause: 'restart', Blocked: false, Message: withHealthNote(text, task) };
 }
 
 /** A task in a crash loop runs for a moment each time. Undefined for any other running task. */
@@ -153,7 +152,7 @@ function lastEnd(view: StoreView, slot: readonly TaskRow[]): string {
 /** Says how a task ended, such as `failed on n1: ...`. */
 export function endOf(view: StoreView, task: TaskRow): string {
   const { reportedState, nodeId } = task;
-  const error = withHealthNote(task.error, task.message);
+  const error = withHealthNote(task.error, task);
   const verbs: Partial<Record<TaskState, string>> = {
     [TaskState.complete]: 'exited with 0',
     [TaskState.failed]: 'failed',

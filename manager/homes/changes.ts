@@ -8,12 +8,14 @@ import {
   type VolumeHome,
   type VolumeOperation,
 } from '../../proto/gen/objects.ts';
+import { hasFeature } from '../store/levels.ts';
 import { createOp, homeOf, putOp, readOf } from '../store/ops.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { copiesOf, copyOn, nodeName } from './copies.ts';
 import { volumeRow } from './users.ts';
+import { operationErrorCode } from '../../common/pure/older-texts.ts';
 
 /** Preconditions: the volume's home and operation are unchanged, or it still has no home. */
 export function readVolume(view: StoreView, name: string): readonly Read[] {
@@ -83,12 +85,30 @@ export function beginOperation(
  * Ends the volume's active operation as failed. A move may have sealed the home's copy, so the
  * generation rises, which lets tasks start on that copy again.
  */
-export function failOperation(volume: VolumeRow, error: string, clusterMs: number): readonly Op[] {
+export function failOperation(
+  view: StoreView,
+  volume: VolumeRow,
+  { code, error }: Failure,
+  clusterMs: number,
+): readonly Op[] {
   const { id, home } = volume;
   const operation = activeOperation(volume);
   if (operation === undefined) return [];
   const state = VolumeOperationState.operationFailed;
-  const failed = putOperation(id, { ...operation, state, error, endedAtMs: clusterMs });
+  const errorCode = hasFeature(view, 'statusCodes') ? code : '';
+  const failed = putOperation(id, { ...operation, state, error, errorCode, endedAtMs: clusterMs });
   const maySeal = operation.kind === VolumeOperationKind.operationMove && stopsTasks(volume);
   return maySeal ? [failed, putHome(id, { ...home, generation: home.generation + 1 })] : [failed];
+}
+
+/** Why an operation has failed. `damaged` concerns its snapshot, and only after `failed` may another attempt succeed. */
+type FailureCode = 'cancelled' | 'damaged' | 'lasting' | 'failed';
+
+interface Failure {
+  readonly code: FailureCode;
+  readonly error: string;
+}
+
+export function failureCode({ errorCode, error }: VolumeOperation): FailureCode {
+  return errorCode === '' ? operationErrorCode(error) : (errorCode as FailureCode);
 }

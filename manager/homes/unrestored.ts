@@ -6,15 +6,12 @@ import type { NodeRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
 import { newerCopy, twinsOfLostHome } from './adoption.ts';
-import { activeOperation } from './changes.ts';
+import { failureCode, activeOperation } from './changes.ts';
 import { homeNode, isReporting } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
 
 /** A restart of a node's daemon or an outage of the storage fails an attempt too. */
 const attemptsMax = 4;
-/** Failures that another attempt would only repeat. */
-const lasting =
-  /cancelled|damaged|diverged|disk is full| free\b|never overwrites|not installed|userns/;
 
 /** The volume's entry in the restore, while its home is still a lost node. */
 export function unrestored(view: StoreView, row: VolumeRow): RestoredVolume | undefined {
@@ -37,8 +34,12 @@ export function awaitsRestore(view: StoreView, row: VolumeRow): boolean {
   if (entry === undefined || activeOperation(row) !== undefined) return false;
   if (newerCopy(view, row) !== undefined || twinsOfLostHome(view, row).length > 0) return false;
   if (entry.attempts === 0) return entry.wasEmpty || isRestorable(entry);
-  const { id, error = '' } = row.operation ?? {};
-  return id === entry.operationId && entry.attempts < attemptsMax && !lasting.test(error);
+  const { operation } = row;
+  return (
+    operation?.id === entry.operationId &&
+    entry.attempts < attemptsMax &&
+    failureCode(operation) === 'failed'
+  );
 }
 
 export function isRestorable({ snapshot, isDump }: RestoredVolume): boolean {

@@ -33,7 +33,12 @@ export function changesMessage(envelope: Envelope, changes: Changes): Notificati
   };
   const Releases = verdicts.map((one) => ({ ...one, Text: sentence(one.Text) })).filter(fits);
   const Began = began
-    .map((one) => ({ ...one, Cause: sentence(one.Cause), Remedy: sentence(one.Remedy) }))
+    .map((one) => ({
+      ...one,
+      Output: undefined,
+      Cause: sentence(one.Cause),
+      Remedy: sentence(one.Remedy),
+    }))
     .filter(fits);
   const Ended = ended.map(endedProblem).filter(fits);
   const counts = { Omitted, Open: openProblems(stored).length, Lost: lost };

@@ -1,5 +1,6 @@
 import { backoffMs } from '../../common/pure/backoff.ts';
 import type { Sha256 } from '../../common/pure/hmac.ts';
+import { withoutOutput } from '../../common/pure/older-texts.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { NotifierState, NotifierTest, QueuedNotification } from '../../proto/gen/objects.ts';
@@ -142,7 +143,9 @@ export class Sender {
   ): Promise<Outcome | undefined> {
     const { clock, send, sha256 } = this.#parts;
     if (!(await hasQuorum(this.#parts, signal)) || this.#row === undefined) return undefined;
-    const request = webhookRequest(this.#notifier.spec, message, {
+    // This also covers the messages that an older leader has queued.
+    const shown = { ...message, json: withoutOutput(message.json) };
+    const request = webhookRequest(this.#notifier.spec, shown, {
       wallMs: clock.wallMs(),
       sha256,
     });

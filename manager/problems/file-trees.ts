@@ -1,9 +1,9 @@
-import { noticeIn } from '../../common/pure/tree-mounts.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { hashesOf, holdersOfTree } from '../homes/file-trees.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import { isLive } from '../store/task-state.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { noticeIn } from '../../common/pure/older-texts.ts';
 
 const missing = {
   kind: 'files-missing',

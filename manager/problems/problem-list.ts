@@ -14,6 +14,7 @@ import { releaseFindings } from './releases.ts';
 import { routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
 import { volumeFindings } from './volumes.ts';
+import { outputIn } from '../../common/pure/older-texts.ts';
 
 /** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
@@ -71,12 +72,14 @@ export class ProblemList {
       if (first === undefined) continue;
       const sinceMs = this.#startOf(ID, first, sources.nowMs);
       starts.set(ID, sinceMs);
+      const Output = joined(same.map(({ cause }) => outputIn(cause) ?? ''));
       problems.push({
         ID,
         Kind: first.kind,
         Severity: problemKinds[first.kind],
         Subject: first.subject,
         Cause: joined(same.map(({ cause }) => cause)),
+        ...(Output === '' ? {} : { Output }),
         Since: formatRfc3339(sinceMs),
         Remedy: joined(same.map(remedyOf)),
       });

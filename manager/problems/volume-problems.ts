@@ -2,6 +2,7 @@ import { Table, VolumeOperationKind, VolumeOperationState } from '../../proto/ge
 import { VolumePolicy } from '../../proto/gen/specs.ts';
 import type { VolumeProblem } from '../../proto/http/volume-problem.ts';
 import { adoptionOf } from '../homes/adoption.ts';
+import { failureCode } from '../homes/changes.ts';
 import { copiesOf, homeName, isReporting, nodeName, standingOf } from '../homes/copies.ts';
 import { gateOf, volumeHoldOf } from '../homes/gate.ts';
 import {
@@ -96,13 +97,14 @@ function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly 
   const { kind, error, endedAtMs } = operation;
   if (kind === VolumeOperationKind.operationBackup || nowMs - endedAtMs > failureShownMs) return [];
   // A person who has cancelled the operation knows of it.
-  if (/^(?:it was )?cancelled/.test(error)) return [];
+  if (failureCode(operation) === 'cancelled') return [];
   const refill = operation.importSource === '' ? 'restore' : 'import';
   const verb = kind === VolumeOperationKind.operationMove ? 'move' : refill;
   const Message = `the ${verb} of ${describeVolume(id)} failed: ${error}`;
-  const Remedy = /snapshot \w+ is damaged/.test(error)
-    ? `restore another snapshot: see "shoal volume snapshots ${id}"`
-    : `repeat the ${verb}`;
+  const Remedy =
+    failureCode(operation) === 'damaged'
+      ? `restore another snapshot: see "shoal volume snapshots ${id}"`
+      : `repeat the ${verb}`;
   return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
 }
 

@@ -1,4 +1,3 @@
-import { withoutEnvDetails } from '../../common/pure/env-errors.ts';
 import { JobRunState, TaskState } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
@@ -18,6 +17,7 @@ import { exitsSince } from '../../common/pure/restart-rules.ts';
 import { isDown } from '../homes/copies.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { isParked } from '../homes/in-place.ts';
+import { withoutEnvDetails } from '../../common/pure/older-texts.ts';
 
 /** How long a task without a health check must run to count as working. */
 export const steadyMs = 5000;

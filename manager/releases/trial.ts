@@ -324,8 +324,7 @@ function place(
     const admits = (offer: Candidate): boolean => pipeline.admits(offer);
     const chosen =
       mode?.kind === 'global' ? offers.filter(admits) : [offers.find(admits) ?? []].flat();
-    if (chosen.length === 0)
-      return pipeline.explain().replace(/^no suitable node \((.*)\)$/s, '$1');
+    if (chosen.length === 0) return pipeline.reasons() || pipeline.explain();
     for (const candidate of chosen) candidate.place();
   }
   if (isJobSpec(spec)) return undefined;

@@ -1,5 +1,6 @@
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { unplacedCode } from '../../common/pure/older-texts.ts';
 import {
   Facet,
   newServicePlacement,
@@ -193,8 +194,8 @@ function explanationOf(
 
 /** The timeline's reason for an explanation. A task that waits for a volume or a dependency has not been judged by the filters. */
 function reasonOf(explanation = 'tasks placed'): string {
-  if (explanation.startsWith('no suitable node')) return 'no suitable node';
-  return explanation.split(': ')[0] ?? explanation;
+  const [action = ''] = explanation.split(': ');
+  return unplacedCode(action) === 'no-node' ? 'no suitable node' : action;
 }
 
 function* chunksOf<Item>(items: readonly Item[]): Generator<readonly Item[]> {

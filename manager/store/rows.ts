@@ -170,6 +170,7 @@ export interface TaskRow {
   readonly appliedAtMs: number;
   readonly localRestarts: number;
   readonly restart: TaskRestart | undefined;
+  readonly output: string;
   readonly runningSinceMs: number;
   // Versions of the row and its facets.
   readonly rowVersion: number;

@@ -159,6 +159,7 @@ export function statusOf(task: TaskRow): TaskStatus {
     appliedAtMs: task.appliedAtMs,
     localRestarts: task.localRestarts,
     restart: task.restart,
+    output: task.output,
     runningSinceMs: task.runningSinceMs,
     ...kept(task.unknown?.status),
   };
@@ -205,6 +206,7 @@ function setStatus(task: TaskDraft, value: TaskStatus): void {
   task.appliedAtMs = value.appliedAtMs;
   task.localRestarts = value.localRestarts;
   task.restart = value.restart;
+  task.output = value.output;
   task.runningSinceMs = value.runningSinceMs;
   setUnknown(task, 'status', value.unknown);
 }
@@ -271,6 +273,7 @@ function emptyTask(id: string, revision: SpecRevisionRow): TaskDraft {
     appliedAtMs: 0,
     localRestarts: 0,
     restart: undefined,
+    output: '',
     runningSinceMs: 0,
     rowVersion: 0,
     desiredVersion: 0,
@@ -317,6 +320,7 @@ function copyTask(task: TaskRow): TaskDraft {
     appliedAtMs: task.appliedAtMs,
     localRestarts: task.localRestarts,
     restart: task.restart,
+    output: task.output,
     runningSinceMs: task.runningSinceMs,
     rowVersion: task.rowVersion,
     desiredVersion: task.desiredVersion,

@@ -9,6 +9,7 @@ import { reportFacts, stepFacts, type TaskClause } from './task-sentences.ts';
 /** Something that a change set did and a user wants to know. */
 export interface Fact {
   readonly kind: string;
+  readonly code: string;
   /** The service or node that it is about, or empty. */
   readonly serviceId: string;
   readonly nodeId: string;
@@ -55,15 +56,15 @@ export function factsOf(history: History, record: TimelineRecord): readonly Fact
   const access = rows.length === 0 ? parseAccess(line.reason) : undefined;
   if (access !== undefined) {
     const text = accessSentence(line.actor, access.text);
-    return [{ ...blank, kind: 'access', serviceId: access.serviceId, text }];
+    return [{ ...blank, kind: 'access', code: 'task-access', serviceId: access.serviceId, text }];
   }
   const topic = topicOf(history, record);
   if (action === 'status report' || topic.kind === 'task') {
     const facts = (action === 'status report' ? reportFacts : stepFacts)(history, record);
     return facts.map((fact) => ({ ...blank, kind: 'task', ...fact }));
   }
-  const text = serviceSentence(history, record) ?? sentenceOf(history, record);
-  return text === '' ? [] : [{ ...topic, text }];
+  const { code, text } = serviceSentence(history, record) ?? sentenceOf(history, record);
+  return text === '' ? [] : [{ ...topic, code, text }];
 }
 
 /** A volume's record counts for the first service that mounts the volume, so that the service's timeline shows it. */

@@ -94,6 +94,7 @@ function entryOf(history: History, { line, fact, named, unnamed, actor }: Folded
     Time: formatRfc3339(line.wallMs),
     Actor: actor.replace(/(?<=^node:).*/, (id) => history.nameOf('nodes', id)),
     Kind: kind,
+    Code: fact.code,
     Service: service,
     Message: tasks ? taskSentence(service, text, { ...tasks, named, unnamed }) : text,
   };

@@ -1,5 +1,6 @@
 // The sentence for each reason that concerns neither a service's spec, nor its update, nor its tasks.
 import { describeVolume } from '../homes/policy.ts';
+import { leftOut, type Sentence } from './codes.ts';
 import type { History } from './history.ts';
 import { listed } from './names.ts';
 import { unchanged } from './reasons.ts';
@@ -8,6 +9,7 @@ import type { TimelineRecord } from './records.ts';
 /**
  * Sentences by the action of a reason. `{detail}` is the reason's detail, and `{volume}` and `{where}` are its two parts in
  * `data on n1`. A table's name, such as `{nodes}`, stands for the first row that the record has of that table.
+ * The action is stored and gives the entry its code, so it never changes.
  */
 const byAction: ReadonlyMap<string, string> = new Map(
   Object.entries({
@@ -101,57 +103,92 @@ const byAction: ReadonlyMap<string, string> = new Map(
 );
 
 /** Sentences for reasons with variable parts, which `{1}` and `{2}` stand for. The first match counts; an empty sentence is left out. */
-const byPattern: readonly (readonly [RegExp, string])[] = [
+const byPattern: readonly (readonly [RegExp, sentence: string, code?: string])[] = [
   [/^node status$/, ''],
-  [/^node status: (.*)/s, 'node {nodes} is {1}'],
-  [/^node update(: .*)?$/s, 'node {nodes} was updated{1}'],
+  [/^node status: (.*)/s, 'node {nodes} is {1}', 'node-status'],
+  [/^node update(: .*)?$/s, 'node {nodes} was updated{1}', 'node-update'],
   [new RegExp(`^(?:secret|config) update: ${unchanged}$`), ''],
-  [/^risk accept: (.*)/s, 'the risk {1} was accepted'],
-  [/^risk unaccept: (.*)/s, 'the risk {1} is no longer accepted'],
-  [/^secret update: (.*)/s, 'secret {secrets} was updated: {1}'],
-  [/^config update: (.*)/s, 'config {configs} was updated: {1}'],
+  [/^risk accept: (.*)/s, 'the risk {1} was accepted', 'risk-accept'],
+  [/^risk unaccept: (.*)/s, 'the risk {1} is no longer accepted', 'risk-unaccept'],
+  [/^secret update: (.*)/s, 'secret {secrets} was updated: {1}', 'secret-update'],
+  [/^config update: (.*)/s, 'config {configs} was updated: {1}', 'config-update'],
   // Older releases do not record whether the labels changed.
-  [/^secret update$/, 'secret {secrets} was saved again'],
-  [/^config update$/, 'config {configs} was saved again'],
+  [/^secret update$/, 'secret {secrets} was saved again', 'secret-update'],
+  [/^config update$/, 'config {configs} was saved again', 'config-update'],
 
-  [/^(release \d+ of stack \S+ started.*): no changes$/, '{1} with every service unchanged'],
-  [/^(release \d+ of stack \S+ started.*?): (.*)/s, '{1} for {2}'],
-  [/^(release \d+ of stack .*)/s, '{1}'],
-  [/^stack (\S+) removed$/, 'stack {1} was removed'],
+  [
+    /^(release \d+ of stack \S+ started.*): no changes$/,
+    '{1} with every service unchanged',
+    'release-start',
+  ],
+  [/^(release \d+ of stack \S+ started.*?): (.*)/s, '{1} for {2}', 'release-start'],
+  [/^(release \d+ of stack .*)/s, '{1}', 'release-progress'],
+  [/^stack (\S+) removed$/, 'stack {1} was removed', 'stack-remove'],
   [
     /^an unfinished request to change stack (\S+)/,
     'an unfinished request to change stack {1} expired',
+    'stack-request-expired',
   ],
-  [/^the origin of stack (\S+)/, 'stack {1} recorded the git repository of its project'],
+  [
+    /^the origin of stack (\S+)/,
+    'stack {1} recorded the git repository of its project',
+    'stack-origin',
+  ],
   [
     /^the classes of the paths of stack (\S+)/,
     'stack {1} changed how it mounts paths of its project',
+    'stack-paths',
   ],
 
-  [/^autoscaling starts at (\d+)/, 'autoscaling of service {services} started with a count of {1}'],
-  [/^autoscaling from \d+ to 0 \(asleep (.*)\)$/, 'service {services} went to sleep {1}'],
-  [/^autoscaling from 0 to 1 \((woken .*)\)$/, 'service {services} was {1}'],
-  [/^autoscaling (from \d+ to 1) \((.*)\)$/, 'service {services} was scaled {1} replica: {2}'],
-  [/^autoscaling (from \d+ to \d+) \((.*)\)$/, 'service {services} was scaled {1} replicas: {2}'],
+  [
+    /^autoscaling starts at (\d+)/,
+    'autoscaling of service {services} started with a count of {1}',
+    'autoscaling-start',
+  ],
+  [
+    /^autoscaling from \d+ to 0 \(asleep (.*)\)$/,
+    'service {services} went to sleep {1}',
+    'autoscaling-sleep',
+  ],
+  [/^autoscaling from 0 to 1 \((woken .*)\)$/, 'service {services} was {1}', 'autoscaling-wake'],
+  [
+    /^autoscaling (from \d+ to 1) \((.*)\)$/,
+    'service {services} was scaled {1} replica: {2}',
+    'autoscaling-scale',
+  ],
+  [
+    /^autoscaling (from \d+ to \d+) \((.*)\)$/,
+    'service {services} was scaled {1} replicas: {2}',
+    'autoscaling-scale',
+  ],
   [
     /^autoscaling is at its maximum of (\d+) \((.*)\)$/,
     'service {services} needs more replicas than its maximum of {1}: {2}',
+    'autoscaling-at-maximum',
   ],
 
-  [/^level (\d+)$/, 'the cluster was upgraded to level {1}'],
-  [/^token create (.*) \((.*)\)$/, 'token {1} was created with the role {2}'],
-  [/^token remove (.*)/, 'token {1} was removed'],
-  [/^registry login (.*)/, 'the login for registry {1} was stored'],
-  [/^registry logout (.*)/, 'the login for registry {1} was removed'],
+  [/^level (\d+)$/, 'the cluster was upgraded to level {1}', 'cluster-level'],
+  [/^token create (.*) \((.*)\)$/, 'token {1} was created with the role {2}', 'token-create'],
+  [/^token remove (.*)/, 'token {1} was removed', 'token-remove'],
+  [/^registry login (.*)/, 'the login for registry {1} was stored', 'registry-login'],
+  [/^registry logout (.*)/, 'the login for registry {1} was removed', 'registry-logout'],
   [/^notifier \S+ (?:is tested|was sent a message)$/, ''],
-  [/^(notifier .*)/s, '{1}'],
+  [/^(notifier .*)/s, '{1}', 'notifier'],
   [new RegExp(`^image push .*: ${unchanged}$`), ''],
-  [/^image push (.*)/, 'image {1} was pushed'],
-  [/^image remove (.*)/, 'image {1} was removed'],
+  [/^image push (.*)/, 'image {1} was pushed', 'image-push'],
+  [/^image remove (.*)/, 'image {1} was removed', 'image-remove'],
   [/^volume seed end /, ''],
-  [/^volume seed (.*)/, 'the initial files of volume {1} were uploaded'],
-  [/^key created: acme-account$/, "the key of the cluster's ACME account was created"],
-  [/^key created: internal-ca$/, 'the internal CA for HTTP routes was created'],
+  [/^volume seed (.*)/, 'the initial files of volume {1} were uploaded', 'volume-seed'],
+  [
+    /^key created: acme-account$/,
+    "the key of the cluster's ACME account was created",
+    'acme-account-create',
+  ],
+  [
+    /^key created: internal-ca$/,
+    'the internal CA for HTTP routes was created',
+    'internal-ca-create',
+  ],
 ];
 
 /** Sentences for the texts of `accessReason`. A request is recorded before its outcome is known. */
@@ -165,9 +202,9 @@ const byAccess: readonly (readonly [RegExp, string])[] = [
 ];
 
 /** The sentence of a record, also for a reason that this release does not know. It is empty if the record is left out. */
-export function sentenceOf(history: History, record: TimelineRecord): string {
+export function sentenceOf(history: History, record: TimelineRecord): Sentence<string> {
   const { line, action, detail, rows } = record;
-  if (rows.length === 0 && /^(?:rebalance$|volume seed )/.test(action)) return '';
+  if (rows.length === 0 && /^(?:rebalance$|volume seed )/.test(action)) return leftOut;
   const [, names = '', where = ''] = /^(.*?)(?: ((?:on |to |from |\().*))?$/s.exec(detail) ?? [];
   const valueOf = (key: string): string => {
     if (key === 'detail') return detail;
@@ -178,13 +215,30 @@ export function sentenceOf(history: History, record: TimelineRecord): string {
     return row === undefined ? '(unknown)' : history.nameOf(key, row.id);
   };
   const known = byAction.get(action);
-  if (known !== undefined) return fill(known, valueOf);
-  return firstMatch(byPattern, line.reason, valueOf) ?? unknownSentence(history, record);
+  if (known !== undefined) return { code: codeOf(action), text: fill(known, valueOf) };
+  return (
+    firstMatch(byPattern, line.reason, valueOf) ?? {
+      code: 'other',
+      text: unknownSentence(history, record),
+    }
+  );
+}
+
+/** The codes of `sentenceOf`, each with one of its sentences. */
+export function sentenceCodes(): ReadonlyMap<string, string> {
+  return new Map([
+    ...[...byAction].map(([action, text]) => [codeOf(action), text] as const),
+    ...byPattern.toReversed().flatMap(([, text, code]) => (code ? [[code, text] as const] : [])),
+  ]);
+}
+
+function codeOf(action: string): string {
+  return action.replace(/,.*/, '').toLowerCase().replaceAll(' ', '-');
 }
 
 /** The sentence for an access to a task, such as an exec. */
 export function accessSentence(actor: string, text: string): string {
-  const predicate = firstMatch(byAccess, text, String) ?? `accessed a task: ${text}`;
+  const predicate = firstMatch(byAccess, text, String)?.text ?? `accessed a task: ${text}`;
   return `${actor.replace(':', ' ')} ${predicate}`;
 }
 
@@ -192,13 +246,14 @@ function firstMatch(
   rules: typeof byPattern,
   text: string,
   valueOf: (key: string) => string,
-): string | undefined {
-  for (const [pattern, template] of rules) {
+): Sentence<string> | undefined {
+  for (const [pattern, template, code = 'other'] of rules) {
     const groups = pattern.exec(text);
-    if (groups !== null)
-      return fill(template, (key) =>
-        /^\d$/.test(key) ? (groups[Number(key)] ?? '') : valueOf(key),
-      );
+    if (groups === null) continue;
+    const filled = fill(template, (key) =>
+      /^\d$/.test(key) ? (groups[Number(key)] ?? '') : valueOf(key),
+    );
+    return { code, text: filled };
   }
   return undefined;
 }

@@ -1,7 +1,8 @@
-// The sentences about a service's spec, its rolling update and what it waits for. The marks of charts are picked by their first words.
+// The sentences about a service's spec, its rolling update and what it waits for.
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { isScheduled } from '../specs/cron-labels.ts';
 import { isJobSpec } from '../store/job.ts';
+import { leftOut, type EntryCode, type Sentence } from './codes.ts';
 import { writesServiceSpec, type History } from './history.ts';
 import { counted, listed } from './names.ts';
 import { resumes, unchanged } from './reasons.ts';
@@ -9,35 +10,42 @@ import type { RowNote, TimelineRecord } from './records.ts';
 import { isSameSpec, serviceChanges } from './spec-changes.ts';
 import { waitPredicate } from './task-sentences.ts';
 
-const specVerbs: ReadonlyMap<string, string> = new Map([
-  ['service create', 'created'],
-  ['service update', 'updated'],
-  ['service rollback', 'rolled back'],
+const failedRelease = /^release \d+ failed$/;
+
+const specVerbs: ReadonlyMap<string, Sentence> = new Map([
+  ['service create', { code: 'service-create', text: 'created' }],
+  ['service update', { code: 'service-update', text: 'updated' }],
+  ['service rollback', { code: 'service-rollback', text: 'rolled back' }],
 ]);
 
 /** How the message of an update's status continues after `update` or `rollback`, and the predicate that says the same. */
-const updatePredicates: readonly (readonly [RegExp, string])[] = [
-  [/^in progress/, 'started'],
-  [/^waiting for/, 'waits for'],
-  [/^paused/, 'was paused'],
-  [/^rolled back/, 'is being rolled back'],
-  [/^completed/, 'completed'],
+const updatePredicates: readonly (readonly [RegExp, string, EntryCode])[] = [
+  [/^in progress/, 'started', 'rollout-start'],
+  [/^waiting for/, 'waits for', 'rollout-wait'],
+  [/^paused/, 'was paused', 'rollout-pause'],
+  [/^rolled back/, 'is being rolled back', 'rollout-revert'],
+  [/^completed/, 'completed', 'rollout-complete'],
 ];
 
 /** Returns undefined for a record of another kind, and an empty text for a record that is left out. */
-export function serviceSentence(history: History, record: TimelineRecord): string | undefined {
+export function serviceSentence(history: History, record: TimelineRecord): Sentence | undefined {
   const { line, action, rows } = record;
   const row = rows.find(({ table }) => table === 'services');
   if (row === undefined) return undefined;
   const subject = `service ${history.nameOf('services', row.id)}`;
   if (specVerbs.has(action)) return specSentence(history, record, row, subject);
-  if (action === 'rebalance') return rebalanceSentence(history, record, subject);
+  if (action === 'rebalance')
+    return { code: 'rebalance', text: rebalanceSentence(history, record, subject) };
   const wait = waitPredicate(action);
-  if (wait !== undefined && row.facets.includes('placement')) return `${subject} waits ${wait}`;
+  if (wait !== undefined && row.facets.includes('placement'))
+    return { code: 'service-wait', text: `${subject} waits ${wait}` };
   const status = updateSentence(history, line.reason, subject);
   if (status === undefined || !writesServiceSpec(row)) return status;
   const { before, after } = history.specsAt(row.id, line.revision);
-  return withDetails(status, before && after ? shownChanges(before, after) : []);
+  return {
+    ...status,
+    text: withDetails(status.text, before && after ? shownChanges(before, after) : []),
+  };
 }
 
 function specSentence(
@@ -45,32 +53,34 @@ function specSentence(
   { line, action, detail }: TimelineRecord,
   row: RowNote,
   subject: string,
-): string {
+): Sentence {
   const { before, after } = history.specsAt(row.id, line.revision);
   const cause = causeOf(detail);
-  const clause = `${subject} was ${specVerbs.get(action) ?? ''}`;
-  if (row.verb === 'create')
-    return (
-      clause +
-      cause +
-      (after ? `${cause.startsWith(' because') ? ',' : ''} with ${outline(after)}` : '')
-    );
+  const { code, text: verb } = specVerbs.get(action) ?? leftOut;
+  const clause = `${subject} was ${verb}`;
+  if (row.verb === 'create') {
+    const what = after ? `${failedRelease.test(detail) ? ',' : ''} with ${outline(after)}` : '';
+    return { code, text: clause + cause + what };
+  }
   const isSame = detail === unchanged || (before && after && isSameSpec(before, after));
   if (isSame === true && action === 'service update' && detail !== resumes)
     return after && isJobSpec(after) && !isScheduled(after)
-      ? `job ${after.name} was started again with the same spec`
-      : '';
+      ? { code: 'job-rerun', text: `job ${after.name} was started again with the same spec` }
+      : leftOut;
   const changes = before && after ? shownChanges(before, after) : [];
   const [, from, to] = /^replicas (\d+) → (\d+)$/.exec(changes.join()) ?? [];
   if (from !== undefined && action === 'service update')
-    return `${subject} was scaled from ${from} to ${counted(Number(to), 'replica')}${cause}`;
+    return {
+      code: 'service-scale',
+      text: `${subject} was scaled from ${from} to ${counted(Number(to), 'replica')}${cause}`,
+    };
   if (changes.join() === 'forced' && action === 'service update')
-    return `${subject} was restarted${cause}`;
-  return withDetails(clause + cause, changes);
+    return { code: 'service-restart', text: `${subject} was restarted${cause}` };
+  return { code, text: withDetails(clause + cause, changes) };
 }
 
 function causeOf(detail: string): string {
-  if (/^release \d+ failed$/.test(detail)) return ` because ${detail}`;
+  if (failedRelease.test(detail)) return ` because ${detail}`;
   if (/^release \d+$/.test(detail)) return ` by ${detail}`;
   return detail === '' ? '' : ` (${detail})`;
 }
@@ -97,21 +107,27 @@ function withDetails(sentence: string, details: readonly string[]): string {
   return `${sentence}${sentence.includes(': ') ? ';' : ':'} ${details.join('; ')}`;
 }
 
-function updateSentence(history: History, reason: string, subject: string): string | undefined {
-  if (reason === 'manually requested rollback') return `the rollback of ${subject} started`;
+function updateSentence(history: History, reason: string, subject: string): Sentence | undefined {
+  if (reason === 'manually requested rollback')
+    return { code: 'rollout-start', text: `the rollback of ${subject} started` };
   const [, word = '', rest = ''] = /^(update|rollback) (.*)/s.exec(reason) ?? [];
-  if (rest === 'in progress: canary promoted') return `the canary of ${subject} was promoted`;
+  if (rest === 'in progress: canary promoted')
+    return { code: 'canary-promote', text: `the canary of ${subject} was promoted` };
   if (rest.startsWith('in progress: the canary '))
-    return `the canary of ${subject} ${rest.slice('in progress: the canary '.length)}`;
+    return {
+      code: 'canary-progress',
+      text: `the canary of ${subject} ${rest.slice('in progress: the canary '.length)}`,
+    };
   const rule = updatePredicates.find(([pattern]) => pattern.test(rest));
   if (rule === undefined) return undefined;
+  const [start, verb, code] = rule;
   const predicate = rest
-    .replace(...rule)
+    .replace(start, verb)
     .replace(/due to failure or early termination of task (\w+)/, (_, id: string) => {
       const name = history.originOf(id)?.name ?? '';
       return `because ${name === '' ? 'a task' : `task ${name}`} failed or ended early`;
     });
-  return `the ${word} of ${subject} ${predicate}`;
+  return { code, text: `the ${word} of ${subject} ${predicate}` };
 }
 
 /** A user's request writes the plans of services, and each step of a plan also writes tasks. */

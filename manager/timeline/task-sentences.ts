@@ -3,6 +3,7 @@ import { asId } from '../../common/pure/ids.ts';
 import { TaskState } from '../../proto/gen/objects.ts';
 import { compareText } from '../store/order.ts';
 import { isPlaced, isTerminal, isUp } from '../store/task-state.ts';
+import type { EntryCode, Sentence } from './codes.ts';
 import type { History } from './history.ts';
 import { counted, listed } from './names.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
@@ -20,6 +21,7 @@ export interface TaskClause {
 }
 
 interface TaskFact {
+  readonly code: EntryCode;
   readonly serviceId: string;
   /** The predicate for one task. */
   readonly text: string;
@@ -29,17 +31,20 @@ interface TaskFact {
 /** What a change set did. The timeline does not record the state that a controller asked for, so the reason has to imply it. */
 type Step = 'created' | 'replaced' | 'stopped';
 
+/** `code` is set if the step does not imply it. */
+type Predicates = Readonly<Record<Step, string> & { code?: EntryCode }>;
+
 const tasksShownMax = 6;
 
 const plain = { created: 'was created', replaced: 'was replaced', stopped: 'was stopped' };
 
 /** Predicates by reason. An empty one is left out, and `{node}` is the node of the old task. */
-const predicates: ReadonlyMap<string, Readonly<Record<Step, string>>> = new Map(
+const predicates: ReadonlyMap<string, Predicates> = new Map(
   Object.entries({
     'scale up': plain,
     'scale down': { ...plain, stopped: 'was removed to scale down' },
     'global service': plain,
-    job: { ...plain, replaced: 'was created', stopped: '' },
+    job: { ...plain, replaced: 'was created', stopped: '', code: 'task-created' as const },
     'rolling update': {
       created: 'was created by the update',
       replaced: 'was replaced by the update',
@@ -54,17 +59,17 @@ const predicates: ReadonlyMap<string, Readonly<Record<Step, string>>> = new Map(
     'node no longer meets constraints': because('{node} no longer met the constraints'),
     'volume is moved, restored or backed up': because('of a move, restore or backup of its volume'),
     'chosen node has no room': because('the chosen node lacked the resources'),
-    'move cancelled': always('stayed in place because its move was cancelled'),
+    'move cancelled': always('stayed in place because its move was cancelled', 'task-changed'),
     'no suitable node': always('found no suitable node'),
     'a move waits': always('waits for the move of its volume'),
     'tasks cannot be allocated': always('could not get an address'),
   }),
 );
 
-const endings: Partial<Record<TaskState, string>> = {
-  [TaskState.complete]: 'completed',
-  [TaskState.failed]: 'failed',
-  [TaskState.rejected]: 'was rejected',
+const endings: Partial<Record<TaskState, Sentence>> = {
+  [TaskState.complete]: { code: 'task-completed', text: 'completed' },
+  [TaskState.failed]: { code: 'task-failed', text: 'failed' },
+  [TaskState.rejected]: { code: 'task-rejected', text: 'was rejected' },
 };
 
 function because(cause: string): Record<Step, string> {
@@ -75,8 +80,8 @@ function because(cause: string): Record<Step, string> {
   };
 }
 
-function always(predicate: string): Record<Step, string> {
-  return { created: predicate, replaced: predicate, stopped: predicate };
+function always(predicate: string, code: EntryCode = 'task-waiting'): Predicates {
+  return { code, created: predicate, replaced: predicate, stopped: predicate };
 }
 
 /** What follows `waits` for a reason with which the scheduler holds tasks back; undefined for any other reason. */
@@ -111,7 +116,17 @@ export function stepFacts(history: History, record: TimelineRecord): readonly Ta
   const text = predicate ?? (step === 'stopped' ? 'was changed' : plain[step]);
   const detail = predicate === undefined ? line.reason : '';
   const tasks = { named, unnamed: subjects.length - named.length + more, detail };
-  return [{ serviceId, text: text.replace('{node}', () => node), tasks }];
+  return [
+    { serviceId, code: stepCode(action, step), text: text.replace('{node}', () => node), tasks },
+  ];
+}
+
+function stepCode(action: string, step: Step): EntryCode {
+  if (action === 'rolling update' && step === 'stopped') return 'task-replaced';
+  const known = predicates.get(action);
+  if (known !== undefined) return known.code ?? `task-${step}`;
+  if (waitPredicate(action) !== undefined) return 'task-waiting';
+  return step === 'stopped' ? 'task-changed' : `task-${step}`;
 }
 
 /** Of a task's status reports, the store remembers the one that made it run and its last one. */
@@ -122,7 +137,7 @@ export function reportFacts(history: History, record: TimelineRecord): readonly 
     if (task === undefined || !isPlaced(task)) return [];
     const ending =
       task.statusVersion === line.revision
-        ? (endings[task.reportedState] ?? restartText(task))
+        ? (endings[task.reportedState] ?? restartSentence(task))
         : undefined;
     if (ending === undefined && task.runningSinceMs !== clusterMs) return [];
     const { error } = isUp(task) ? (task.restart ?? task) : task;
@@ -131,8 +146,21 @@ export function reportFacts(history: History, record: TimelineRecord): readonly 
     const node = history.nameOf('nodes', task.nodeId);
     const named = [{ name, node: name.endsWith(`.${node}`) ? '' : node }];
     const tasks = { named, unnamed: 0, detail };
-    return [{ serviceId: task.serviceId, text: ending ?? 'started', tasks }];
+    return [
+      {
+        serviceId: task.serviceId,
+        code: 'task-started' as const,
+        text: 'started',
+        ...ending,
+        tasks,
+      },
+    ];
   });
+}
+
+function restartSentence(task: TaskRow): Sentence | undefined {
+  const text = restartText(task);
+  return text === undefined ? undefined : { code: 'task-restart', text };
 }
 
 function restartText(task: TaskRow): string | undefined {

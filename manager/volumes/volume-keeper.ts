@@ -5,6 +5,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId, type NodeId, type SetId } from '../../common/pure/ids.ts';
 import { isAnonymousName } from '../../common/pure/image-volumes.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { operationErrorCode } from '../../common/pure/older-texts.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -134,7 +135,12 @@ export class VolumeKeeper {
       this.#parts.log.at('warn', 'a volume operation failed', { operation: verb, error });
       const text = error.message.slice(0, limits.taskTextLength);
       const fail = (row: VolumeRow, nowMs: number): readonly Op[] =>
-        failOperation(row, text, nowMs);
+        failOperation(
+          this.#parts.proposer.view,
+          row,
+          { code: operationErrorCode(text), error: text },
+          nowMs,
+        );
       await this.#write({ id, reason: `volume ${verb} failed` }, fail, signal);
     }
   }

@@ -76,7 +76,7 @@ async function answer(
     });
   } catch (error) {
     if (!isShoalError(error)) throw error;
-    return failed(parts, error, caller, request.signal.aborted);
+    return responseFor(caller.role, failed(parts, error, caller, request.signal.aborted));
   }
 }
 

@@ -5304,6 +5304,8 @@ export interface VolumeOperation {
   readonly replacedId: string;
   /** The stack that a restore creates the volume for, before any service mounts it. */
   readonly stack: string;
+  /** The `FailureCode` of `error` (manager/homes/changes.ts). Empty below level 4. */
+  readonly errorCode: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5326,6 +5328,7 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     importSource: fields.importSource ?? '',
     replacedId: fields.replacedId ?? '',
     stack: fields.stack ?? '',
+    errorCode: fields.errorCode ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5358,10 +5361,11 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
   if (value.importSource !== '') writer.string(1282, value.importSource);
   if (value.replacedId !== '') writer.string(1522, value.replacedId);
   if (value.stack !== '') writer.string(1530, value.stack);
+  if (value.errorCode !== '') writer.string(2242, value.errorCode);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -5380,6 +5384,7 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     importSource: '',
     replacedId: '',
     stack: '',
+    errorCode: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5429,6 +5434,9 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
         break;
       case 1530:
         value.stack = reader.string('stack');
+        break;
+      case 2242:
+        value.errorCode = reader.string('errorCode');
         break;
       default:
         unknown = reader.skip(tag, volumeOperationFields, unknown);
@@ -8545,6 +8553,11 @@ export interface TaskStatus {
    * keeps its state, and has an `error` until the container is healthy again.
    */
   readonly restart: TaskRestart | undefined;
+  /**
+   * The note on the last failed health check, with its output. Only a manager sets it: a node appends the
+   * note to `message`, where it stays below level 4.
+   */
+  readonly output: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8564,6 +8577,7 @@ export function newTaskStatus(fields: Partial<TaskStatus> = {}): TaskStatus {
     localRestarts: fields.localRestarts ?? 0,
     runningSinceMs: fields.runningSinceMs ?? 0,
     restart: fields.restart,
+    output: fields.output ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8601,10 +8615,11 @@ export function writeTaskStatus(writer: Writer, value: TaskStatus): void {
     writeTaskRestart(writer, value.restart);
     writer.finish(mark);
   }
+  if (value.output !== '') writer.string(2242, value.output);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 110];
+const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 110, 280];
 
 export function readTaskStatus(reader: Reader): TaskStatus {
   const value: Draft<TaskStatus> = {
@@ -8620,6 +8635,7 @@ export function readTaskStatus(reader: Reader): TaskStatus {
     localRestarts: 0,
     runningSinceMs: 0,
     restart: undefined,
+    output: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8667,6 +8683,9 @@ export function readTaskStatus(reader: Reader): TaskStatus {
         reader.leave(outerEnd);
         break;
       }
+      case 2242:
+        value.output = reader.string('output');
+        break;
       default:
         unknown = reader.skip(tag, taskStatusFields, unknown);
     }
@@ -8693,6 +8712,8 @@ export interface TaskRestart {
   readonly shortestRunMs: number;
   /** The time from the first exit of a crash loop to the last one. */
   readonly loopMs: number;
+  /** The status message names an obstacle to the next start, which time alone may not remove. */
+  readonly isBlocked: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8709,6 +8730,7 @@ export function newTaskRestart(fields: Partial<TaskRestart> = {}): TaskRestart {
     failures: fields.failures ?? 0,
     shortestRunMs: fields.shortestRunMs ?? 0,
     loopMs: fields.loopMs ?? 0,
+    isBlocked: fields.isBlocked ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8739,10 +8761,11 @@ export function writeTaskRestart(writer: Writer, value: TaskRestart): void {
   if (value.failures !== 0) writer.uint32(56, value.failures, 'TaskRestart.failures');
   if (value.shortestRunMs !== 0) writer.uint64(64, value.shortestRunMs, 'TaskRestart.shortestRunMs');
   if (value.loopMs !== 0) writer.uint64(72, value.loopMs, 'TaskRestart.loopMs');
+  if (value.isBlocked) writer.bool(2240, value.isBlocked);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskRestartFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const taskRestartFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 280];
 
 export function readTaskRestart(reader: Reader): TaskRestart {
   const value: Draft<TaskRestart> = {
@@ -8755,6 +8778,7 @@ export function readTaskRestart(reader: Reader): TaskRestart {
     failures: 0,
     shortestRunMs: 0,
     loopMs: 0,
+    isBlocked: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8789,6 +8813,9 @@ export function readTaskRestart(reader: Reader): TaskRestart {
         break;
       case 72:
         value.loopMs = reader.uint64('loopMs');
+        break;
+      case 2240:
+        value.isBlocked = reader.bool('isBlocked');
         break;
       default:
         unknown = reader.skip(tag, taskRestartFields, unknown);

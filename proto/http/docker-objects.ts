@@ -68,6 +68,8 @@ export interface TaskStatus {
   readonly Timestamp: string;
   readonly Message?: string;
   readonly Err?: string;
+  /** Shoal's addition: the last failed health check, with its output. */
+  readonly Output?: string | undefined;
   readonly ContainerStatus?: {
     readonly ContainerID?: string;
     readonly PID?: number;

@@ -61,12 +61,14 @@ export interface ProblemSubject {
 export interface Problem {
   /** The same on every manager, for as long as the problem lasts. */
   readonly ID: string;
-  /** Later releases add kinds. */
+  /** The problem's stable code. Later releases add kinds. */
   readonly Kind: ProblemKind;
   readonly Severity: 'critical' | 'warning';
   readonly Subject: ProblemSubject;
   /** What is wrong and why. It names the subject. */
   readonly Cause: string;
+  /** The part of `Cause` that quotes a health check, a backup command or a load command. The role `monitor` gets only the words before the output, and notifications lack the field. */
+  readonly Output?: string | undefined;
   /** RFC 3339. If the store does not record the start, this is when the manager first saw the problem. */
   readonly Since: string;
   /** What to do, with its commands. May be empty. */

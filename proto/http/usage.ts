@@ -35,4 +35,6 @@ export interface MissingNode {
   readonly ID: string;
   readonly Hostname: string;
   readonly Reason: string;
+  /** The code of `Reason`. Only `GET /shoal/usage` sets it, since 0.4.0. */
+  readonly Code?: 'down' | 'older-release' | 'unreachable';
 }

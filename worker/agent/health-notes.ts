@@ -1,4 +1,4 @@
-import { healthNoteOf, withHealthNote } from '../../common/pure/health-note.ts';
+import { bareMessage, healthNoteOf, reportedMessage } from '../../common/pure/health-note.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
 import { TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView } from '../executor/contract.ts';
@@ -14,7 +14,7 @@ export class HealthNotes {
   #dueMs = 0;
 
   constructor(status: TaskStatus) {
-    this.#note = healthNoteOf(status.message);
+    this.#note = healthNoteOf(status);
   }
 
   /** Remembers the last check. Checks that run into the container's stop say nothing about the cause. */
@@ -27,14 +27,18 @@ export class HealthNotes {
   messageOf(status: TaskStatus, { state, message, error }: StateChange): string {
     const isUnhealthy = error === unhealthy || status.error === unhealthy;
     const isGivenUp = status.state === TaskState.starting && state === TaskState.shutdown;
-    return isUnhealthy || isGivenUp ? withHealthNote(message, this.#note) : message;
+    return isUnhealthy || isGivenUp ? this.#noted({ ...status, message }) : message;
   }
 
   /** A new message for a task that is still starting, if its note has changed and a report is due. */
   update(status: TaskStatus, nowMs: number): string | undefined {
-    if (nowMs < this.#dueMs || this.#note === healthNoteOf(status.message)) return undefined;
+    if (nowMs < this.#dueMs || this.#note === healthNoteOf(status)) return undefined;
     this.#dueMs = nowMs + backoffMs(reportBackoff, this.#reports);
     this.#reports += 1;
-    return withHealthNote(status.message, this.#note);
+    return this.#noted(status);
+  }
+
+  #noted(status: TaskStatus): string {
+    return reportedMessage({ message: bareMessage(status), output: this.#note });
   }
 }

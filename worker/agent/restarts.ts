@@ -186,6 +186,6 @@ function lastStep(status: TaskStatus, facts: TaskStepInput): TaskStep {
   const { report, action } = stepTask(facts);
   if (report?.state !== TaskState.shutdown || status.restart === undefined || status.error === '')
     return { report, action };
-  const message = withHealthNote(report.message, status.message);
+  const message = withHealthNote(report.message, status);
   return { report: { ...report, message, error: status.error }, action };
 }

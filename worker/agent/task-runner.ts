@@ -1,9 +1,8 @@
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { withHealthNote } from '../../common/pure/health-note.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { noticeIn, waitingForFiles } from '../../common/pure/tree-mounts.ts';
+import { isWaitingForFiles, noticeIn } from '../../common/pure/older-texts.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -103,7 +102,7 @@ export class TaskRunner {
     this.#parts = parts;
     this.#assignment = assignment;
     this.#status = status ?? newTaskStatus({ state: TaskState.assigned });
-    this.#notice = noticeIn(withHealthNote(this.#status.message, ''));
+    this.#notice = noticeIn(this.#status.message);
     this.#drain = new ConnectionDrain({ ...parts, kicked: this.#kicked });
     this.#stopRetry = new StopRetry(parts.clock);
     this.#restarts = new Restarts(parts.clock);
@@ -388,7 +387,7 @@ export class TaskRunner {
       this.#isPulling = false;
     }
     if (this.#assignment.identity !== undefined) await this.#awaitImageVolumes(signal);
-    if (!this.#status.message.startsWith(waitingForFiles)) this.#progress('preparing');
+    if (!isWaitingForFiles(this.#status.message)) this.#progress('preparing');
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
     await this.#guarded('prepare', signal, async () => {
       this.#launch = await launches.take(signal);
@@ -459,7 +458,8 @@ export class TaskRunner {
       this.#failure = { action: 'prepare', message };
       return;
     }
-    if (this.#status.message !== message) this.#setStatus({ ...this.#status, message });
+    const restart = this.#status.restart && { ...this.#status.restart, isBlocked: true };
+    if (this.#status.message !== message) this.#setStatus({ ...this.#status, message, restart });
     await this.#lookAgainSoon(signal);
   }
 
@@ -545,6 +545,7 @@ export class TaskRunner {
 
   #report(change: RestartChange, container: ContainerView | undefined): void {
     const isRestart = change.restart?.phase === RestartPhase.restartStarting;
+    const restart = change.restart ?? this.#status.restart;
     const hasNotice = this.#notice !== '' && change.state <= TaskState.running;
     const message = hasNotice ? `${change.message}; ${this.#notice}` : change.message;
     this.#setStatus(
@@ -560,7 +561,7 @@ export class TaskRunner {
         exitCode: container?.exitCode ?? this.#status.exitCode,
         ports: container?.ports ?? this.#status.ports,
         localRestarts: this.#status.localRestarts + Number(isRestart),
-        restart: change.restart ?? this.#status.restart,
+        restart: restart && { ...restart, isBlocked: false },
       }),
     );
   }

@@ -11,6 +11,7 @@ import { isOutage } from './manager-link.ts';
 import { askInfo, NodeHosts, orFailure, reasonOf } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { readRollNode, type RollNode, whyNeeded, whyUnhealthy } from './roll-nodes.ts';
+import { missingNodeCode } from '../../../common/pure/older-texts.ts';
 
 export interface RollFlags {
   readonly node?: readonly string[];
@@ -276,7 +277,11 @@ export class Roll {
       const query = filterQuery({ node: [id] });
       const [missing] = (await callRoute(this.context, 'GET /shoal/usage', { query }, this.signal))
         .Missing;
-      if (missing === undefined || missing.Reason.includes('older release')) return undefined;
+      if (
+        missing === undefined ||
+        (missing.Code ?? missingNodeCode(missing.Reason)) === 'older-release'
+      )
+        return undefined;
       return `the managers cannot call ${name}: ${missing.Reason}`;
     } catch (error) {
       // A manager of 0.1.0 lacks the route.

@@ -1,5 +1,5 @@
 import { concatBytes } from '../../../common/pure/bytes.ts';
-import { withHealthNote } from '../../../common/pure/health-note.ts';
+import { bareMessage, withHealthNote } from '../../../common/pure/health-note.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
 import { textAt } from '../../render/json-fields.ts';
@@ -143,9 +143,9 @@ async function printTask(
   try {
     const task = await context.api.call({ method: 'GET', path: apiPath('tasks', taskId) }, signal);
     const message = textAt(task, 'Status', 'Message');
-    const [state, error] = [withHealthNote(message, ''), textAt(task, 'Status', 'Err')];
+    const [state, error] = [bareMessage({ message }), textAt(task, 'Status', 'Err')];
     const status = error.endsWith(`; ${state}`) ? [error] : [state, error];
-    const text = withHealthNote(status.filter(Boolean).join(': '), message);
+    const text = withHealthNote(status.filter(Boolean).join(': '), { message });
     context.err(`${label}: ${printable(text)}\n`);
     const flags = { raw: true, tail: String(logLines) };
     await runServiceLogs(

@@ -1,4 +1,5 @@
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { missingImageIn } from '../../../common/pure/older-texts.ts';
 import type { DeployRequest, PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { Recipe } from '../../compose/build/recipes.ts';
 import { printable } from '../../render/text.ts';
@@ -68,8 +69,8 @@ export class ProjectImages implements Disposable {
   /** Adds the remedy to the plan's notes about images that only the client's engine has. */
   async withHints(plan: StackPlan, signal: AbortSignal): Promise<StackPlan> {
     const hinted = async (note: PlanNote): Promise<PlanNote> => {
-      const image = /^the image (\S+) cannot be /.exec(note.Message)?.[1];
-      if (image === undefined || note.Message.includes('shoal push')) return note;
+      const image = missingImageIn(note.Message);
+      if (image === undefined) return note;
       const local = await this.#engine(signal);
       if (!(local && (await findOwnImage(local, image, signal)))) return note;
       const Message = `${note.Message}, but this machine's engine has it: run "shoal push ${image}"`;

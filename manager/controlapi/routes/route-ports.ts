@@ -38,7 +38,7 @@ export function guardPublishedPorts(view: StoreView, { id, before, after }: Spec
     throw new ShoalError(
       'invalidSpec',
       `port ${port} cannot be published: label ${labelOf(port, settings)} of service ${user.name} needs it on every node; publish another port, or change the port with "shoal route config"`,
-      { fields: { field: 'EndpointSpec.Ports' } },
+      { fields: { field: 'EndpointSpec.Ports', routedPort: port, holder: user.name } },
     );
   }
   return [...readSettings(view), ...(shared.length === 0 ? [] : readOpenings(view))];
@@ -60,6 +60,7 @@ export function guardRoutePorts(view: StoreView, { id, before, after }: SpecChan
     if (publisher === undefined) continue;
     throw labelError(
       `label ${labelOf(port, settings)} needs port ${port} on every node, but service ${publisher.name} publishes it: stop publishing it, or change the port with "shoal route config"`,
+      { holder: publisher.name },
     );
   }
   // Another route keeps a port open, as long as that route stays.

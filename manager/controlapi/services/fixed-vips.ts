@@ -16,6 +16,7 @@ import { take } from '../../store/ops.ts';
 import type { NetworkRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { taskName } from '../../timeline/names.ts';
+import type { ErrorFields } from '../../../common/pure/errors.ts';
 
 const label = ComposeLabel.vip;
 
@@ -38,15 +39,18 @@ export function resolveFixedVips(
     .filter((network) => isOverlay(network.spec));
   const fixedVips = new Map<string, string>();
   for (const entry of entries) {
-    const refuse = (rule?: string): Error => labelValueError(label, entry.slice(0, 200), rule);
+    const refuse = (rule?: string, fields?: ErrorFields): Error =>
+      labelValueError(label, entry.slice(0, 200), rule, fields);
     const [, name, text = ''] = /^([^=\s]+)\s*=\s*(\S+)$/.exec(entry) ?? [];
     const address = parseIpv4(text);
     if (address === undefined) throw refuse();
     const network = attached.find((row) => row.spec.name === name || row.id === name);
     if (network === undefined) throw refuse('the service is not on such an overlay network');
     if (fixedVips.has(network.id)) throw refuse('a service has one VIP in each network');
-    const problem = rangeProblem(network, address) ?? ownerProblem(view, id, network, address);
+    const problem = rangeProblem(network, address);
     if (problem !== undefined) throw refuse(problem);
+    const owner = view.claimOwner(addressSpace(network.id), formatIpv4(address)) ?? id;
+    if (owner !== id) throw refuse(...takenBy(view, owner));
     fixedVips.set(network.id, formatIpv4(address));
   }
   const claims = [...fixedVips].map(([network, address]) =>
@@ -65,16 +69,11 @@ function rangeProblem({ spec, allocation }: NetworkRow, address: number): string
   return address === gateway ? "the address is the network's gateway" : undefined;
 }
 
-function ownerProblem(
-  view: StoreView,
-  id: ServiceId,
-  network: NetworkRow,
-  address: number,
-): string | undefined {
-  const owner = view.claimOwner(addressSpace(network.id), formatIpv4(address)) ?? id;
-  if (owner === id) return undefined;
-  const service = view.service(asId<'service'>(owner));
-  if (service !== undefined) return `the address is taken by service ${service.current.spec.name}`;
+function takenBy(view: StoreView, owner: string): readonly [rule: string, fields?: ErrorFields] {
+  const holder = view.service(asId<'service'>(owner))?.current.spec.name;
+  if (holder !== undefined) return [`the address is taken by service ${holder}`, { holder }];
   const task = view.task(asId<'task'>(owner));
-  return `the address is taken by ${task ? `task ${taskName(view, task)}` : 'an attached container'}`;
+  return [
+    `the address is taken by ${task ? `task ${taskName(view, task)}` : 'an attached container'}`,
+  ];
 }

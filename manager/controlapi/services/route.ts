@@ -60,6 +60,7 @@ function checkHostsFree(view: StoreView, { id, before }: SpecChange, route: Http
       : RouteLabel.host;
     throw labelError(
       `label ${label}: service ${name} already has the route ${host}${route.path}: choose another host, or another ${RouteLabel.path}`,
+      { holder: name },
     );
   }
 }

@@ -45,7 +45,7 @@ export class Handovers {
       if (!isShoalError(plan)) return plan;
       const holder = this.others.find(
         ({ action, dependsOn, spec }) =>
-          action === 'remove' && dependsOn.length === 0 && blames(plan, spec.name),
+          action === 'remove' && dependsOn.length === 0 && plan.fields['holder'] === spec.name,
       );
       if (holder === undefined) return plan;
       this.#removeFirst(context, holder, wanted);
@@ -75,9 +75,4 @@ function sharePort(one: ServiceSpec, other: ServiceSpec): boolean {
       ),
     );
   return !keysOf(one).isDisjointFrom(keysOf(other));
-}
-
-/** The errors about a route and a VIP name their holder only in the text. */
-function blames({ message }: ShoalError, service: string): boolean {
-  return `${message} `.includes(`service ${service} `);
 }

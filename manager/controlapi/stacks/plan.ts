@@ -228,11 +228,11 @@ function planMembers(
 
 /** What to do about a published port that is taken. */
 function adviceFor(
-  { code, message, fields }: ShoalError,
+  { code, fields }: ShoalError,
   { spec }: WantedService,
   stack: Record<'wanted' | 'others', readonly { readonly spec: ServiceSpec }[]>,
 ): string {
-  const routedPort = /^port (\d+) cannot be published: label/.exec(message)?.[1];
+  const { routedPort } = fields;
   if (code !== 'portConflict' && routedPort === undefined) return '';
   const holds = (service: { readonly spec: ServiceSpec }): boolean =>
     service.spec.name === fields['service'];

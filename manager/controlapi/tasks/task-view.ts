@@ -1,4 +1,5 @@
 import type { TaskView } from '../../../common/ports/cluster-api.ts';
+import { healthNoteOf, reportedMessage } from '../../../common/pure/health-note.ts';
 import { newTaskStatus, TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskAddress, TaskStatus } from '../../../proto/gen/objects.ts';
 import { newTaskSpec } from '../../../proto/gen/specs.ts';
@@ -57,7 +58,8 @@ function shownStatus(task: TaskRow, view: StoreView): TaskStatus {
   return newTaskStatus({
     state,
     timestampMs: shownTimestampMs(task, state),
-    message: task.message === '' ? implied : task.message,
+    message: reportedMessage(task) || implied,
+    output: healthNoteOf(task),
     error: shownError(task, view),
     containerId: task.containerId,
     pid: task.pid,

@@ -21,7 +21,7 @@ import type { SubmitParts } from '../submit.ts';
 export const usageReportMs = 5_000;
 
 /** A node's figures, or the reason why it has none. */
-type NodeAnswer = readonly ServiceUsageReport[] | string;
+type NodeAnswer = readonly ServiceUsageReport[] | Required<Pick<MissingNode, 'Code' | 'Reason'>>;
 
 interface UsageControlParts extends Pick<SubmitParts, 'proposer'> {
   readonly wallMs: () => number;
@@ -55,8 +55,8 @@ export class UsageControl implements UsageApi {
     for (const { node, answer } of answers) {
       const { hostname, nanoCpus = 0, memoryBytes = 0 } = node.status.description ?? {};
       const names = { ID: node.id, Hostname: hostname || node.id };
-      if (typeof answer === 'string') {
-        Missing.push({ ...names, Reason: answer });
+      if ('Reason' in answer) {
+        Missing.push({ ...names, ...answer });
         continue;
       }
       const wanted = answer.filter(
@@ -76,17 +76,18 @@ export class UsageControl implements UsageApi {
   }
 
   async #ask({ id, status }: NodeRow, signal: AbortSignal): Promise<NodeAnswer> {
-    if (status.state === NodeState.nodeDown) return 'it is down';
+    if (status.state === NodeState.nodeDown) return { Code: 'down', Reason: 'it is down' };
     if (status.description?.capabilities.includes(Capability.usage) === false)
-      return 'it runs an older release of Shoal';
+      return { Code: 'older-release', Reason: 'it runs an older release of Shoal' };
     try {
       const client = usageReportsClient(this.#channelTo(id));
       const options = { signal, deadlineMs: usageReportMs };
       return (await client.reportUsage(newReportUsageRequest(), options)).services;
     } catch (error) {
       if (!isShoalError(error) || signal.aborted) throw error;
-      if (error.code !== 'timeout') return error.message;
-      return `it did not respond within ${String(usageReportMs / 1000)} s`;
+      const Code = error.code === 'notImplemented' ? 'older-release' : 'unreachable';
+      const late = `it did not respond within ${String(usageReportMs / 1000)} s`;
+      return { Code, Reason: error.code === 'timeout' ? late : error.message };
     }
   }
 }

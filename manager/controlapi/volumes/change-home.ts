@@ -142,10 +142,12 @@ function homeChange(
     .filter((row) => active !== undefined && activeOperation(row)?.id === active.id);
   const failures = cancelled.flatMap((row) =>
     // `setHome` raises this volume's generation itself, so only the operation's op is needed.
-    failOperation(row, `cancelled by "shoal volume ${verb} ${name}"`, nowMs).slice(
-      0,
-      row.id === name ? 1 : undefined,
-    ),
+    failOperation(
+      view,
+      row,
+      { code: 'cancelled', error: `cancelled by "shoal volume ${verb} ${name}"` },
+      nowMs,
+    ).slice(0, row.id === name ? 1 : undefined),
   );
   const source = { stale: ', from its stale copy', empty: ', empty', adopt: '' }[from ?? 'adopt'];
   const names = new Set([name, ...cancelled.map(({ id }) => id)]);

@@ -102,7 +102,7 @@ export function cancelRestore(
       reason: reasonWith('volume restore cancelled', name),
       reads: readVolume(view, name),
       claims: [],
-      ops: failOperation(row, 'it was cancelled', nowMs(parts)),
+      ops: failOperation(view, row, { code: 'cancelled', error: 'it was cancelled' }, nowMs(parts)),
       result: { HasHome: row.home.nodeId !== '' },
     };
   });

@@ -51,7 +51,14 @@ export class VolumeMoveControl implements VolumeMoveApi {
         reason: reasonWith('volume move cancelled', namesOf(volumes).join(', ')),
         reads: volumes.flatMap(({ id }) => readVolume(view, id)),
         claims: [],
-        ops: volumes.flatMap((row) => failOperation(row, 'it was cancelled', this.#nowMs(view))),
+        ops: volumes.flatMap((row) =>
+          failOperation(
+            view,
+            row,
+            { code: 'cancelled', error: 'it was cancelled' },
+            this.#nowMs(view),
+          ),
+        ),
         result: describeMove(view, volumes, operation),
       };
     });

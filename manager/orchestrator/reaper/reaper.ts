@@ -125,7 +125,7 @@ function orphaning(view: StoreView, tasks: readonly TaskRow[], now: DecideTime):
     ops: tasks.map((task) =>
       putOp(
         { ...homeOf.taskStatus, key: task.id },
-        { kind: 'taskStatus', value: { ...statusOf(task), ...status } },
+        { kind: 'taskStatus', value: { ...statusOf(task), output: '', ...status } },
       ),
     ),
   };

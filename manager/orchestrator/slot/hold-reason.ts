@@ -8,7 +8,7 @@ import type { StoreView } from '../../store/view.ts';
 import { backoffReason } from '../restart/backoff.ts';
 import { heldMessage } from '../update/held-update.ts';
 import { awaitsRestart } from '../../specs/exits.ts';
-import { withHealthNote } from '../../../common/pure/health-note.ts';
+import { bareMessage } from '../../../common/pure/health-note.ts';
 
 /**
  * Returns why a task is deliberately held back, or undefined: it waits for a dependency, it backs
@@ -34,7 +34,7 @@ export function shownError(task: TaskRow, view: StoreView): string {
 
 /** What the node says a stopped container waits for. */
 function restartHold(task: TaskRow): string | undefined {
-  return awaitsRestart(task) ? withHealthNote(task.message, '') : undefined;
+  return awaitsRestart(task) ? bareMessage(task) : undefined;
 }
 
 /** The message of a held update, for a running task from before that update. */

@@ -1,7 +1,6 @@
 import { UpdateState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import type { Hold } from '../../specs/dependencies.ts';
-
-const heldPattern = /^(?:update|rollback) waiting for /;
+import { updateMessageCode } from '../../../common/pure/older-texts.ts';
 
 /**
  * Returns `status` with a message that says what the update waits for, or with the usual message
@@ -16,5 +15,7 @@ export function withHold(status: ServiceLifecycle, hold: Hold | undefined): Serv
 
 /** The message of an update that waits for a dependency or an allocation; undefined for any other status. */
 export function heldMessage(status: ServiceLifecycle | undefined): string | undefined {
-  return status !== undefined && heldPattern.test(status.message) ? status.message : undefined;
+  return status !== undefined && updateMessageCode(status.message) === 'held'
+    ? status.message
+    : undefined;
 }

@@ -52,14 +52,20 @@ export class FilterPipeline {
     return this.#filters.filter((filter) => !filter.check(this.#demand, offer));
   }
 
-  /** Returns swarm mode's "no suitable node" message, with the most frequent reason first. */
+  /** Returns swarm mode's "no suitable node" message. */
   explain(): string {
-    const reasons = this.#filters
+    const reasons = this.reasons();
+    return reasons === '' ? 'no suitable node' : `no suitable node (${reasons})`;
+  }
+
+  /** Why the filters have rejected nodes, with the most frequent reason first. */
+  reasons(): string {
+    return this.#filters
       .map((filter) => ({ filter, nodes: this.#refusals.get(filter) ?? 0 }))
       .filter(({ nodes }) => nodes > 0)
       .toSorted((left, right) => right.nodes - left.nodes)
-      .map(({ filter, nodes }) => filter.explain(nodes));
-    return reasons.length === 0 ? 'no suitable node' : `no suitable node (${reasons.join('; ')})`;
+      .map(({ filter, nodes }) => filter.explain(nodes))
+      .join('; ');
   }
 
   #passes(filters: readonly Filter[], offer: Offer): boolean {

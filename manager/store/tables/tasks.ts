@@ -50,7 +50,13 @@ export const tasks: TableDescription<TaskRow, Task> = {
       kind: 'taskStatus',
       version: (row) => row.statusVersion,
       levelOf: (value: TaskStatus) =>
-        Math.max(portsLevel(value), levelNeeded({ restartsInPlace: value.restart !== undefined })),
+        Math.max(
+          portsLevel(value),
+          levelNeeded({
+            restartsInPlace: value.restart !== undefined,
+            statusCodes: value.output !== '',
+          }),
+        ),
       put: putTaskStatus,
     },
   ],

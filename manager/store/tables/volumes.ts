@@ -37,8 +37,11 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'operation',
       versionProperty: 'desiredVersion',
       isDeletable: true,
-      levelOf: ({ replacedId, stack }: VolumeOperation) =>
-        levelNeeded({ restoreUndo: replacedId !== '' || stack !== '' }),
+      levelOf: ({ replacedId, stack, errorCode }: VolumeOperation) =>
+        levelNeeded({
+          statusCodes: errorCode !== '',
+          restoreUndo: replacedId !== '' || stack !== '',
+        }),
     },
     {
       facet: Facet.placement,

@@ -1,5 +1,6 @@
 // The `shoal doctor` checks that concern a single host.
 import { limits } from '../../../common/pure/limits.ts';
+import { isPortTaken, overlayLack } from '../../../common/pure/older-texts.ts';
 import type { DataPlaneFacts, DiskFacts, FirewallFacts } from '../../../proto/gen/diagnosis.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import {
@@ -57,9 +58,8 @@ export function judgeKernels(seen: Observation): Finding[] {
 }
 
 function overlayFix(error: string): string {
-  const [, program] = /^the (\S+) command is not installed/.exec(error) ?? [];
+  const { program, module } = overlayLack(error);
   if (program !== undefined) return installText(program);
-  const [, module] = /has no (\S+) module/.exec(error) ?? [];
   if (module !== undefined) return `install the kernel's modules, then run "modprobe ${module}"`;
   return 'run the daemon as root, on Linux 5.6 or newer with vxlan, br_netfilter and nf_tables';
 }
@@ -155,7 +155,7 @@ export function judgeProxies(seen: Observation): Finding[] {
       const names = shortList(ports.map(({ port, protocol }) => `${port}/${protocol}`));
       const stop =
         'stop the program that holds the port ("ss -lptun" names it), or publish another';
-      const fix = /in use|holds/.test(error) ? stop : '';
+      const fix = isPortTaken(error) ? stop : '';
       return warn(`published port ${names} is not served: ${error}`, fix);
     });
     if (proxy.error === '') return unserved;

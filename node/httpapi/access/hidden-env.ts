@@ -1,17 +1,10 @@
-// Keeps the values of environment variables, and the output of health checks, from the `monitor` role.
+// Keeps the values of environment variables, and the output of tasks, from the `monitor` role.
 import { type ApiRole, hasRole } from '../../../common/pure/api-roles.ts';
 import type { ServiceView } from '../../../common/ports/cluster-api.ts';
-import { envErrorStarts } from '../../../common/pure/env-errors.ts';
-import { healthNoteStart } from '../../../common/pure/health-note.ts';
+import { withoutOutput } from '../../../common/pure/older-texts.ts';
 import type { ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import type { Response } from '../http.ts';
 import { encodeText } from '../reply.ts';
-
-/** The errors of a node or its engine that may quote a variable, and a check's output, each with the rest of its JSON string. */
-const quotingErrors = new RegExp(
-  String.raw`(${envErrorStarts}|${healthNoteStart})(?:[^"\\]|\\.)*`,
-  'g',
-);
 
 export function seesEnv(role: ApiRole): boolean {
   return hasRole(role, 'read-only');
@@ -36,23 +29,19 @@ export function serviceFor(role: ApiRole, service: ServiceView): ServiceView {
 }
 
 /**
- * Cuts the details from errors that may quote a variable. A task's error appears in problems, explanations, the timeline and more, so this
+ * Cuts the details from errors that may quote a variable or a task's output. A task's error appears in problems, explanations, the timeline and more, so this
  * applies to every response. A streamed body must not split a JSON string.
  */
 export function responseFor(role: ApiRole, response: Response): Response {
   if (seesEnv(role)) return response;
   const { body } = response;
-  if (typeof body === 'string') return { ...response, body: cutText(body) };
+  if (typeof body === 'string') return { ...response, body: withoutOutput(body) };
   return { ...response, body: body instanceof Uint8Array ? cutBytes(body) : cutStream(body) };
-}
-
-function cutText(json: string): string {
-  return json.replaceAll(quotingErrors, '$1 (the details need the read-only role)');
 }
 
 function cutBytes(bytes: Uint8Array): Uint8Array {
   const text = new TextDecoder().decode(bytes);
-  const cut = cutText(text);
+  const cut = withoutOutput(text);
   return cut === text ? bytes : encodeText(cut);
 }
 

@@ -80,6 +80,7 @@ function writeStatus(status: TaskStatus): SparseFields<Docker.TaskStatus> {
       : undefined,
     PortStatus: { Ports: omit.empty(status.ports.map(writePort)) },
     Restarts: writeRestarts(status),
+    Output: omit.text(status.output),
   };
 }
 

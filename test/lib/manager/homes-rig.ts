@@ -1,4 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
+import { operationErrorCode } from '../../../common/pure/older-texts.ts';
 import { removeServiceChange } from '../../../manager/controlapi/services/service.ts';
 import { standardDeciders } from '../../../manager/deciders.ts';
 import { failOperation, putOperation, setHome } from '../../../manager/homes/changes.ts';
@@ -178,7 +179,14 @@ export class HomesRig extends DeciderRig {
   }
 
   failOperation(error, name = 'data') {
-    this.#commit(failOperation(this.volume(name), error, this.fixture.wallMs));
+    this.#commit(
+      failOperation(
+        this.view,
+        this.volume(name),
+        { code: operationErrorCode(error), error },
+        this.fixture.wallMs,
+      ),
+    );
   }
 
   adopt(name, nodeId) {

@@ -1,6 +1,7 @@
 import { onTestFinished } from 'vitest';
 
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { operationErrorCode } from '../../../common/pure/older-texts.ts';
 import { RestoreDriver } from '../../../manager/backup/restore-driver.ts';
 import { describeRestore } from '../../../manager/backup/restore-plan.ts';
 import { beginRestore } from '../../../manager/backup/restore-record.ts';
@@ -181,7 +182,7 @@ export class RestoreRig extends ReleasesRig {
     const [row, { wallMs }] = [this.volume(name), this.fixture];
     const done = { ...row.operation, state: VolumeOperationState.operationDone };
     const ops = error
-      ? failOperation(row, error, wallMs)
+      ? failOperation(this.view, row, { code: operationErrorCode(error), error }, wallMs)
       : [putOperation(name, done), setHome(this.view, name, this.view.node(done.toNodeId), wallMs)];
     this.fixture.change({ ops });
     await this.pass();

@@ -10,6 +10,7 @@ import {
   type LoadDumpJob,
 } from '../../../proto/gen/backups.ts';
 import type { LocalCopies } from '../local-copies.ts';
+import { commandError } from './command-error.ts';
 import type { BackupPorts, Repository } from './port.ts';
 import { describeSnapshot, findSnapshot } from './snapshots.ts';
 
@@ -74,6 +75,5 @@ async function isListening(
 }
 
 function checkError(line: string): void {
-  if (sqlError.test(line) && !harmless.test(line))
-    throw new ShoalError('failedPrecondition', `the load command reported ${line}`);
+  if (sqlError.test(line) && !harmless.test(line)) throw commandError('load', 'reported', line);
 }

@@ -1,7 +1,9 @@
 // Reasons that the stories do not reach, as managers store them, each with its sentence.
 import { expect, test } from 'vitest';
 import { marksOf } from '../../../../manager/controlapi/usage/history-marks.ts';
+import { entryCodes } from '../../../../manager/timeline/codes.ts';
 import { readTimeline } from '../../../../manager/timeline/read-timeline.ts';
+import { sentenceCodes } from '../../../../manager/timeline/sentences.ts';
 import { newTimelineLine } from '../../../../proto/gen/changeset.ts';
 import { DeciderRig } from '../../../lib/deciders/decider-rig.ts';
 import { expectGolden } from '../../../lib/golden.ts';
@@ -80,7 +82,6 @@ test('a container that joins a network is named by its node', () => {
   ]);
 });
 
-// Marks are picked by the words of a sentence, so a new wording must keep this test passing.
 test.each([
   ['autoscaling from 2 to 7 (341 requests in flight)', ['scaling']],
   ['autoscaling from 2 to 1 (the labels set new bounds)', ['scaling']],
@@ -92,4 +93,30 @@ test.each([
 ])('charts mark "%s" as %j', (reason, kinds) => {
   const marks = marksOf(entriesOf(reason, ['update services/web lifecycle']));
   expect(marks.map(({ Kind }) => Kind)).toEqual(kinds);
+});
+
+test.each([
+  ['scale up', 'create tasks/t1', 'task-created'],
+  ['scale down', 'update tasks/t1 desired', 'task-stopped'],
+  ['no suitable node', 'update tasks/t1 placement', 'task-waiting'],
+  ['update completed', 'update services/web lifecycle', 'rollout-complete'],
+  ['node status: down', 'update nodes/n1 status', 'node-status'],
+  ['node joined', 'create nodes/n1', 'node-joined'],
+  ['something new', 'update nodes/n1 spec', 'other'],
+])('"%s" with "%s" has the code %s', (reason, change, Code) => {
+  expect(entriesOf(reason, [change])).toMatchObject([{ Code }]);
+});
+
+// A released code must not leave this page.
+test('docs/reference/timeline.md lists every code', async () => {
+  const rows = [...new Map([...sentenceCodes(), ...Object.entries(entryCodes)])]
+    .map(([code, text]) => `| \`${code}\` | ${text.replaceAll(/\{\w+\}(?: \{where\})?/g, '…')} |\n`)
+    .toSorted();
+  await expect(`# Timeline codes
+
+Each entry of [\`shoal timeline --json\`](../guides/explain.md) has a \`Code\`. Codes do not change, and later releases add some. The wording of \`Message\` may change.
+
+| code | the entry says |
+|---|---|
+${rows.join('')}`).toMatchFileSnapshot('../../../../docs/reference/timeline.md');
 });

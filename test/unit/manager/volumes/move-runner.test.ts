@@ -353,7 +353,9 @@ describe('after a failure', () => {
     world.passMs = [10, 100_000];
     world.rig.begin('b');
     await world.clock.advance(5000);
-    const ops = world.rig.volumes.flatMap((row) => failOperation(row, 'cancelled', 2));
+    const ops = world.rig.volumes.flatMap((row) =>
+      failOperation({ level: 4 }, row, { code: 'cancelled', error: 'cancelled' }, 2),
+    );
     world.rig.proposer.fixture.change({ ops });
     expect(await world.ended()).toEqual({ home: 'a', generation: 2, error: 'cancelled' });
     expect(world.rig.a.copies.activityOf('data')).toBeUndefined();

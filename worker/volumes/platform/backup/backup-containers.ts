@@ -13,6 +13,7 @@ import {
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { LogFrames } from '../../../../common/pure/log-frames.ts';
+import { commandError } from '../../backup/command-error.ts';
 import type { BackupContainers } from '../../backup/port.ts';
 import { explained } from '../file-errors.ts';
 import { startPauseWatchdog } from './pause-watchdog.ts';
@@ -113,8 +114,7 @@ export class EngineBackupContainers implements BackupContainers {
     if (code === 0) return;
     const hint = code === 126 || code === 127 ? 'the image lacks sh or the program' : '';
     const detail = stderr.replaceAll(/[\p{Cc}\s]+/gu, ' ').trim() || hint;
-    const message = `the backup command exited with code ${code}${detail && `: ${detail}`}`;
-    throw new ShoalError('failedPrecondition', message);
+    throw commandError('backup', `exited with code ${code}`, detail);
   }
 
   /** The output has no length and may last for hours, so it gets a connection of its own. */

@@ -6,6 +6,7 @@ import type { EngineConnection } from '../../../../common/platform/engine/transp
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { LogFrames } from '../../../../common/pure/log-frames.ts';
+import { commandError } from '../../backup/command-error.ts';
 import type { Feeding } from '../../backup/port.ts';
 
 const frameBytesMax = 16_777_216;
@@ -39,10 +40,7 @@ export async function feedCommand(
   if (inputError !== undefined) throw inputError;
   if (verdict === 'done' && isSent) return;
   const what = /^(?:exited|did not)/.test(verdict) ? verdict : 'ended early';
-  throw new ShoalError(
-    'failedPrecondition',
-    `the load command ${what}${lastError && `: ${lastError}`}`,
-  );
+  throw commandError('load', what, lastError);
 }
 
 async function start(

@@ -1,0 +1,136 @@
+// Plants a password in each kind of a task's output, and searches every outlet for it.
+import { spawnSync } from 'node:child_process';
+import { expect, test } from 'vitest';
+
+import { healthNote } from '../../../common/pure/health-note.ts';
+import { runSteps } from '../../../common/pure/steps.ts';
+import { clusterEvents } from '../../../manager/controlapi/events/cluster-events.ts';
+import { taskView } from '../../../manager/controlapi/tasks/task-view.ts';
+import { planReports } from '../../../manager/dispatcher/status-reports.ts';
+import { beginOperation } from '../../../manager/homes/changes.ts';
+import { problemSamples } from '../../../manager/metrics/problem-samples.ts';
+import { ProblemList } from '../../../manager/problems/problem-list.ts';
+import { responseFor } from '../../../node/httpapi/access/hidden-env.ts';
+import {
+  newReleaseFault,
+  newTaskStatus,
+  ReleaseState,
+  TaskState,
+  VolumeOperationKind,
+} from '../../../proto/gen/objects.ts';
+import { commandError } from '../../../worker/volumes/backup/command-error.ts';
+import { HomesRig } from '../../lib/manager/homes-rig.ts';
+import { NotifyRig } from '../../lib/manager/notify-rig.ts';
+
+const output = 'swordfish: "a\\"; swordfish';
+const note = healthNote(1, output);
+const commandErrors = [
+  commandError('backup', 'exited with code 1', output).message,
+  ...['exited with code 3', 'did not read the whole dump', 'ended early', 'reported'].map(
+    (outcome) => commandError('load', outcome, output).message,
+  ),
+  // As a node of 0.3.0 words it.
+  `the backup command exited with code 2: ${output}`,
+];
+const texts = [note, ...commandErrors, `expanding env failed: ${output}`];
+
+const json = (value) => JSON.stringify(value, (_, one) => (one instanceof Map ? [...one] : one));
+
+/** A cluster with an unhealthy task, and a volume whose operation has failed for each error of a command. */
+function plantedCluster(level) {
+  const rig = new HomesRig(level);
+  for (const [at, error] of commandErrors.entries()) {
+    rig.create(`db${at}`, { mounts: [`data${at}`] });
+    const operation = { id: `o${at}`, kind: VolumeOperationKind.operationRestore };
+    rig.fixture.change({ ops: beginOperation([rig.volume(`data${at}`)], operation) });
+    rig.failOperation(`node n1: ${error}`, `data${at}`);
+  }
+  rig.create('web', { mounts: [] });
+  const { id, nodeId } = rig.live('web');
+  const watcher = rig.fixture.store.watch(undefined, () => undefined);
+  const status = newTaskStatus({
+    state: TaskState.failed,
+    message: `started; ${note}`,
+    error: 'dockerexec: unhealthy container',
+  });
+  const report = () => planReports(rig.view, nodeId, [{ taskId: id, status }]).ops;
+  rig.fixture.change({ ops: report() });
+  const events = watcher.take().events.flatMap((event) => clusterEvents(event, 0));
+  rig.run();
+  const { view, wallMs: nowMs } = rig.fixture;
+  const sources = {
+    view,
+    nowMs,
+    hasLeader: true,
+    isReachable: () => true,
+    nodeId,
+    warnings: [],
+    certificates: [],
+  };
+  const problems = runSteps(new ProblemList().compute(sources, { suggests: false }));
+  return { rig, task: view.task(id), events, problems, report };
+}
+
+async function webhookBodies(problems) {
+  const rig = new NotifyRig();
+  for (const Type of ['json', 'slack', 'ntfy']) await rig.add(Type, { Type });
+  rig.problems = problems;
+  await rig.pass(200);
+  for (const cause of texts)
+    rig.release({
+      state: ReleaseState.releaseFailed,
+      failure: newReleaseFault({ service: 'web', cause }),
+    });
+  rig.problems = [];
+  await rig.pass(200);
+  return rig.requests.map(({ body }) => body).join('\n');
+}
+
+function daemonLog() {
+  const script = `
+    import { processLog } from '${new URL('../../../common/platform/log.ts', import.meta.url).href}';
+    const log = processLog('info', {}).log.with({ part: 'backups' });
+    for (const text of ${json(texts)})
+      log.at('warn', 'failed', { text, error: new Error('outer', { cause: new Error(text) }) });`;
+  const { stderr } = spawnSync(process.execPath, ['--input-type=module', '-e', script], {
+    encoding: 'utf8',
+  });
+  return json(
+    stderr
+      .trim()
+      .split('\n')
+      .map((line) => JSON.parse(line)),
+  );
+}
+
+test.each([3, 4])('at level %i, only the roles that read logs get the output', async (level) => {
+  const { rig, task, events, problems } = plantedCluster(level);
+  const { status } = taskView(task, rig.view);
+  expect(status).toMatchObject({ message: `started; ${note}`, output: note });
+  for (const text of [note, ...commandErrors])
+    expect(problems).toContainEqual(
+      expect.objectContaining({ Cause: expect.stringContaining(text), Output: text }),
+    );
+  const body = json([status, problems, rig.explain('web'), rig.problems(), texts]);
+  expect(responseFor('read-only', { body }).body).toBe(body);
+
+  const monitor = json(JSON.parse(responseFor('monitor', { body }).body));
+  for (const outlet of [monitor, await webhookBodies(problems), daemonLog()]) {
+    for (const text of texts) expect(outlet).toContain(text.split(':')[0]);
+    expect(outlet).not.toContain('swordfish');
+  }
+  for (const outlet of [json(events), json([...problemSamples(rig.view, problems)])]) {
+    expect(outlet).toContain('web');
+    expect(outlet).not.toContain('swordfish');
+  }
+});
+
+test.each([
+  [3, { message: `started; ${note}`, output: '' }, ''],
+  [4, { message: 'started', output: note }, 'failed'],
+])('level %i stores only its own fields, and a repeated report once', (level, fields, code) => {
+  const { rig, task, report } = plantedCluster(level);
+  expect(task).toMatchObject(fields);
+  expect(report()).toEqual([]);
+  expect(rig.volume('data0').operation.errorCode).toBe(code);
+});
