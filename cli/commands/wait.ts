@@ -1,4 +1,3 @@
-import { extraReplicaWaits } from '../../common/pure/extra-replica.ts';
 import { type Ending, type ProgressStep, startProgress, stepProgress } from '../render/progress.ts';
 import { progressScreen } from '../render/progress-screen.ts';
 import { printable } from '../render/text.ts';
@@ -12,6 +11,7 @@ import {
 } from './context.ts';
 import { followJob } from './follow-job.ts';
 import { getService, isNotFound, listTasks, getObject } from './resources.ts';
+import { blamedTaskIn, unplacedCode } from '../../common/pure/older-texts.ts';
 
 /** Polling interval while waiting for a service, in milliseconds; the same as in the Docker CLI. */
 const pollMs = 200;
@@ -110,7 +110,7 @@ async function followService(
       }
       const refused = tasks.find(
         ({ error, desiredState }) =>
-          desiredState === 'running' && error.startsWith(extraReplicaWaits),
+          desiredState === 'running' && unplacedCode(error) === 'extra-replica',
       );
       if (refused === undefined) unrefusedAtMs = nowMs;
       else if (nowMs - unrefusedAtMs >= refusedMs)
@@ -124,9 +124,6 @@ async function followService(
   }
 }
 
-/** Extracts the id of the task that stopped an update from the daemon's update message. */
-const blamedTask = /failure or early termination of task (\w+)/;
-
 /**
  * Appends the error of the task that stopped an update to the final message, unless the message
  * already contains it.
@@ -138,7 +135,7 @@ async function withCause(
   signal: AbortSignal,
 ): Promise<Ending> {
   if (ending.kind !== 'rolledBack' && ending.kind !== 'stoppedHalfway') return ending;
-  const taskId = blamedTask.exec(ending.message)?.[1];
+  const taskId = blamedTaskIn(ending.message);
   if (taskId === undefined || (seenError !== '' && ending.message.includes(seenError)))
     return ending;
   const error = await findTaskError(context, taskId, signal);

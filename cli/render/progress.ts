@@ -1,5 +1,6 @@
 import { groupBySlot, type SlotView } from './slots.ts';
 import type { ServiceView, TaskView } from './views.ts';
+import { updateMessageCode } from '../../common/pure/older-texts.ts';
 
 /** How long tasks must stay up before a service counts as converged, unless its spec says otherwise. Docker's default. */
 const monitorMsDefault = 5000;
@@ -187,8 +188,8 @@ function newTaskLines(
 
 /** The update's message if it tells of a canary, or of the requests during an update that this command has watched. */
 function trafficNews({ hasSeenUpdate }: Progress, { updateMessage }: ServiceView): string {
-  const isVerdict = hasSeenUpdate === true && /^\w+ completed./.test(updateMessage);
-  return isVerdict || updateMessage.startsWith('update in progress: ') ? updateMessage : '';
+  const code = updateMessageCode(updateMessage);
+  return code === 'traffic' || (code === 'verdict' && hasSeenUpdate === true) ? updateMessage : '';
 }
 
 interface Rollback {

@@ -3,6 +3,7 @@ import type { Node, Service, Task } from '../../proto/http/docker-objects.ts';
 import type { Info } from '../../proto/http/docker-responses.ts';
 import type { Port } from '../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../proto/http/sparse.ts';
+import { isEngineWarning } from '../../common/pure/older-texts.ts';
 
 /** A published port, of a service or of one task. */
 export interface PortView {
@@ -221,9 +222,7 @@ function readManager(value: Sparse<Node>): ManagerView | undefined {
 export function readInfo(value: Sparse<Info>): InfoView {
   const swarm = value?.Swarm;
   // Without its engine, the daemon answers with its own version.
-  const isEngineDown = (value?.Warnings ?? []).some((text) =>
-    text.startsWith('WARNING: engine unavailable'),
-  );
+  const isEngineDown = (value?.Warnings ?? []).some(isEngineWarning);
   return {
     hostname: value?.Name ?? '',
     engineVersion: isEngineDown ? '' : (value?.ServerVersion ?? ''),

@@ -1,5 +1,4 @@
 // A service that is exclusive by default can be scaled. Only its first slot may use the home's copy.
-import { extraReplicaWaits } from '../../common/pure/extra-replica.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { TaskRow } from '../store/rows.ts';
@@ -35,7 +34,7 @@ export function databaseHold(view: StoreView, spec: ServiceSpec): VolumeHold | u
     const [volume, database] = [volumeOf(spec, mount), databaseIn(view, spec, mount)];
     if (database === undefined) continue;
     const why = `${describeVolume(volume)} holds ${database} data, which a second replica would damage or split`;
-    return waiting(spec, volume, `${extraReplicaWaits}, because ${why}`);
+    return waiting(spec, volume, `an extra replica does not start, because ${why}`);
   }
   return undefined;
 }
@@ -59,7 +58,7 @@ export function recordedRefusal(view: StoreView, task: TaskRow): VolumeHold | un
 
 function refusalAt(view: StoreView, task: TaskRow, row: VolumeRow): VolumeHold {
   const why = `it fits only ${homeName(view, row)}, where it would be a second writer of ${describeVolume(row.id)}`;
-  return waiting(task.revision.spec, row.id, `${extraReplicaWaits}, because ${why}`);
+  return waiting(task.revision.spec, row.id, `an extra replica does not start, because ${why}`);
 }
 
 /** An extra replica is at the home if an older release placed it, or if its copy was adopted. */

@@ -10,6 +10,7 @@ import type { StoreView } from '../store/view.ts';
 import { nodeNameOf, taskName } from '../timeline/names.ts';
 import type { Finding } from './finding.ts';
 import { isStoppedForReboot, lastExitOf } from '../specs/exits.ts';
+import { taskCode } from '../specs/task-code.ts';
 
 /** How long a task may take to run, when nothing has failed. */
 const patienceMs = 300_000;
@@ -94,7 +95,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   if (wait === undefined) {
     const error = taskError(task, view);
     // Any other text is that of a hold which has just ended.
-    if (!isLate && (!error.includes('no suitable node') || isMakingRoom)) return undefined;
+    if (!isLate && (taskCode(task, view) !== 'no-node' || isMakingRoom)) return undefined;
     const unplaced = stuck(`is pending${error === '' ? '' : `: ${error}`}`);
     return { ...unplaced, lacksNode: true, suggest: () => suggestedChange(scope) };
   }

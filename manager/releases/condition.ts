@@ -17,7 +17,7 @@ import { exitsSince } from '../../common/pure/restart-rules.ts';
 import { isDown } from '../homes/copies.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { isParked } from '../homes/in-place.ts';
-import { withoutEnvDetails } from '../../common/pure/older-texts.ts';
+import { swarmErrorCode, withoutEnvDetails } from '../../common/pure/older-texts.ts';
 
 /** How long a task without a health check must run to count as working. */
 export const steadyMs = 5000;
@@ -197,7 +197,8 @@ function endingOf(tasks: readonly TaskRow[]): string {
   const { reportedState, error = '', exitCode = 0 } = newestFirst(tasks)[0] ?? {};
   if (reportedState === TaskState.rejected) return `could not start (${withoutEnvDetails(error)})`;
   if (reportedState === TaskState.shutdown) return 'was stopped';
-  const isPlainExit = error === '' || error.startsWith('task: non-zero exit');
+  const code = swarmErrorCode(error);
+  const isPlainExit = error === '' || code === 'exited' || (code === 'unhealthy' && exitCode !== 0);
   return isPlainExit ? `exited with code ${exitCode}` : `failed (${withoutEnvDetails(error)})`;
 }
 

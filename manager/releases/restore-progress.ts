@@ -1,5 +1,6 @@
 // How far the restore of a whole cluster has come.
 import { Capability } from '../../common/pure/capabilities.ts';
+import { unplacedCode } from '../../common/pure/older-texts.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import {
   RestoreStage,
@@ -144,7 +145,7 @@ export function serviceVerdict(scope: RestoreScope, service: ServiceRow): Verdic
     return done(state === 'done' ? 'completed' : 'running');
   const lack = lackOf(view, service);
   if (lack !== undefined) return failed(lack);
-  const isStuck = state === 'failed' || message.includes('no suitable node');
+  const isStuck = state === 'failed' || unplacedCode(message) === 'no-node';
   return isStuck || restore.stage === RestoreStage.stageEnded
     ? failed(`${message}: see "shoal explain ${service.current.spec.name}"`)
     : working('starting');
