@@ -249,9 +249,11 @@ test('after a reboot, a task with data waits for a manager and for the start gua
   expect(starts()).toBe(1);
   expect(taskView(first(), rig.view).status.error).toContain('in use');
   expect(problems()).toContain('in use');
+  expect(problems()).toContain('cannot restart: in use');
   node().obstacle = undefined;
   await pass(2);
   expect(tasks()).toMatchObject(restartedOnce);
+  expect(first().restart.isBlocked).toBe(false);
 });
 
 test('after a reboot, a task without data starts without a manager', async () => {
