@@ -10,7 +10,8 @@ import {
   writeContexts,
   writePrivateFiles,
 } from './contexts.ts';
-import { at, pairsAt, textAt } from './render/json-fields.ts';
+import { at, textAt } from './render/json-fields.ts';
+import { sortedPairs } from './render/text.ts';
 
 const fs = process.getBuiltinModule('node:fs');
 const recordsFile = 'clusters.json';
@@ -53,7 +54,7 @@ function readRecords(): Map<string, ClusterRecord> {
     const content: unknown = JSON.parse(text || '{}');
     const read = (id: string): ClusterRecord => ({
       context: textAt(content, id, 'context'),
-      destinations: new Map(pairsAt(at(content, id), 'destinations')),
+      destinations: new Map(sortedPairs(at(content, id, 'destinations'))),
     });
     return new Map(Object.keys(content ?? {}).map((id) => [id, read(id)]));
   } catch (error) {

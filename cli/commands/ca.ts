@@ -1,9 +1,11 @@
 import { renewExpiredLabel } from '../../common/pure/labels.ts';
 import { nextCount } from '../../common/pure/wide-integer.ts';
-import { at, isTrueAt, listAt, pairsAt, textAt, type Json } from '../render/json-fields.ts';
-import { printable } from '../render/text.ts';
+import type { Node, Swarm, TlsInfo } from '../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
+import { printable, sortedPairs } from '../render/text.ts';
 import { type CommandContext, usageError } from './context.ts';
 import { readPem } from './read-text.ts';
+import { getDocker } from './resources.ts';
 import { parseCertExpiry } from './spec/quantities.ts';
 
 export interface CaFlags {
@@ -28,27 +30,27 @@ export async function runCa(
   const { rotate = false, certExpiry, renewExpired } = flags;
   const expiry = certExpiry === undefined ? {} : { NodeCertExpiry: parseCertExpiry(certExpiry) };
   const given = await readGivenRoot(context, flags, signal);
-  let swarm = await context.api.call({ method: 'GET', path: '/swarm' }, signal);
+  let swarm = await getDocker(context.api, '/swarm', signal);
   if (rotate || certExpiry !== undefined || renewExpired !== undefined) {
-    const forced = { ForceRotate: nextCount(at(swarm, 'Spec', 'CAConfig', 'ForceRotate')) };
-    const labels = new Map(pairsAt(swarm, 'Spec', 'Labels'));
+    const forced = { ForceRotate: nextCount(swarm?.Spec?.CAConfig?.ForceRotate) };
+    const labels = new Map(sortedPairs(swarm?.Spec?.Labels));
     if (renewExpired !== undefined) labels.set(renewExpiredLabel, String(renewExpired === 'allow'));
     const body = {
-      ...(at(swarm, 'Spec') as object),
+      ...swarm?.Spec,
       Labels: Object.fromEntries(labels),
       CAConfig: {
-        ...(at(swarm, 'Spec', 'CAConfig') as object),
+        ...swarm?.Spec?.CAConfig,
         ...expiry,
         ...(rotate ? (given ?? forced) : {}),
       },
     };
-    const query = { version: String(at(swarm, 'Version', 'Index')) };
+    const query = { version: String(swarm?.Version?.Index) };
     await context.api.call({ method: 'POST', path: '/swarm/update', query, body }, signal);
     if (!rotate) context.out('Swarm updated.\n');
     if (!rotate || flags.detach === true) return;
     swarm = await awaitRotation(context, flags, signal);
   }
-  context.out(textAt(swarm, 'TLSInfo', 'TrustRoot'));
+  context.out(swarm?.TLSInfo?.TrustRoot ?? '');
 }
 
 async function readGivenRoot(
@@ -73,20 +75,21 @@ async function awaitRotation(
   context: CommandContext,
   { quiet = false }: CaFlags,
   signal: AbortSignal,
-): Promise<Json> {
+): Promise<Sparse<Swarm>> {
   let shown = '';
   for (;;) {
-    const swarm = await context.api.call({ method: 'GET', path: '/swarm' }, signal);
-    const nodes = listAt(await context.api.call({ method: 'GET', path: '/nodes' }, signal));
-    const isRotating = isTrueAt(swarm, 'RootRotationInProgress');
-    const fields = isRotating ? ['CertIssuerPublicKey'] : ['CertIssuerPublicKey', 'TrustRoot'];
+    const swarm = await getDocker(context.api, '/swarm', signal);
+    const nodes = (await getDocker(context.api, '/nodes', signal)) ?? [];
+    const isRotating = swarm?.RootRotationInProgress === true;
+    const fields: readonly (keyof TlsInfo)[] = isRotating
+      ? ['CertIssuerPublicKey']
+      : ['CertIssuerPublicKey', 'TrustRoot'];
     const behind = nodes.filter((node) =>
       fields.some(
-        (field) =>
-          textAt(node, 'Description', 'TLSInfo', field) !== textAt(swarm, 'TLSInfo', field),
+        (field) => (node?.Description?.TLSInfo?.[field] ?? '') !== (swarm?.TLSInfo?.[field] ?? ''),
       ),
     );
-    if (!isRotating && behind.every((node) => textAt(node, 'Status', 'State') === 'down')) {
+    if (!isRotating && behind.every((node) => node?.Status?.State === 'down')) {
       if (behind.length > 0)
         context.err(
           `Nodes that are down get a new certificate when they return: ${namesOf(behind)}\n`,
@@ -102,8 +105,8 @@ async function awaitRotation(
   }
 }
 
-function namesOf(nodes: readonly Json[]): string {
-  const names = nodes.map((node) => textAt(node, 'Description', 'Hostname') || textAt(node, 'ID'));
+function namesOf(nodes: readonly Sparse<Node>[]): string {
+  const names = nodes.map((node) => node?.Description?.Hostname || (node?.ID ?? ''));
   const more = names.length > 5 ? ` and ${names.length - 5} more` : '';
   return printable(names.slice(0, 5).join(', ')) + more;
 }

@@ -1,6 +1,7 @@
 import { limits } from '../../common/pure/limits.ts';
 import { LogFrames } from '../../common/pure/log-frames.ts';
-import { isTrueAt, numberAt, textAt } from '../render/json-fields.ts';
+import type { Created, Exec } from '../../proto/http/docker-responses.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from './context.ts';
 import { apiPath, getService, listTasks } from './resources.ts';
@@ -46,7 +47,8 @@ export async function runExec(
     AttachStderr: true,
   };
   const path = apiPath('containers', container, 'exec');
-  const id = textAt(await api.call({ method: 'POST', path, body }, signal), 'Id');
+  const id =
+    ((await api.call({ method: 'POST', path, body }, signal)) as Sparse<Created>)?.Id ?? '';
   {
     using input = hasInput ? terminal.openInput({ isRaw: tty }) : undefined;
     const start = {
@@ -72,8 +74,8 @@ async function containerOf(
   if (target.includes('.')) return target;
   if (target === '') throw usageError('the name of the service is empty');
   const service = await getService(context, target, signal);
-  const name = textAt(service, 'Spec', 'Name');
-  const filters = { service: [textAt(service, 'ID')] };
+  const name = service?.Spec?.Name ?? '';
+  const filters = { service: [service?.ID ?? ''] };
   const [task] = (await listTasks(context, filters, signal))
     .filter(
       ({ state, desiredState }) =>
@@ -128,8 +130,9 @@ async function exitCodeOf(
   signal: AbortSignal,
 ): Promise<number> {
   for (let poll = 0; poll < exitPolls; poll += 1) {
-    const exec = await api.call({ method: 'GET', path: apiPath('exec', id, 'json') }, signal);
-    if (!isTrueAt(exec, 'Running')) return numberAt(exec, 'ExitCode') ?? exitCodes.failed;
+    const path = apiPath('exec', id, 'json');
+    const exec = (await api.call({ method: 'GET', path }, signal)) as Sparse<Exec>;
+    if (exec?.Running !== true) return exec?.ExitCode ?? exitCodes.failed;
     await clock.sleep(exitPollMs, signal);
   }
   throw new CliError('the connection to the command has ended, but the command still runs');

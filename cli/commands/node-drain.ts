@@ -1,6 +1,7 @@
 import { keepVolumesLabel } from '../../common/pure/labels.ts';
+import type { NodeSpec } from '../../proto/http/docker-objects.ts';
 import type { DrainedTask } from '../../proto/http/moves.ts';
-import { at, type Json, textAt } from '../render/json-fields.ts';
+import type { Sparse } from '../../proto/http/sparse.ts';
 import { drainProgress, renderDrainedVolumes, renderDrainPlan } from '../render/moves.ts';
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext } from './context.ts';
@@ -34,7 +35,7 @@ export async function runNodeDrain(
   { node, flags }: { readonly node: string; readonly flags: DrainFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  const nodeId = textAt(await getNode(context, node, signal), 'ID');
+  const nodeId = (await getNode(context, node, signal))?.ID ?? '';
   const keep = flags.keepVolumes === true;
   const volumes = await DrainVolumes.before(context, { nodeId, keep }, signal);
   const drain =
@@ -58,10 +59,8 @@ export async function runNodeDrain(
 }
 
 /** The label of an earlier `--keep-volumes` must not outlive a drain without the flag. */
-function drainedSpec(spec: Json, keep: boolean): object {
-  const { [keepVolumesLabel]: before, ...labels } = {
-    ...(at(spec, 'Labels') as Readonly<Record<string, string>> | undefined),
-  };
+function drainedSpec(spec: Sparse<NodeSpec>, keep: boolean): object {
+  const { [keepVolumesLabel]: before, ...labels } = spec?.Labels ?? {};
   if (!keep && before === undefined) return { Availability: 'drain' };
   return {
     Availability: 'drain',
@@ -105,7 +104,7 @@ class Drain {
   /** The result describes the tasks whose replacement does not run. */
   async observe(signal: AbortSignal): Promise<Observation<readonly string[]>> {
     const node = await getNode(this.#context, this.#nodeId, signal);
-    if (textAt(node, 'Spec', 'Availability') !== 'drain')
+    if (node?.Spec?.Availability !== 'drain')
       throw new CliError("the drain was cancelled: the node's availability was changed");
     const volumes = this.#volumes;
     await volumes.read(signal);

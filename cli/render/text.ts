@@ -84,9 +84,8 @@ function compareText(left: string, right: string): number {
 }
 
 /** The entries of a map such as labels, sorted by key. */
-export function sortedPairs(
-  map: object | null | undefined,
-): readonly (readonly [key: string, value: string])[] {
-  const pairs = Object.entries(map ?? {}).map(([key, value]) => [key, String(value)] as const);
+export function sortedPairs(map: unknown): readonly (readonly [key: string, value: string])[] {
+  if (typeof map !== 'object' || map === null) return [];
+  const pairs = Object.entries(map).map(([key, value]) => [key, String(value)] as const);
   return pairs.toSorted(([left], [right]) => (left < right ? -1 : 1));
 }

@@ -1,9 +1,15 @@
-import { at, listAt, textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
 import { isJob, type ServiceView } from '../../render/views.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
-import { askList, filterQuery, getNode, isNotFound, listServices } from '../resources.ts';
+import {
+  askList,
+  filterQuery,
+  getNode,
+  isNotFound,
+  listServices,
+  getDocker,
+} from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { parseDurationNanoseconds } from '../spec/quantities.ts';
 import { parseDestination, SshError } from '../ssh-port.ts';
@@ -97,7 +103,7 @@ export class Roll {
   ): Promise<readonly RollNode[]> {
     const idsOf = (refs: readonly string[] = []): Promise<string[]> =>
       Promise.all(
-        refs.map(async (ref) => textAt(await getNode(this.context, ref, this.signal), 'ID')),
+        refs.map(async (ref) => (await getNode(this.context, ref, this.signal))?.ID ?? ''),
       );
     const [only, skipped] = [await idsOf(this.#flags.node), await idsOf(this.#flags.skip)];
     return nodes.filter(
@@ -150,10 +156,10 @@ export class Roll {
       { consequences: [], question: 'Continue?', yes: this.#flags.yes },
       signal,
     );
-    const swarm = await context.api.call({ method: 'GET', path: '/swarm' }, signal);
-    if (hasManager && at(swarm, 'Spec', 'EncryptionConfig', 'AutoLockManagers') === true) {
-      const answer = await context.api.call({ method: 'GET', path: '/swarm/unlockkey' }, signal);
-      this.#unlockKey = textAt(answer, 'UnlockKey');
+    const swarm = await getDocker(context.api, '/swarm', signal);
+    if (hasManager && swarm?.Spec?.EncryptionConfig?.AutoLockManagers === true) {
+      const answer = await getDocker(context.api, '/swarm/unlockkey', signal);
+      this.#unlockKey = answer?.UnlockKey ?? '';
     }
     return true;
   }
@@ -261,10 +267,9 @@ export class Roll {
 
   /** The version of the daemon that runs at a destination. 0.2.0 calls itself 0.1.0. */
   async versionAt(destination: string): Promise<string> {
-    const request = { method: 'GET', path: '/version' } as const;
-    const answer = await this.ports.ssh.api(destination).call(request, this.signal);
-    const shoal = listAt(answer, 'Components').find((one) => textAt(one, 'Name') === 'Shoal');
-    return textAt(shoal, 'Version');
+    const answer = await getDocker(this.ports.ssh.api(destination), '/version', this.signal);
+    const shoal = (answer?.Components ?? []).find((one) => one?.Name === 'Shoal');
+    return shoal?.Version ?? '';
   }
 
   async #services(): Promise<readonly ServiceView[]> {

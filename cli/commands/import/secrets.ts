@@ -3,11 +3,18 @@ import { concatBytes } from '../../../common/pure/bytes.ts';
 import { LogFrames } from '../../../common/pure/log-frames.ts';
 import { blockBytes, tarHeader } from '../../../common/run/image-archive/tar.ts';
 import type { DataObject } from '../../../proto/http/docker-objects.ts';
-import { numberAt, textAt } from '../../render/json-fields.ts';
+import type {
+  Created,
+  Exec,
+  Image,
+  Info,
+  ProgressLine,
+} from '../../../proto/http/docker-responses.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import { printable } from '../../render/text.ts';
 import { getJson, jsonLines } from '../build/engine.ts';
 import { CliError, type DaemonApi } from '../context.ts';
-import { apiPath } from '../resources.ts';
+import { apiPath, idOf } from '../resources.ts';
 import { mayRun, type Import } from './cluster.ts';
 import { remove, tasksOf, until } from './services.ts';
 
@@ -62,8 +69,8 @@ async function startReader(
   signal: AbortSignal,
 ): Promise<string> {
   const { swarm } = run;
-  const info = await getJson(swarm, '/info', signal);
-  const hasLib64 = textAt(info, 'Architecture') === 'x86_64';
+  const info = await getJson<Info>(swarm, '/info', signal);
+  const hasLib64 = info?.Architecture === 'x86_64';
   const paths = ['/usr', '/bin', '/lib', ...(hasLib64 ? ['/lib64'] : [])];
   const body = {
     Name: readerName,
@@ -85,13 +92,10 @@ async function startReader(
       },
       LogDriver: { Name: 'none' },
       RestartPolicy: { Condition: 'none' },
-      Placement: { Constraints: [`node.id==${textAt(info, 'Swarm', 'NodeID')}`] },
+      Placement: { Constraints: [`node.id==${info?.Swarm?.NodeID ?? ''}`] },
     },
   };
-  const id = textAt(
-    await swarm.call({ method: 'POST', path: '/services/create', body }, signal),
-    'ID',
-  );
+  const id = idOf(await swarm.call({ method: 'POST', path: '/services/create', body }, signal));
   let container = '';
   const look = async (): Promise<string | undefined> => {
     const [task] = await tasksOf(swarm, [id], signal);
@@ -115,14 +119,14 @@ async function createImage(
     : { name: 'lib64', type: '2', size: 0, link: 'usr/lib64' };
   const body = concatBytes([tarHeader(entry), new Uint8Array(2 * blockBytes)]);
   const query = { fromSrc: '-', repo: readerName };
-  for await (const line of jsonLines(
-    await swarm.stream({ method: 'POST', path: '/images/create', query, body }, signal),
-  ))
-    if (textAt(line, 'error') !== '')
-      throw new CliError(
-        printable(`cannot create the image that reads the secrets: ${textAt(line, 'error')}`),
-      );
-  return textAt(await getJson(swarm, apiPath('images', readerName, 'json'), signal), 'Id');
+  const output = await swarm.stream(
+    { method: 'POST', path: '/images/create', query, body },
+    signal,
+  );
+  for await (const { error } of jsonLines(output) as AsyncIterable<ProgressLine>)
+    if (error)
+      throw new CliError(printable(`cannot create the image that reads the secrets: ${error}`));
+  return (await getJson<Image>(swarm, apiPath('images', readerName, 'json'), signal))?.Id ?? '';
 }
 
 async function readFile(
@@ -137,7 +141,7 @@ async function readFile(
     { method: 'POST', path: apiPath('containers', container, 'exec'), body },
     signal,
   );
-  const exec = textAt(created, 'Id');
+  const exec = (created as Sparse<Created>)?.Id ?? '';
   const start = { method: 'POST', path: apiPath('exec', exec, 'start'), body: {} } as const;
   const failure = printable(`cannot read secret ${Spec.Name} from the swarm`);
   const frames = new LogFrames(frameBytesMax);
@@ -149,7 +153,8 @@ async function readFile(
   }
   let code: number | undefined;
   const look = async (): Promise<string | undefined> => {
-    code = numberAt(await getJson(swarm, apiPath('exec', exec, 'json'), signal), 'ExitCode');
+    code =
+      (await getJson<Exec>(swarm, apiPath('exec', exec, 'json'), signal))?.ExitCode ?? undefined;
     return code === undefined ? failure : undefined;
   };
   await until(run, look, signal);

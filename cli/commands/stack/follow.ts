@@ -2,10 +2,9 @@ import { concatBytes } from '../../../common/pure/bytes.ts';
 import { bareMessage, withHealthNote } from '../../../common/pure/health-note.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
-import { textAt } from '../../render/json-fields.ts';
 import { printable, printableLog, shortId } from '../../render/text.ts';
 import { CliError, type CommandContext, DaemonError, exitCodes } from '../context.ts';
-import { apiPath } from '../resources.ts';
+import { getObject } from '../resources.ts';
 import { runServiceLogs } from '../service-logs.ts';
 import { callRoute } from '../shoal-api.ts';
 
@@ -141,9 +140,9 @@ async function printTask(
   };
   const label = printable(`${service}, task ${shortId(taskId)}`);
   try {
-    const task = await context.api.call({ method: 'GET', path: apiPath('tasks', taskId) }, signal);
-    const message = textAt(task, 'Status', 'Message');
-    const [state, error] = [bareMessage({ message }), textAt(task, 'Status', 'Err')];
+    const task = await getObject(context.api, '/tasks', taskId, signal);
+    const message = task?.Status?.Message ?? '';
+    const [state, error] = [bareMessage({ message }), task?.Status?.Err ?? ''];
     const status = error.endsWith(`; ${state}`) ? [error] : [state, error];
     const text = withHealthNote(status.filter(Boolean).join(': '), { message });
     context.err(`${label}: ${printable(text)}\n`);
