@@ -31,6 +31,8 @@ import { VolumeRestore } from './volume-restore.ts';
 
 const engineRetryMs = 2000;
 const sweepMs = 300_000;
+/** The jobs that read a snapshot's data without holding its volume. A prune would make that data look lost. */
+const readers: ReadonlySet<string> = new Set(['dump', 'testRestore', 'loadDump', 'loadImage']);
 
 export interface BackupServerParts extends VolumeBackupParts, ImageJobParts {
   readonly log: Log;
@@ -79,6 +81,7 @@ export class BackupServer implements StreamHandler {
     const { repository: access, job } = decodeBackupJob(request);
     if (access === undefined || job === undefined)
       throw new ShoalError('notImplemented', 'the node does not know this kind of backup job');
+    using _reader = readers.has(job.kind) ? this.#housekeeper.reading(access.location) : undefined;
     const result = await (isCheckJob(job)
       ? runCheckJob(this.#parts, access, job, stream.signal)
       : this.#run(access, job, stream));
@@ -110,7 +113,6 @@ export class BackupServer implements StreamHandler {
   ): Promise<BackupResult | undefined> {
     const { signal } = stream;
     const repository = this.#parts.repository(access);
-    using _reader = job.kind === 'dump' ? this.#housekeeper.reading(access.location) : undefined;
     switch (job.kind) {
       case 'check':
         if (!job.value.create) return { ...(await list(repository, signal)), snapshots: [] };
