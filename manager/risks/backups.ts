@@ -4,9 +4,11 @@ import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../common/pure/shell-quote.ts';
 import type { BackupState } from '../../proto/gen/objects.ts';
 import { exclusions, successAtLocation, type Coverage } from '../homes/backup-coverage.ts';
+import { backupSettingsOf } from '../homes/backup-labels.ts';
 import { backupRepository } from '../homes/backups.ts';
 import { copyOn, homeName, homeNode } from '../homes/copies.ts';
 import { describeVolume, isHostPath } from '../homes/policy.ts';
+import { slotsBoundTo } from '../homes/users.ts';
 import { holdsData } from '../homes/vanished.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import { isRehearsal } from '../store/cluster-restore.ts';
@@ -20,7 +22,7 @@ const lateMs = 86_400_000;
 export function volumeBackupRisks(sources: RiskSources): readonly RiskFinding[] {
   const { view } = sources;
   const volumes = sources.volumes.filter((one) => needsBackup(view, one));
-  const dumped = volumes.filter((one) => one.mode === 'command' && databaseAt(view, one) !== '');
+  const dumped = volumes.filter((one) => one.mode === 'command');
   return volumes.flatMap((one) => {
     const { volume, schedule, exclusion, services } = one;
     const facts = [databaseAt(view, one), services.length === 0 ? 'unused' : ''].filter(Boolean);
@@ -31,14 +33,28 @@ export function volumeBackupRisks(sources: RiskSources): readonly RiskFinding[] 
       const why = exclusion && isLeftOut(one) ? ` (${exclusions[exclusion]})` : '';
       return { ...about, cause: `${what} ${lack}${why}`, remedy: volumeRemedy(view, one) };
     }
-    const other = dumped.find((each) => each.services[0] === services[0]);
-    if (one.mode !== 'command' || other === undefined || dumped.includes(one)) return [];
+    const other = one.mode === 'command' ? otherDumped(view, one, dumped) : undefined;
+    if (other === undefined) return [];
     return {
       ...about,
       cause: `${what} has no backup of its files: its snapshots hold the output of ${BackupLabel.command}, like those of ${other.volume.id}`,
       remedy: `remove ${BackupLabel.command} from the service, or accept this risk if the command saves these files too`,
     };
   });
+}
+
+/** Another volume of the same task that the command may be saving instead. A task's only known database counts as saved. */
+function otherDumped(
+  view: StoreView,
+  one: Coverage,
+  dumped: readonly Coverage[],
+): Coverage | undefined {
+  const names = slotsBoundTo(view, one.volume.id)
+    .filter(({ service }) => backupSettingsOf(service.current.spec)?.mode === 'command')
+    .flatMap(({ uses }) => uses.map(({ name }) => name));
+  const others = dumped.filter((each) => each !== one && names.includes(each.volume.id));
+  const database = others.find((each) => databaseAt(view, each) !== '');
+  return database ?? (databaseAt(view, one) === '' ? others[0] : undefined);
 }
 
 export function clusterBackupRisks(sources: RiskSources): readonly RiskFinding[] {

@@ -94,6 +94,20 @@ describe('a database', () => {
     expect(await open(rig)).toEqual(only('volume uploads on n2 has no backup of its files'));
   });
 
+  test.each([
+    ['no known database', {}, { mounts: ['data', 'more'] }, ['data', 'more'], 2],
+    ['two databases', { database: 'SQLite' }, { mounts: ['data', 'more'] }, ['data', 'more'], 2],
+    ['one volume each', {}, { mounts: ['d{{.Task.Slot}}'], replicas: 2 }, ['d1', 'd2'], 0],
+  ])('is dumped by tasks with %s', async (_, copy, options, names, count) => {
+    const rig = new BackupsRig();
+    await rig.deploy({ command: 'dump' }, { constraints: ['node.id==n2'], ...options });
+    for (const name of names) await rig.fill(name, copy);
+    await rig.setRepository({ Schedule });
+    await rig.pass(2 * minuteMs);
+    const risk = expect.stringContaining('has no backup of its files');
+    expect(await open(rig)).toEqual(Array.from({ length: count }, () => risk));
+  });
+
   test('with a long pause is a risk until it has a command', async () => {
     const rig = await withDatabase();
     await rig.setRepository();
