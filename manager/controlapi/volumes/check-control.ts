@@ -124,13 +124,8 @@ export class CheckControl implements BackupCheckApi {
     const isLatest = ref === '' || ref === 'latest';
     if (isLatest && isLatestDamaged(result)) throw damaged(result, target);
     const all = await checks.jobs().run((client) => client.snapshots(signal), signal);
-    const named = all.findLast(({ id }) => isLatest || id.startsWith(ref.toLowerCase()));
     const name = target === clusterTarget ? 'the cluster' : target;
-    const snapshot = findSnapshot(all, {
-      name,
-      ref,
-      content: named?.fileName ? 'command' : 'files',
-    });
+    const snapshot = findSnapshot(all, { name, ref });
     requireIntact(snapshot, result, target);
     const isHome = volumeRow(this.#view, target)?.home.nodeId === node.id;
     const job = { name: isHome ? target : '', snapshot: snapshot.id };

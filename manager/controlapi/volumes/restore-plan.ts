@@ -28,6 +28,7 @@ import { createOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
+import { snapshotText } from '../../volumes/backup/shrunk-snapshot.ts';
 import { findNode } from '../nodes/node.ts';
 import { hasVanished } from '../../homes/vanished.ts';
 
@@ -201,9 +202,10 @@ export function restoreOps(
 
 export interface SnapshotQuery {
   readonly name: string;
-  /** An id or a prefix of it. Empty or `latest` for the newest with this content. */
+  /** An id or a prefix of it. Empty or `latest` for the newest. */
   readonly ref: string;
-  readonly content: 'files' | 'command';
+  /** What the snapshot must hold, if that matters. */
+  readonly content?: 'files' | 'command';
 }
 
 /** @throws ShoalError `notFound`, `invalidArgument`, `failedPrecondition` for a snapshot with other content */
@@ -212,10 +214,11 @@ export function findSnapshot(
   { name, ref, content }: SnapshotQuery,
 ): BackupSnapshot {
   const fits = ({ fileName }: BackupSnapshot): boolean =>
-    (fileName === '') === (content === 'files');
+    content === undefined || (fileName === '') === (content === 'files');
   const isLatest = ref === '' || ref === 'latest';
   const named = snapshots.filter((each) => isLatest || hasIdPrefix(each, ref.toLowerCase()));
-  if (named.length === 0) {
+  const found = named.at(-1);
+  if (found === undefined) {
     const which = isLatest ? '' : ` ${ref}`;
     throw new ShoalError('notFound', `the repository has no snapshot${which} of ${name}`);
   }
@@ -224,13 +227,14 @@ export function findSnapshot(
       'invalidArgument',
       `several snapshots start with ${ref}: give more digits`,
     );
-  return (
-    named.findLast(fits) ??
-    refuse(
-      content === 'files'
-        ? `the snapshot holds the output of a command, not the volume's files: get it with "shoal volume dump ${name}", and load it into the service`
-        : `the snapshot holds the volume's files, not the output of a command: use "shoal volume restore ${name}"`,
-    )
+  if (fits(found)) return found;
+  // A snapshot from before the change of the mode may be months old, so only the user can choose it.
+  const older = named.findLast(fits);
+  const offer = older ? `; or name an older snapshot, such as ${snapshotText(older)}` : '';
+  return refuse(
+    content === 'files'
+      ? `the snapshot holds the output of a command, not the volume's files: get it with "shoal volume dump ${name}", and load it into the service${offer}`
+      : `the snapshot holds the volume's files, not the output of a command: use "shoal volume restore ${name}"${offer}`,
   );
 }
 

@@ -209,6 +209,18 @@ describe('a restore', () => {
     expect([rig.volume().operation, rig.volume('other')]).toEqual([undefined, undefined]);
   });
 
+  test('takes no older snapshot for the latest after a change of the mode', async () => {
+    const rig = await setUp();
+    await rig.deploy({ command: 'pg_dumpall' });
+    await rig.backUp();
+    await expect(rig.restore()).rejects.toThrow(/"shoal volume dump data".*older.* 2aaaaaaa/);
+    await rig.deploy({ mode: 'pause' });
+    await rig.backUp();
+    await expect(rig.backups.dump(admin, { name: 'data', ref: '' }, admin.signal)).rejects.toThrow(
+      /"shoal volume restore data".*older.* 3aaaaaaa/,
+    );
+  });
+
   test("leaves a command's output to dump", async () => {
     const rig = await setUp({ command: 'pg_dumpall' });
     await expect(rig.restore()).rejects.toThrow('"shoal volume dump data"');
