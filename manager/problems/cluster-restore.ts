@@ -1,4 +1,4 @@
-import { dumpGap, pendingDumps } from '../homes/dumps.ts';
+import { dumpGap, pendingDumpOf, pendingDumps } from '../homes/dumps.ts';
 import { describeVolume } from '../homes/policy.ts';
 import { restoreProgress } from '../releases/restore-progress.ts';
 import {
@@ -57,7 +57,15 @@ function imageFindings(view: StoreView): readonly Finding[] {
 }
 
 /** True for a lost node or a waiting service, which the restore will deal with. Their usual remedies would do harm. */
-export function isLeftToRestore({ view }: ProblemSources, { subject }: Finding): boolean {
+export function isLeftToRestore(
+  { view }: ProblemSources,
+  { kind, subject, remedy }: Finding,
+): boolean {
+  if (kind === 'volume-home-unavailable' && !isRestoring(view)) {
+    // `dumpFindings` has already reported this one.
+    const dump = pendingDumpOf(view, subject.ID);
+    return dump !== undefined && dumpGap(view, dump)?.remedy === remedy;
+  }
   if (subject.Type === 'node') return isFormerNode(view, subject.ID);
   return subject.Type === 'service' && isHeldByRestore(view, subject.ID);
 }

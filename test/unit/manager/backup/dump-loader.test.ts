@@ -115,6 +115,8 @@ test('without the label, the plan and the status name the command that continues
   const command = /--label-add 'shoal.backup.load=psql .*' shop_db/;
   expect((await rig.planRestore()).Missing.join()).toMatch(command);
   expect(problem(rig)).toMatch(command);
+  const kinds = (await rig.api.problems.ofLeader()).map(({ Kind }) => Kind);
+  expect(kinds).toEqual(['restore-unfinished', 'service-down']);
   expect(rig.started).toEqual([]);
   await setLabel(rig, 'psql');
   await rig.end('data');
