@@ -14,6 +14,7 @@ import {
   nextReadMs,
   withFailure,
 } from '../../homes/backup-checks.ts';
+import { successAtLocation } from '../../homes/backup-coverage.ts';
 import { damageRemedy, describeDamage } from '../../homes/backup-damage.ts';
 import { backupRepository, storedBackups, type Taken } from '../../homes/backups.ts';
 import { activeOperation } from '../../homes/changes.ts';
@@ -25,7 +26,6 @@ import {
   canCheck,
   checkingNode,
   RepositoryChecks,
-  successAtLocation,
   type RepositoryChecksParts,
 } from './repository-checks.ts';
 
@@ -132,7 +132,7 @@ export class CheckScheduler {
     if (state === undefined || this.#running[work].has(target)) return Infinity;
     if (this.#isOutdated(stored)) return work === 'check' ? 0 : Infinity;
     if (activeOperation(volumeRow(view, target)) !== undefined) return Infinity;
-    if (successAtLocation(view, target) === undefined) return Infinity;
+    if (successAtLocation(view, state) === undefined) return Infinity;
     if (work === 'check') return nextCheckMs(state, volumeRow(view, target)?.operation);
     return backupRepository(view)?.spec.skipsReading === true ? Infinity : nextReadMs(state);
   }

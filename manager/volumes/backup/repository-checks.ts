@@ -23,7 +23,8 @@ import {
   judgeInspection,
   type RepositoryKind,
 } from '../../homes/backup-checks.ts';
-import { backupRepository, clusterTarget, storedBackups } from '../../homes/backups.ts';
+import { successAtLocation } from '../../homes/backup-coverage.ts';
+import { clusterTarget, storedBackups } from '../../homes/backups.ts';
 import { homeNode, isReporting } from '../../homes/copies.ts';
 import { volumeRow } from '../../homes/users.ts';
 import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
@@ -79,13 +80,6 @@ export function canCheck(view: StoreView, node: NodeRow): boolean {
   return hasFeature(view, 'backupCare') && nodeHasFeature(levelMax, 'backupCare');
 }
 
-/** The latest backup, unless it went to a former location. */
-export function successAtLocation(view: StoreView, target: string): BackupSuccess | undefined {
-  const success = storedBackups(view, target)?.state.success;
-  const sinceMs = backupRepository(view)?.spec.locationSinceMs ?? Infinity;
-  return success !== undefined && success.atMs >= sinceMs ? success : undefined;
-}
-
 /** Checks the repository of one volume, or with `clusterTarget` those of the cluster, on one node. Stores the results. */
 export class RepositoryChecks {
   readonly target: string;
@@ -113,7 +107,7 @@ export class RepositoryChecks {
 
   /** Checks the structure, and prepares the upload of what is missing. Throws if there is no result. */
   async check(options: CheckOptions, signal: AbortSignal): Promise<BackupChecks> {
-    const success = successAtLocation(this.#view, this.target);
+    const success = successAtLocation(this.#view, storedBackups(this.#view, this.target)?.state);
     const { location } = requireStorage(this.#view);
     const repositories: CheckedRepository[] = [];
     for (const kind of this.#kinds)
