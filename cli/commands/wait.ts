@@ -12,6 +12,7 @@ import {
 import { followJob } from './follow-job.ts';
 import { getService, isNotFound, listTasks, getObject } from './resources.ts';
 import { blamedTaskIn, unplacedCode } from '../../common/pure/older-texts.ts';
+import { askConditions } from './conditions.ts';
 
 /** Polling interval while waiting for a service, in milliseconds; the same as in the Docker CLI. */
 const pollMs = 200;
@@ -99,10 +100,11 @@ async function followService(
       const service = readService(await getService(context, serviceId, signal));
       name = service.name;
       if (isJob(service)) return await followJob(context, { service, iteration, pollMs }, signal);
+      const [condition] = (await askConditions(context, { service: serviceId }, signal)) ?? [];
       const filters = { service: [serviceId], '_up-to-date': ['true'] };
       const tasks = await listTasks(context, filters, signal);
       const nowMs = context.clock.nowMs();
-      const step = stepProgress(progress, { service, tasks, nowMs, isRollbackWanted });
+      const step = stepProgress(progress, { service, condition, tasks, nowMs, isRollbackWanted });
       progress = step.progress;
       show(context, screen, step);
       if (step.verdict.kind !== 'waiting') {

@@ -1,6 +1,7 @@
 import { groupBySlot, type SlotView } from './slots.ts';
 import type { ServiceView, TaskView } from './views.ts';
 import { updateMessageCode } from '../../common/pure/older-texts.ts';
+import type { ServiceCondition } from '../../proto/http/conditions.ts';
 
 /** How long tasks must stay up before a service counts as converged, unless its spec says otherwise. Docker's default. */
 const monitorMsDefault = 5000;
@@ -71,6 +72,8 @@ export interface ProgressStep {
 
 export interface Observation {
   readonly service: ServiceView;
+  /** The manager's judgement. Without it, the states of the tasks count. */
+  readonly condition?: ServiceCondition | undefined;
   /** The tasks of the service's current spec, including finished ones. */
   readonly tasks: readonly TaskView[];
   /** The current monotonic time, in milliseconds. */
@@ -88,8 +91,11 @@ export interface Observation {
  */
 export function stepProgress(before: Progress, seen: Observation): ProgressStep {
   const slots = groupBySlot(seen.tasks);
-  const wanted = countWanted(seen.service, slots);
-  const running = slots.filter((slot) => slot.isRunning).length;
+  const wanted = countWanted(seen, slots);
+  const isDone = seen.condition?.State === 'done';
+  const running = isDone
+    ? wanted
+    : (seen.condition?.UpToDate ?? slots.filter((slot) => slot.isRunning).length);
   const overall = overallText(seen.service, running, wanted);
   const added = newTaskLines(before.taskLines, slots, seen.service);
   const rollback = stepRollback(before, seen);
@@ -123,6 +129,7 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
     slots,
     wanted,
     verdict:
+      (isDone && !isUpdating(seen.service) ? endOf(progress, seen) : undefined) ??
       findStop(seen.service) ??
       findGivenUp(seen, abandoned, givenUpSinceMs) ??
       (stability.isConverged ? endOf(progress, seen) : { kind: 'waiting' }),
@@ -133,9 +140,13 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
  * The desired number of tasks. For a global service only the cluster knows the eligible nodes, so
  * the live tasks that it has created are counted.
  */
-function countWanted(service: ServiceView, slots: readonly SlotView[]): number {
+function countWanted({ service, condition }: Observation, slots: readonly SlotView[]): number {
   if (service.mode !== 'global') return service.replicas ?? 0;
-  return slots.filter((slot) => slot.live !== undefined).length;
+  if (condition?.State === 'done') return slots.length;
+  return Math.min(
+    slots.filter((slot) => slot.live !== undefined).length,
+    condition?.Wanted ?? Infinity,
+  );
 }
 
 function overallText(service: ServiceView, running: number, wanted: number): string {

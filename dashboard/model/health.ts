@@ -37,10 +37,14 @@ export function isJob({ Mode }: ServiceSummary): boolean {
   return Mode.endsWith(' job');
 }
 
+export function isDone({ Condition }: ServiceSummary): boolean {
+  return Condition?.State === 'done';
+}
+
 /** Old and new tasks run side by side during a canary or a start-first update, so the count can exceed the wanted one. */
 export function runningText(service: ServiceSummary): string {
   const { Running, Desired } = service;
-  if (isJob(service)) return `${Running} running`;
+  if (isJob(service) || isDone(service)) return `${Running} running`;
   if (Running <= Desired) return `${Running} of ${Desired} running`;
   const extra = Running - Desired;
   return `${Running} running (${Desired} wanted, ${extra} ${rolloutHealth(service) ? 'extra during the update' : 'stopping'})`;
@@ -57,16 +61,20 @@ export function problemHealth({ Severity }: Problem): Health {
 
 /** The kind of the service's problem, or else what the service is doing. */
 export function serviceHealth(service: ShownService): Health {
-  const { Running, Desired, LastRun, problem } = service;
+  const { Running, Desired, LastRun, Condition, problem } = service;
   if (problem !== undefined) {
     const words = problem.Kind.replace(/^(?:service|job)-/, '').replaceAll('-', ' ');
     return { ...problemHealth(problem), label: capitalize(words) };
   }
   if (isJob(service)) return runs[LastRun ?? ''] ?? { tone: 'idle', label: 'Scheduled' };
+  if (isDone(service)) return { tone: 'good', label: 'Complete' };
   const rollout = rolloutHealth(service);
   if (rollout !== undefined) return rollout;
   if (service.IsAsleep === true) return { tone: 'good', label: 'Asleep' };
-  if (Running < Desired) return { tone: 'busy', label: 'Starting' };
+  if (Condition?.State === 'failed') return { tone: 'bad', label: 'Failed' };
+  // Only time ends `monitoring`, so no event would refresh the page.
+  if (Condition?.State !== 'ready' && Condition?.Cause !== 'monitoring')
+    return { tone: 'busy', label: 'Starting' };
   if (Running > Desired) return { tone: 'busy', label: 'Stopping' };
   return Desired === 0 ? { tone: 'idle', label: 'Stopped' } : { tone: 'good', label: 'Healthy' };
 }

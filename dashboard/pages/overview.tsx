@@ -17,7 +17,7 @@ import { TimelineCard } from '../components/timeline-card.tsx';
 import { useFirst } from '../components/use-first.tsx';
 import { type Cluster, imageOf } from '../model/cluster.ts';
 import { capitalize, count, number, sum } from '../model/format.ts';
-import { isJob, problemHealth, runningText, serviceHealth } from '../model/health.ts';
+import { isDone, isJob, problemHealth, runningText, serviceHealth } from '../model/health.ts';
 import { problemHref } from '../model/problems.ts';
 import { hrefOf } from '../model/route.ts';
 
@@ -102,7 +102,7 @@ function Problems({
 
 function Totals({ cluster: { nodes, services }, hosts }: Props & { readonly hosts: Hosts }): VNode {
   const ready = nodes.filter(({ State }) => State === 'ready');
-  const lasting = services.filter((service) => !isJob(service));
+  const lasting = services.filter((service) => !isJob(service) && !isDone(service));
   const counts = [
     ['Nodes ready', ready.length, nodes.length],
     [

@@ -1,6 +1,5 @@
 import { newAssignedVolume, newAssignment, newNodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { AssignedVolume, Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
-import { Table } from '../../proto/gen/objects.ts';
 import { type LogDriver, PublishMode, type TaskSpec } from '../../proto/gen/specs.ts';
 import { ComposeLabel, rotateLogsLabel } from '../../common/pure/labels.ts';
 import { isOverlay, isPredefinedNetwork } from '../../common/pure/network-kinds.ts';
@@ -10,7 +9,6 @@ import { boundUses } from '../homes/mounts.ts';
 import { volumeRow } from '../homes/users.ts';
 import { hasBehaviour } from '../specs/behaviours.ts';
 import { shownSlot } from '../specs/job.ts';
-import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import type { NetworkRow, TaskRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -18,6 +16,7 @@ import { withLogin } from './task-login.ts';
 import { volumesToSeed } from '../homes/file-trees.ts';
 import { withIdentity } from './slot-identity.ts';
 import { inPlaceOf } from './in-place.ts';
+import { isDeployed } from '../specs/deployed.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -27,8 +26,6 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
   const ports = (spec.endpoint?.ports ?? []).filter(
     (port) => port.publishMode === PublishMode.host,
   );
-  const isDeployed =
-    view.row(Table.stacks, spec.labels.get(stackNamespaceLabel) ?? '') !== undefined;
   const rotation = view.cluster()?.spec.labels.get(rotateLogsLabel);
   const assignment = newAssignment({
     taskId: task.id,
@@ -45,8 +42,8 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     networks: networksOf(view, task),
     hostPorts: ports.filter(({ addresses }) => addresses.length === 0),
     addressedHostPorts: ports.filter(({ addresses }) => addresses.length > 0),
-    reportsImageVolumes: isDeployed,
-    rotatesLogs: rotation === 'all' || (isDeployed && rotation !== 'none'),
+    reportsImageVolumes: isDeployed(view, spec),
+    rotatesLogs: rotation === 'all' || (isDeployed(view, spec) && rotation !== 'none'),
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     checksEarly: spec.scaling?.min === 0,
     inPlace: inPlaceOf(view, task),

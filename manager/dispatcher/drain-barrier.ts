@@ -7,8 +7,9 @@ import type { NodeEvent, ServiceEvent, StoreEvent } from '../store/events.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { isWell, hasPublishedEndpoint, servesTraffic } from './endpoint-set.ts';
+import { hasPublishedEndpoint } from './endpoint-set.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
+import { isWell, servesTraffic } from '../specs/serving.ts';
 
 /** How long the drain barrier waits for a node's acknowledgement, in milliseconds. */
 const slowNodeMs = 2_000;

@@ -3,10 +3,10 @@ import { isSameBalancing } from '../specs/balancing-labels.ts';
 import { openCanary } from '../specs/open-canary.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { ClusterRow, ServiceRow, TaskRow } from '../store/rows.ts';
-import { servesTraffic } from './endpoint-set.ts';
 import { Feed } from './feed.ts';
 import { isMember, namesNetworks } from './overlay-set.ts';
 import { isSamePeer, isSameRouteSettings } from './topology.ts';
+import { servesTraffic } from '../specs/serving.ts';
 
 /**
  * The key for the topology in an endpoint feed. Every other key is a service id or an attachment

@@ -1,6 +1,5 @@
 import { newEndpoint, newEndpointSet } from '../../proto/gen/dispatcher.ts';
 import type { Endpoint, EndpointSet } from '../../proto/gen/dispatcher.ts';
-import { TaskState } from '../../proto/gen/objects.ts';
 import { PublishMode, type PortConfig } from '../../proto/gen/specs.ts';
 import type { NetworkId, ServiceId } from '../../common/pure/ids.ts';
 import { balancingOf } from '../specs/balancing-labels.ts';
@@ -8,6 +7,7 @@ import { openCanary } from '../specs/open-canary.ts';
 import { servedRoute } from '../specs/routes.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import { servesTraffic } from '../specs/serving.ts';
 
 /** Endpoints of one service that are sent to a node. */
 const maxEndpointSetTasks = 8192;
@@ -88,19 +88,6 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
     endpoints.push(newEndpoint({ taskId, nodeId, address, specVersion, ...ports }));
   }
   return endpoints;
-}
-
-/**
- * True if the task may receive new connections. A running task with an error may not: its agent is
- * stopping it, for example because it is unhealthy, or restarting it in place.
- */
-export function servesTraffic(task: TaskRow): boolean {
-  return isWell(task) && task.desiredState === TaskState.running;
-}
-
-/** True if the task is running and its agent reports no error. */
-export function isWell({ reportedState, error }: TaskRow): boolean {
-  return reportedState === TaskState.running && error === '';
 }
 
 function addressOn(task: TaskRow, network: NetworkId): string | undefined {

@@ -13,7 +13,8 @@ import type { AttachmentRow } from '../store/tables/attachments.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { defaultHostname } from './slot-identity.ts';
-import { endpointSetOf, servesTraffic, isWell } from './endpoint-set.ts';
+import { endpointSetOf } from './endpoint-set.ts';
+import { isWell, servesTraffic } from '../specs/serving.ts';
 
 /**
  * Length of the short container id that `docker ps` shows, which is also a DNS name of the

@@ -10,7 +10,7 @@ import { latestRun } from '../specs/job.ts';
 import { isJobSpec } from '../store/job.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
-import { isTerminal, isUp } from '../store/task-state.ts';
+import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted, nodeName, taskName } from '../timeline/names.ts';
 import { dataPlaceOf, homeNotes } from './data-place.ts';
@@ -27,6 +27,8 @@ import {
 } from './waits.ts';
 import { maxExplainGroups, maxExplainTasks } from './limits.ts';
 import { isParked } from '../homes/in-place.ts';
+import { isWorking, servesTraffic } from '../specs/serving.ts';
+import { serviceCondition } from '../releases/current-condition.ts';
 
 /** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */
 export interface Waiting {
@@ -44,17 +46,23 @@ export function explainService(
 ): ServiceExplanation {
   const scope = waitScope(view, service, clusterMs);
   const slots = currentSlots(scope);
-  const waiting = slots.flatMap((slot) => waitingIn(scope, slot));
+  const { State: state, Cause: cause } = serviceCondition(view, service, clusterMs);
+  const isFinished = state === 'done' && service.job === undefined;
+  const waiting = isFinished ? [] : slots.flatMap((slot) => waitingIn(scope, slot));
   const isNowhere = slots.length === 0 && service.current.spec.mode?.mode?.kind === 'global';
   const groups = (isNowhere ? [withoutNodes(scope)] : groupsOf(scope, waiting)).toSorted(
     (left, right) => Number(right.Blocked) - Number(left.Blocked),
   );
-  const { isDone, text } = progressOf(scope, slots);
+  const { isDone, text } = isFinished
+    ? { isDone: true, text: `${counted(slots.length, 'task')} completed` }
+    : progressOf(scope, slots);
   const { updateState, message = '' } = service.lifecycle ?? {};
-  const isPaused = updateState === UpdateState.paused || updateState === UpdateState.rollbackPaused;
+  const isPaused =
+    !isFinished &&
+    (updateState === UpdateState.paused || updateState === UpdateState.rollbackPaused);
   const isUpdating = isInProgress(service.lifecycle);
   const endpointError = service.endpoint?.error ?? '';
-  const hasFailed = latestRun(service)?.state === JobRunState.runFailed;
+  const hasFailed = cause === 'run-failed';
   const isBlocked =
     isPaused || hasFailed || endpointError !== '' || groups.some(({ Blocked }) => Blocked);
   const isConverged = isDone && !isUpdating && groups.length === 0;
@@ -115,7 +123,8 @@ function waitingIn(scope: WaitScope, { tasks }: Slot): readonly Waiting[] {
   if (tasks.some(isWanted)) {
     return tasks.filter(isWanted).flatMap((task) => {
       if (isComplete(task) && isJobSpec(task.revision.spec)) return [];
-      if (!isRunning(task)) return [{ task, slot: tasks, wait: waitOf(scope, task, tasks) }];
+      if (!servesTraffic(task) && !isWorking(scope.view, task, scope.clusterMs))
+        return [{ task, slot: tasks, wait: waitOf(scope, task, tasks) }];
       const wait =
         volumeWait(scope.view, task) ??
         nodeWait(scope.view, task) ??
@@ -164,7 +173,7 @@ function withoutNodes({ view, service }: WaitScope): WaitingTasks {
 }
 
 function progressOf(
-  { view, service }: WaitScope,
+  { view, service, clusterMs }: WaitScope,
   slots: readonly Slot[],
 ): { readonly isDone: boolean; readonly text: string } {
   const { spec } = service.current;
@@ -174,7 +183,7 @@ function progressOf(
   if (!isJobSpec(spec)) {
     const wanted = replicasOf(service) ?? slots.length;
     const running = count(
-      (task) => isRunning(task) && (volumeWait(view, task) ?? nodeWait(view, task)) === undefined,
+      (task) => isWorking(view, task, clusterMs) && volumeWait(view, task) === undefined,
     );
     return { isDone: running === wanted, text: `${running} of ${counted(wanted, 'task')} running` };
   }
@@ -183,10 +192,6 @@ function progressOf(
   const wanted = mode?.kind === 'replicatedJob' ? mode.value.totalCompletions : slots.length;
   const text = `${count(isComplete)} of ${counted(wanted, 'task')} completed`;
   return { isDone: run.state !== JobRunState.runActive, text };
-}
-
-function isRunning(task: TaskRow): boolean {
-  return isUp(task) && isWanted(task);
 }
 
 function isComplete(task: TaskRow): boolean {

@@ -1,7 +1,6 @@
 // Which tasks keep their container, and with it the files outside their volumes, across a crash or a reboot.
 import { NodeAvailability, RestartCondition } from '../../proto/gen/specs.ts';
-import { Table, TaskState } from '../../proto/gen/objects.ts';
-import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
+import { TaskState } from '../../proto/gen/objects.ts';
 import { nodeMatcher } from '../specs/constraint.ts';
 import { isJobSpec } from '../store/job.ts';
 import { hasFeature, nodeHasFeature } from '../store/levels.ts';
@@ -13,11 +12,12 @@ import { isRebooting, writesLocally } from './reboot.ts';
 import { tieOf } from './tie.ts';
 import { ComposeLabel } from '../../common/pure/labels.ts';
 import { hasBehaviour } from '../specs/behaviours.ts';
+import { deployedStack } from '../specs/deployed.ts';
 
 /** True for a task of `shoal deploy` whose node starts the same container again when it ends. */
 export function restartsInPlace(view: StoreView, task: TaskRow): boolean {
   const { spec } = task.revision;
-  const stack = view.row(Table.stacks, spec.labels.get(stackNamespaceLabel) ?? '');
+  const stack = deployedStack(view, spec);
   if (stack === undefined || stack.releases.history.length === 0) return false;
   const levelMax = view.node(task.nodeId)?.status.description?.levelMax ?? 0;
   return (

@@ -6,7 +6,6 @@ import { nameChecksum } from '../../common/pure/name-checksum.ts';
 import { anonymousVolumesIn } from '../../common/pure/older-texts.ts';
 import { Table, type ImageVolume } from '../../proto/gen/objects.ts';
 import { MountType, newMount, type ServiceSpec } from '../../proto/gen/specs.ts';
-import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { mountsKey, nameKey } from '../store/buckets.ts';
 import { isJobSpec } from '../store/job.ts';
 import { nodeHasFeature, hasFeature } from '../store/levels.ts';
@@ -15,15 +14,14 @@ import { mountingKey, volumeKey, type SlotRow } from '../store/tables/slots.ts';
 import { stackKey } from '../store/tables/stacks.ts';
 import { isLive } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { isDeployed } from '../specs/deployed.ts';
 
 const hostnameLengthMax = 63;
 const none: readonly never[] = [];
 
 /** True for a service of `shoal deploy`, unless it is a job. */
 export function keepsSlots(view: StoreView, spec: ServiceSpec): boolean {
-  const stack = spec.labels.get(stackNamespaceLabel);
-  if (stack === undefined || !hasFeature(view, 'slotIdentities') || isJobSpec(spec)) return false;
-  return view.row(Table.stacks, stack) !== undefined;
+  return isDeployed(view, spec) && hasFeature(view, 'slotIdentities') && !isJobSpec(spec);
 }
 
 /** `shop_db.1`. A global service has the node's id in place of the number. */

@@ -10,14 +10,14 @@ import { copiesOf } from './copies.ts';
 import { localMountsOf } from './mounts.ts';
 import { cleanPath, homedPaths, labelledPolicy, policyLabel } from './policy.ts';
 
-/** True for a service of `shoal deploy` that is no job. Its policy label may be a default. */
-export function isDeployed({ labels }: ServiceSpec): boolean {
+/** True for a spec that `shoal deploy` wrote for a service other than a job, even before its stack exists. Its policy label may be a default. */
+export function isTranslated({ labels }: ServiceSpec): boolean {
   return labels.has(stackNamespaceLabel) && labels.has(ComposeLabel.ownName);
 }
 
 /** True when the policy allows several writers, and `shoal deploy` may have chosen it. */
 export function mayBeDefault(spec: ServiceSpec): boolean {
-  if (!isDeployed(spec)) return false;
+  if (!isTranslated(spec)) return false;
   const policy = labelledPolicy(spec);
   if (policy !== VolumePolicy.volumesPerNode) return policy === VolumePolicy.volumesShared;
   const mounts = localMountsOf(spec);
@@ -41,7 +41,7 @@ export function allowsCopies(spec: ServiceSpec): boolean {
 
 /** Where the user sets the service's policy. */
 export function policySetting(spec: ServiceSpec): string {
-  return isDeployed(spec) ? 'x-shoal.volumes' : `the label ${policyLabel}`;
+  return isTranslated(spec) ? 'x-shoal.volumes' : `the label ${policyLabel}`;
 }
 
 /** True when the volume is the writable copy of a project's files. */

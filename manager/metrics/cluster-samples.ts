@@ -4,11 +4,11 @@ import { nodeAvailabilityName, nodeRoleName } from '../../proto/gen/specs.ts';
 import { openCanary } from '../specs/open-canary.ts';
 import { shownStatus } from '../store/node-status.ts';
 import { liveNodeIds, serviceStatus } from '../controlapi/views.ts';
-import { isFinishedOneShot } from '../problems/releases.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { isActiveRun } from '../store/job.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import { isFinishedOneShot } from '../releases/current-condition.ts';
 
 const byService = { type: 'gauge', labels: ['service', 'stack'] } as const;
 const byMode = { type: 'gauge', labels: ['service', 'stack', 'mode'] } as const;

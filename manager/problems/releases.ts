@@ -1,11 +1,8 @@
 import { ReleaseState, Table } from '../../proto/gen/objects.ts';
-import { conditionOf } from '../releases/condition.ts';
 import { isSettled, messageOf, progressOf } from '../releases/progress.ts';
-import { latestRelease, releaseTitle, servicesOfStack, stackOf } from '../releases/stack.ts';
+import { latestRelease, releaseTitle, servicesOfStack } from '../releases/stack.ts';
 import { releaseSentence } from '../releases/verdict.ts';
-import type { ServiceRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
-import type { StoreView } from '../store/view.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 
 /** A release that runs longer than this is stuck. */
@@ -16,13 +13,6 @@ const rolledBackMs = 86_400_000;
 /** Stacks whose latest release has failed or is stuck. */
 export function releaseFindings(sources: ProblemSources): readonly Finding[] {
   return sources.view.rows(Table.stacks).flatMap((stack) => findingOf(sources, stack) ?? []);
-}
-
-/** As under Compose, a service of a release whose tasks have exited with 0 and are not restarted is done. */
-export function isFinishedOneShot(view: StoreView, service: ServiceRow, nowMs: number): boolean {
-  if (service.job !== undefined || !view.row(Table.stacks, stackOf(service.current.spec)))
-    return false;
-  return conditionOf(view, service, { sinceRevision: Infinity, nowMs }).state === 'done';
 }
 
 function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | undefined {

@@ -21,17 +21,12 @@ import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { counted, taskName } from '../timeline/names.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
-import { isFinishedOneShot } from './releases.ts';
-import {
-  hasFailed,
-  isServing,
-  seeExplain,
-  stuckTasks,
-  suggestedChange,
-  type StuckScope,
-} from './stuck-tasks.ts';
+import { seeExplain, stuckTasks, suggestedChange, type StuckScope } from './stuck-tasks.ts';
 import { lastExitOf } from '../specs/exits.ts';
 import { isParked } from '../homes/in-place.ts';
+import { hasCrashed, isWorking } from '../specs/serving.ts';
+import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
+import { isFinishedOneShot } from '../releases/current-condition.ts';
 
 const hourMs = 3_600_000;
 const slowUpdateMs = hourMs;
@@ -108,7 +103,11 @@ function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
   const { view, service, clusterMs } = scope;
   const { name } = service.current.spec;
   const tasks = view.tasksOfService(service.id);
-  const served = new Set(tasks.filter((task) => isServing(view, task, clusterMs)).map(slotOf));
+  const served = new Set(
+    tasks
+      .filter((task) => isWorking(view, task, clusterMs) && !isInCrashLoop(task, clusterMs))
+      .map(slotOf),
+  );
   const replicas = replicasOf(service);
   if (replicas !== undefined && served.size >= replicas) return undefined;
   const stuck = stuckTasks({ ...scope, isOut: served.size === 0 }).filter(
@@ -289,8 +288,8 @@ function lastFailure(
 ): { readonly text: string; readonly atMs?: number } {
   const [task] = view
     .tasksOfService(service.id)
-    .map((one) => (hasFailed(one) ? one : (lastExitOf(one) ?? one)))
-    .filter((one) => hasFailed(one) && isAmong(one))
+    .map((one) => (hasCrashed(one) ? one : (lastExitOf(one) ?? one)))
+    .filter((one) => hasCrashed(one) && isAmong(one))
     .toSorted((left, right) => right.createdAtMs - left.createdAtMs);
   if (task === undefined) return { text: '' };
   return { text: `: ${taskName(view, task)} ${endOf(view, task)}`, atMs: task.appliedAtMs };

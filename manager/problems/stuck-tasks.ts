@@ -2,15 +2,15 @@ import { TaskState } from '../../proto/gen/objects.ts';
 import { explainService, waitingTasks, type Waiting } from '../explain/explain-service.ts';
 import { endOf, type WaitScope } from '../explain/waits.ts';
 import { isDown } from '../homes/copies.ts';
-import { hasBackedOff, hasCrashed, isInCrashLoop } from '../orchestrator/restart/backoff.ts';
+import { hasBackedOff, crashedEarly } from '../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../orchestrator/restart/plan-restart.ts';
 import type { TaskRow } from '../store/rows.ts';
-import { isPlaced, taskError, isUp, isTerminal } from '../store/task-state.ts';
-import type { StoreView } from '../store/view.ts';
+import { isPlaced, taskError, isTerminal } from '../store/task-state.ts';
 import { nodeNameOf, taskName } from '../timeline/names.ts';
 import type { Finding } from './finding.ts';
 import { isStoppedForReboot, lastExitOf } from '../specs/exits.ts';
 import { taskCode } from '../specs/task-code.ts';
+import { hasCrashed } from '../specs/serving.ts';
 
 /** How long a task may take to run, when nothing has failed. */
 const patienceMs = 300_000;
@@ -32,11 +32,6 @@ export interface StuckScope extends WaitScope {
   readonly blocker: Pick<Finding, 'remedy' | 'sinceMs'> | undefined;
   /** True for a service, other than a job, of which no task runs. */
   readonly isOut?: boolean;
-}
-
-/** True for a task that runs on a node that is not down, and is not between two crashes. */
-export function isServing(view: StoreView, task: TaskRow, nowMs: number): boolean {
-  return isUp(task) && !isDown(view.node(task.nodeId)) && !isInCrashLoop(task, nowMs);
 }
 
 /** Returns the service's stuck tasks, the longest stuck first. */
@@ -106,7 +101,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
     return isLate ? stuck(`is ${wait.Message}`) : undefined;
   }
   const last = failures.at(-1);
-  if (last !== undefined && hasFailed(last)) {
+  if (last !== undefined && hasCrashed(last)) {
     const isLoop = hasBackedOff(task);
     const text = `${isLoop ? 'is in a crash loop, and last ' : ''}${endOf(view, last)}`;
     // A stale PID file or a damaged file system fails every start of the same container.
@@ -124,20 +119,16 @@ function latestFailures({ view }: WaitScope, { task, slot }: Waiting): readonly 
   const exit = isTerminal(task) ? undefined : lastExitOf(task);
   if (exit !== undefined) {
     const updatedAtMs = exit.updatedAtMs - (task.restart?.loopMs ?? 0);
-    return hasFailed(exit) ? [{ ...exit, updatedAtMs }] : [];
+    return hasCrashed(exit) ? [{ ...exit, updatedAtMs }] : [];
   }
   const isLost = (one: TaskRow): boolean =>
     isPlaced(one) && one.reportedState <= TaskState.running && isDown(view.node(one.nodeId));
-  const earlier = slot.filter((one) => one !== task || hasFailed(one));
+  const earlier = slot.filter((one) => one !== task || hasCrashed(one));
   const failures: TaskRow[] = [];
   for (const one of earlier.toReversed()) {
-    if (!hasFailed(one) && !isLost(one)) break;
+    if (!hasCrashed(one) && !isLost(one)) break;
     failures.unshift(one);
-    if (!hasCrashed(one)) break;
+    if (!crashedEarly(one)) break;
   }
   return failures;
-}
-
-export function hasFailed({ reportedState }: TaskRow): boolean {
-  return reportedState === TaskState.failed || reportedState === TaskState.rejected;
 }

@@ -11,7 +11,7 @@ import {
   allowsWriters,
   commonMounts,
   databaseIn,
-  isDeployed,
+  isTranslated,
   isShipped,
   policySetting,
   replicasAtMost,
@@ -104,7 +104,7 @@ function forks(view: StoreView, { spec, tasks }: Writer): readonly Finding[] {
   return [...Map.groupBy(uses, ({ name }) => name)].flatMap(([name, same]) => {
     const nodes = [...new Set(same.map(({ nodeId }) => nodeId))];
     const start = `replicas of service ${spec.name} write to`;
-    if (isDeployed(spec)) {
+    if (isTranslated(spec)) {
       const isWritten = nodes
         .flatMap((id) => copyOn(view.node(id), name) ?? [])
         .some((copy) => (isShipped(spec, name) ? copy.hasOwnFiles : !copy.empty));

@@ -1,5 +1,4 @@
 import { JobRunState, TaskState } from '../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
 import { isOccupied, isWanted, slotsOf, type Slot } from '../orchestrator/slot/slot.ts';
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
@@ -18,6 +17,17 @@ import { isDown } from '../homes/copies.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { isParked } from '../homes/in-place.ts';
 import { swarmErrorCode, withoutEnvDetails } from '../../common/pure/older-texts.ts';
+import {
+  endedByItself,
+  hasCrashed,
+  hasHealthCheck,
+  isServing,
+  isWorking,
+  mustStayUp,
+  repeats,
+} from '../specs/serving.ts';
+import { taskCode } from '../specs/task-code.ts';
+import type { ConditionCause, ServiceCondition } from '../../proto/http/conditions.ts';
 
 /** How long a task without a health check must run to count as working. */
 export const steadyMs = 5000;
@@ -28,7 +38,8 @@ const tasksNamed = 5;
 
 /** How far a service has come with its current spec. */
 export interface Condition {
-  readonly state: 'starting' | 'ready' | 'done' | 'failed';
+  readonly state: ServiceCondition['State'];
+  readonly cause: ConditionCause;
   /** Continues a sentence about the service after a colon. */
   readonly message: string;
   /** Every container has started. */
@@ -50,17 +61,21 @@ export interface Watch {
 }
 
 const settled = { message: '', isStarted: true, isUp: true, taskIds: [] };
-export const ready: Condition = { ...settled, state: 'ready' };
-export const done: Condition = { ...settled, state: 'done' };
+export const ready: Condition = { ...settled, state: 'ready', cause: 'serving' };
+export const done: Condition = { ...settled, state: 'done', cause: 'completed' };
 
-export function failed(message: string, tasks: readonly TaskRow[] = []): Condition {
-  return { ...starting(message, tasks), state: 'failed' };
+export function failed(
+  cause: ConditionCause,
+  message: string,
+  tasks: readonly TaskRow[] = [],
+): Condition {
+  return { ...starting(cause, message, tasks), state: 'failed' };
 }
 
-function starting(message: string, tasks: readonly TaskRow[]): Condition {
+function starting(cause: ConditionCause, message: string, tasks: readonly TaskRow[]): Condition {
   const taskIds = [...new Set(newestFirst(tasks).map(({ id }) => id))];
   const flags = { isStarted: false, isUp: false };
-  return { ...flags, state: 'starting', message, taskIds: taskIds.slice(0, tasksNamed) };
+  return { ...flags, state: 'starting', cause, message, taskIds: taskIds.slice(0, tasksNamed) };
 }
 
 /** Judges a job by its latest run, and any other service by its tasks. */
@@ -86,22 +101,24 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   const dead = ended.filter((task) => isTerminal(task) && !completed.includes(task));
   // A canary that its traffic has failed is stopped, so its ending is not the cause.
   if (dead.length > 0 && !(isPaused(service.lifecycle) && service.lifecycle?.traffic?.fault))
-    return failed(`${stale.length > 0 ? 'a new' : 'its'} task ${endingOf(dead)}`, dead);
+    return failed('ended', `${stale.length > 0 ? 'a new' : 'its'} task ${endingOf(dead)}`, dead);
   if (isPaused(service.lifecycle)) return paused(service, crashes, tasks.filter(isFresh));
   if (isCrashLoop(crashes))
-    return failed(`its task keeps ending, and ${endingOf(crashes)}`, crashes);
+    return failed('crash-loop', `its task keeps ending, and ${endingOf(crashes)}`, crashes);
   if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
-    return starting(service.lifecycle.message, []);
+    return starting('canary', service.lifecycle.message, []);
   const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
-  const running = fresh.filter((task) => isServing(task) && !isDown(view.node(task.nodeId)));
+  const running = fresh.filter((task) => isWorking(view, task, watch.nowMs));
   const missing = wanted - completed.length;
   if (running.length >= missing && stale.length === 0) return steadiness(service, running, watch);
   const others = [...new Set(fresh).difference(new Set(running))];
   const count = `${running.length} of ${counted(missing, 'task')} running`;
   const isStarted = stale.length === 0 && fresh.filter(hasStarted).length >= missing;
-  const why = crashes.length > 0 ? `the last one ${endingOf(crashes)}` : obstacleOf(view, others);
+  const [cause, obstacle]: Obstacle =
+    others.length === 0 && stale.length > 0 ? ['updating', ''] : obstacleOf(view, others);
+  const why = crashes.length > 0 ? `the last one ${endingOf(crashes)}` : obstacle;
   return {
-    ...starting([count, why].filter(Boolean).join('; '), [...others, ...crashes]),
+    ...starting(cause, [count, why].filter(Boolean).join('; '), [...others, ...crashes]),
     isStarted,
   };
 }
@@ -116,54 +133,54 @@ function paused(
   const message = [fault || why, tally?.served || tally?.failed ? tallyText(tally) : '']
     .filter(Boolean)
     .join('; ');
-  return failed(message, fault === '' ? crashes : fresh);
+  return failed('update-paused', message, fault === '' ? crashes : fresh);
 }
 
 /** The slot of a global service also ends with its node, which leaves a task that was shut down. */
 function holdsReplica(slot: Slot): boolean {
   if (slot.nodeId === '' || slot.tasks.some(isWanted)) return isOccupied(slot);
-  return slot.tasks.slice(-1).some(hasCrashed);
+  return slot.tasks.slice(-1).some(endedByItself);
 }
 
 function steadiness(service: ServiceRow, running: readonly TaskRow[], { nowMs }: Watch): Condition {
-  const sinceMs = running.reduce((last, task) => Math.max(last, upSinceMs(task)), 0);
+  const sinceMs = running.reduce(
+    (last, task) => Math.max(last, repeats(task) ? task.runningSinceMs : upSinceMs(task)),
+    0,
+  );
   // A container in a crash loop is up for a moment each time, and may even pass its check.
   const isShaky = running.some((task) => task.restart !== undefined && isInCrashLoop(task, nowMs));
   const readyAtMs = hasHealthCheck(service.current.spec) && !isShaky ? 0 : sinceMs + steadyMs;
   const watched = {
-    ...starting('running; watching for a crash', running),
+    ...starting('monitoring', 'running; watching for a crash', running),
     isStarted: true,
     isUp: true,
   };
   if (nowMs < readyAtMs) return { ...watched, isUp: !isShaky, readyAtMs };
-  return isInProgress(service.lifecycle) ? watched : ready;
+  if (isInProgress(service.lifecycle)) return watched;
+  return running.length === 0 ? { ...ready, cause: 'scaled-to-zero' } : ready;
 }
 
 function runCondition(view: StoreView, { job }: ServiceRow, all: readonly TaskRow[]): Condition {
   const run = job?.runs.at(-1);
-  if (run === undefined) return failed('it has not run');
+  if (run === undefined) return failed('not-run', 'it has not run');
   if (run.state === JobRunState.runComplete) return done;
-  if (run.state === JobRunState.runReplaced) return failed('its run was stopped');
+  if (run.state === JobRunState.runReplaced) return failed('run-stopped', 'its run was stopped');
   const tasks = all.filter(({ jobIteration }) => jobIteration === run.iteration);
-  const crashes = tasks.filter(
-    (task) => hasCrashed(task) && task.reportedState !== TaskState.complete,
-  );
+  const crashes = tasks.filter((task) => hasCrashed(task) && endedByItself(task));
   if (run.state === JobRunState.runFailed || isCrashLoop(crashes))
-    return failed(crashes.length > 0 ? `its task ${endingOf(crashes)}` : 'its run failed', crashes);
+    return failed(
+      run.state === JobRunState.runFailed ? 'run-failed' : 'crash-loop',
+      crashes.length > 0 ? `its task ${endingOf(crashes)}` : 'its run failed',
+      crashes,
+    );
   const live = tasks.filter(isWanted);
   const isStarted = tasks.some(hasStarted);
-  const message = isStarted ? 'running' : obstacleOf(view, live);
-  return { ...starting(message, [...live, ...crashes]), isStarted, isUp: live.some(isServing) };
-}
-
-function hasHealthCheck({ task }: ServiceSpec): boolean {
-  const [kind = 'NONE'] = task?.container?.healthcheck?.test ?? [];
-  return kind !== 'NONE';
-}
-
-/** A running task with an error is being stopped as unhealthy, or restarted in place. */
-function isServing(task: TaskRow): boolean {
-  return isWanted(task) && task.reportedState === TaskState.running && task.error === '';
+  const [cause, message]: Obstacle = isStarted ? ['run-active', 'running'] : obstacleOf(view, live);
+  return {
+    ...starting(cause, message, [...live, ...crashes]),
+    isStarted,
+    isUp: live.some((task) => isServing(view, task)),
+  };
 }
 
 /** A task stays STARTING until its health check passes. */
@@ -172,19 +189,20 @@ function hasStarted({ reportedState, revision }: TaskRow): boolean {
   return reportedState >= first && reportedState <= TaskState.complete;
 }
 
-/** True when the task ended without being told to. */
-function hasCrashed({ reportedState: state, desiredState }: TaskRow): boolean {
-  if (desiredState === TaskState.remove) return false;
-  return state === TaskState.failed || state === TaskState.rejected || state === TaskState.complete;
-}
-
 /** One ended task for each time that the task's container has ended during the watch, the latest first. */
 function crashesOf(task: TaskRow, { sinceRevision, sinceMs = Infinity }: Watch): TaskRow[] {
   const isNew = task.rowVersion > sinceRevision;
-  const final = isNew && hasCrashed(task) ? [task] : [];
+  const final = isNew && endedByItself(task) ? [task] : [];
   const exit = lastExitOf(task);
-  if (exit === undefined || !hasCrashed(exit)) return final;
-  const length = Math.min(exitsSince(task.restart, isNew ? 0 : sinceMs), crashesMax);
+  if (exit === undefined || !endedByItself(exit) || repeats(task)) return final;
+  // The exits with 0 before a crash were normal runs.
+  const failures =
+    hasCrashed(exit) && !mustStayUp(task.revision.spec) ? task.restart?.failures : undefined;
+  const length = Math.min(
+    exitsSince(task.restart, isNew ? 0 : sinceMs),
+    failures ?? Infinity,
+    crashesMax,
+  );
   return [...final, ...Array.from({ length }, () => exit)];
 }
 
@@ -202,17 +220,27 @@ function endingOf(tasks: readonly TaskRow[]): string {
   return isPlainExit ? `exited with code ${exitCode}` : `failed (${withoutEnvDetails(error)})`;
 }
 
-/** What keeps the first of the tasks from running, or an empty text. */
-function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): string {
-  if (task === undefined) return '';
-  if (isPlaced(task) && isDown(view.node(task.nodeId))) return 'its node is down';
+type Obstacle = readonly [cause: ConditionCause, text: string];
+
+/** What keeps the first of the tasks from running. The text may be empty. */
+function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): Obstacle {
+  if (task === undefined) return ['starting', ''];
+  if (isPlaced(task) && isDown(view.node(task.nodeId))) return ['node-down', 'its node is down'];
   const hold = volumeHoldOf(view, task);
-  if (hold?.kind === 'vanished') return hold.reason;
-  if (isRestarting(task)) return `it is restarting (${withoutEnvDetails(task.error)})`;
+  if (hold?.kind === 'vanished') return ['volume', hold.reason];
+  if (isRestarting(task))
+    return ['restarting', `it is restarting (${withoutEnvDetails(task.error)})`];
   if (task.reportedState === TaskState.starting && hasHealthCheck(task.revision.spec))
-    return ['its health check has not passed', task.error].filter(Boolean).join(': ');
-  if (task.reportedState === TaskState.preparing) return 'preparing its image';
-  return taskError(task, view) || (hold ? 'waiting for its volume' : '');
+    return [
+      'health-check',
+      ['its health check has not passed', task.error].filter(Boolean).join(': '),
+    ];
+  if (task.reportedState === TaskState.preparing) return ['preparing', 'preparing its image'];
+  const [code = 'starting', text] = [taskCode(task, view), taskError(task, view)];
+  if (hold && code !== 'extra-replica') return ['volume', text || 'waiting for its volume'];
+  const hasEnded =
+    code === 'unhealthy' || code === 'exited' || code === 'reboot' || code === 'failed';
+  return [hasEnded ? 'restarting' : code, text];
 }
 
 function newestFirst(tasks: readonly TaskRow[]): readonly TaskRow[] {

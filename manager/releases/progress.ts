@@ -49,7 +49,7 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     const judgement = hasSpec ? judge(view, { part, service, runsJobs, nowMs }) : undefined;
     const condition =
       isWritten && isUndone(part, service)
-        ? failed('someone rolled it back during the release')
+        ? failed('release-step', 'someone rolled it back during the release')
         : judgement;
     const isNeeded = isNeededBy(demands.get(name) ?? [], service, condition);
     judged.set(name, { part, service, condition, awaits, isNeeded });
@@ -65,7 +65,9 @@ export function restorationOf(view: StoreView, release: Release, nowMs: number):
     const service = serviceOfPart(view, part);
     const { state, error } = part.step;
     const restored = (): Condition =>
-      error === '' ? judge(view, { part, service, runsJobs: false, nowMs }) : failed(error);
+      error === ''
+        ? judge(view, { part, service, runsJobs: false, nowMs })
+        : failed('release-step', error);
     const awaits = part.spec.dependsOn.find(
       (on) => judged.has(on.name) && !holds({ ...on, required: false }, judged.get(on.name)),
     );
@@ -97,7 +99,7 @@ interface Subject {
 }
 
 function judge(view: StoreView, { part, service, runsJobs, nowMs }: Subject): Condition {
-  if (service === undefined) return failed('it was removed during the release');
+  if (service === undefined) return failed('release-step', 'it was removed during the release');
   if (service.job !== undefined && isScheduled(service.current.spec)) return ready;
   if (service.job !== undefined && !runsJobs) return done;
   const sinceRevision = part.statusVersion || part.rowVersion;

@@ -1,10 +1,9 @@
 import { shellQuote } from '../../common/pure/shell-quote.ts';
-import { Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { backupRepository } from '../homes/backups.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { StoreView } from '../store/view.ts';
+import { deployedStack } from '../specs/deployed.ts';
 
 export const nightly = '0 3 * * *';
 export const setLocation = 'shoal volume repository set s3:HOST/BUCKET --env-file s3.env';
@@ -19,10 +18,10 @@ export function scheduleRemedy(view: StoreView): string {
 }
 
 /** Names the service in its project. Undefined unless `shoal deploy` made it, which would undo a `service update`. */
-export function inComposeFile(view: StoreView, { name, labels }: ServiceSpec): string | undefined {
-  const stack = labels.get(stackNamespaceLabel);
-  if (stack === undefined || view.row(Table.stacks, stack) === undefined) return undefined;
-  return `service ${name.replace(`${stack}_`, '')} in the Compose file of ${stack}`;
+export function inComposeFile(view: StoreView, spec: ServiceSpec): string | undefined {
+  const stack = deployedStack(view, spec)?.id;
+  if (stack === undefined) return undefined;
+  return `service ${spec.name.replace(`${stack}_`, '')} in the Compose file of ${stack}`;
 }
 
 /** Says how to set `shoal.*` labels on a service. */

@@ -1,6 +1,7 @@
 import { TaskState } from '../../proto/gen/objects.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { exitsSince, failuresMax, failureWindowMs } from '../../common/pure/restart-rules.ts';
+import { hasCrashed } from '../specs/serving.ts';
 
 /** Tasks of one service that failed on one node. */
 interface NodeFailures {
@@ -44,7 +45,7 @@ export class RecentFailures {
 
   /** Records the task if it failed on a node that the scheduler chose. Idempotent. */
   add(task: TaskRow): void {
-    if (!hasFailed(task) || task.slot === 0 || task.nodeId === '') return;
+    if (!hasCrashed(task) || task.slot === 0 || task.nodeId === '') return;
     this.#pass(task.appliedAtMs);
     if (!this.#isRecent(task.appliedAtMs)) return;
     const nodes = this.#services.get(task.serviceId) ?? new Map<string, NodeFailures>();
@@ -97,10 +98,6 @@ export class RecentFailures {
 }
 
 const noNodes: ReadonlyMap<string, Failing> = new Map();
-
-function hasFailed({ reportedState }: TaskRow): boolean {
-  return reportedState === TaskState.failed || reportedState === TaskState.rejected;
-}
 
 /** True when the engine failed to create or start the container, so the program never ran. */
 function wasRejected({ reportedState, message }: TaskRow): boolean {

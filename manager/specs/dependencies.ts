@@ -1,12 +1,5 @@
 import type { ServiceId } from '../../common/pure/ids.ts';
-import {
-  Facet,
-  JobRunState,
-  NodeState,
-  Table,
-  TaskState,
-  UpdateState,
-} from '../../proto/gen/objects.ts';
+import { Facet, JobRunState, Table, TaskState, UpdateState } from '../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
 import { isHeldByRestore } from '../store/cluster-restore.ts';
 import { dependenciesOf, dependentsKey, type Dependency } from '../store/dependency-label.ts';
@@ -19,6 +12,7 @@ import type { StoreView } from '../store/view.ts';
 import { hasJobCompleted, latestRun } from './job.ts';
 import { hasRestoreGaps, lostImage } from './lost-image.ts';
 import { isSameContainer, isSameVersion } from './same-container.ts';
+import { isServing, servesTraffic } from './serving.ts';
 
 /** Why a service may not start new tasks yet. */
 export interface Hold {
@@ -110,7 +104,7 @@ export function dependentsAffectedBy(event: StoreEvent, view: StoreView): readon
     view.rowsBy(Table.services, dependentsKey(name));
   if (event.table === Table.tasks) {
     const task = event.after ?? event.before;
-    const isSame = [isServing, hasStarted].every((is) => is(event.before) === is(event.after));
+    const isSame = [servesTraffic, hasStarted].every((is) => is(event.before) === is(event.after));
     if (task === undefined || isSame) return [];
     return dependentsOf(task.revision.spec.name);
   }
@@ -189,9 +183,7 @@ function unmet(view: StoreView, { name, condition }: Dependency): string | undef
     return isStarted || hasJobCompleted(service) ? undefined : `${name} to start`;
   }
   if (condition === 'healthy') {
-    const isHealthy = view
-      .tasksOfService(service.id)
-      .some((task) => isServing(task) && !isOnLostNode(view, task));
+    const isHealthy = view.tasksOfService(service.id).some((task) => isServing(view, task));
     return isHealthy ? undefined : `${name} to be healthy`;
   }
   if (!isJobSpec(service.current.spec)) return `${name} to complete (it is not a job)`;
@@ -216,21 +208,8 @@ function serviceCalled(view: StoreView, name: string): ServiceRow | undefined {
   return view.named(Table.services, name)[0];
 }
 
-/** A task is RUNNING only after its health check has passed, and has an error while it is stopped as unhealthy. */
-function isServing(task: TaskRow | undefined): boolean {
-  return (
-    task?.reportedState === TaskState.running &&
-    task.desiredState === TaskState.running &&
-    task.error === ''
-  );
-}
-
 /** A task stays STARTING until its health check passes. One that has exited with 0 has started too. */
 function hasStarted(task: TaskRow | undefined): boolean {
   const state = task?.reportedState ?? TaskState.new;
   return state >= TaskState.starting && state <= TaskState.complete;
-}
-
-function isOnLostNode(view: StoreView, { nodeId }: TaskRow): boolean {
-  return (view.node(nodeId)?.status.state ?? NodeState.nodeDown) === NodeState.nodeDown;
 }

@@ -1,3 +1,5 @@
+import type { ServiceCondition } from './conditions.ts';
+
 /** The response of `GET /shoal/summary`: every node and service, with counts instead of tasks. */
 export interface ClusterSummary {
   /** The warnings of the manager that responds. */
@@ -48,6 +50,7 @@ export interface ServiceSummary {
   readonly HasRoute: boolean;
   readonly Running: number;
   readonly Desired: number;
+  readonly Condition?: Pick<ServiceCondition, 'State' | 'Cause'> | undefined;
   /** `UpdateStatus.State` and `UpdateStatus.Message` of the Docker API. */
   readonly Update?: { readonly State: string; readonly Message: string } | undefined;
   /** True while the update waits for its canary to be promoted. */

@@ -29,6 +29,7 @@ import type { VolumeMove, VolumeMoveRequest } from './volume-moves.ts';
 import type { VolumeProblem } from './volume-problem.ts';
 import type * as volumes from './volumes.ts';
 import type { CancelledRestore, UndoRequest, UndoResponse } from './volume-restores.ts';
+import type { ServiceCondition } from './conditions.ts';
 
 /**
  * `Response` is JSON, except that `void` is no content, `Uint8Array` is raw bytes, and `AsyncIterable` is one JSON value per line.
@@ -73,6 +74,11 @@ export const shoalRoutes = {
   'POST /shoal/risks/unaccept': admin as Post<RiskIds, RiskIds>,
   /** Runs the checks of `shoal doctor`. The status is 200 whatever they find. */
   'GET /shoal/doctor': operator as Route<DoctorReport>,
+  /** Whether each service works, and why not. `service` selects one by name or id. */
+  'GET /shoal/conditions': reader as Route<
+    readonly ServiceCondition[],
+    { query: { service?: string } }
+  >,
   /** Why a service has not converged. */
   'GET /shoal/services/:id/explain': reader as Route<ServiceExplanation>,
   /** The recent changes of the cluster. */

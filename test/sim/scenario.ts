@@ -1,5 +1,4 @@
 import type { ServiceRow, TaskRow } from '../../manager/store/rows.ts';
-import { servesTraffic } from '../../manager/dispatcher/endpoint-set.ts';
 import { stateHash } from '../../manager/store/snapshot.ts';
 import { Admin } from './clients/admin.ts';
 import { findOldUnlockKeys } from './checks/final-unlock-keys.ts';
@@ -17,6 +16,7 @@ import { StackClient } from './clients/stack-client.ts';
 import { Visitor } from './clients/visitor.ts';
 import { VolumeClient } from './volumes/client.ts';
 import type { World } from './world.ts';
+import { servesTraffic } from '../../manager/specs/serving.ts';
 
 /**
  * How long the cluster may take to converge after the faults are healed, in virtual milliseconds.

@@ -152,7 +152,13 @@ function manager(): Folder[] {
     folder('pure', 'manager/scheduler', [...shapes, ...model]),
     folder('pure', 'manager/allocator', [...shapes, ...model]),
     folder('pure', 'manager/orchestrator', [...shapes, ...model, 'manager/allocator']),
-    folder('pure', 'manager/explain', [...shapes, ...model, ...deciders, 'manager/timeline']),
+    folder('pure', 'manager/explain', [
+      ...shapes,
+      ...model,
+      ...deciders,
+      'manager/timeline',
+      'manager/releases',
+    ]),
     folder('pure', 'manager/releases', [...shapes, ...model, ...deciders, 'manager/timeline']),
     folder('pure', 'manager/timeline', [...shapes, ...model]),
     ...aboveReports.map((path) =>

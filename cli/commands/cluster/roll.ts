@@ -1,15 +1,7 @@
 import { printable } from '../../render/text.ts';
-import { isJob, type ServiceView } from '../../render/views.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
-import {
-  askList,
-  filterQuery,
-  getNode,
-  isNotFound,
-  listServices,
-  getDocker,
-} from '../resources.ts';
+import { askList, filterQuery, getNode, isNotFound, getDocker } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { parseDurationNanoseconds } from '../spec/quantities.ts';
 import { parseDestination, SshError } from '../ssh-port.ts';
@@ -18,6 +10,7 @@ import { askInfo, NodeHosts, orFailure, reasonOf } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { readRollNode, type RollNode, whyNeeded, whyUnhealthy } from './roll-nodes.ts';
 import { missingNodeCode } from '../../../common/pure/older-texts.ts';
+import { askReplicaCounts, type ReplicaCounts } from '../conditions.ts';
 
 export interface RollFlags {
   readonly node?: readonly string[];
@@ -145,8 +138,8 @@ export class Roll {
     const hasManager = todo.some(({ manager }) => manager !== undefined);
     const pause = `with ${managers === 1 ? 'one manager' : 'two managers'}, the cluster accepts no changes and replaces no task while a manager restarts`;
     const degraded = (await this.#services())
-      .filter((service) => runningOf(service) < desiredOf(service))
-      .map((one) => `service ${one.name} runs ${runningOf(one)} of ${desiredOf(one)} tasks`);
+      .filter((service) => service.Working < service.Wanted)
+      .map((one) => `service ${one.Name} runs ${one.Working} of ${one.Wanted} tasks`);
     context.out(plan);
     for (const warning of [...(hasManager && managers <= 2 ? [pause] : []), ...degraded])
       context.err(`Warning: ${printable(warning)}\n`);
@@ -245,7 +238,7 @@ export class Roll {
 
   async baseline(): Promise<Baseline> {
     const services = await this.persist(() => this.#services());
-    return new Map(services.map((service) => [service.id, runningOf(service)]));
+    return new Map(services.map((service) => [service.ID, service.Working]));
   }
 
   /** Waits until each service has run as many tasks as in the baseline, or as it should. */
@@ -254,13 +247,13 @@ export class Roll {
     let open = baseline;
     await this.until(async () => {
       const lacking = (await this.#services()).filter(
-        (one) => runningOf(one) < Math.min(open.get(one.id) ?? 0, desiredOf(one)),
+        (one) => one.Working < Math.min(open.get(one.ID) ?? 0, one.Wanted),
       );
-      open = new Map(lacking.map(({ id }) => [id, baseline.get(id) ?? 0]));
+      open = new Map(lacking.map(({ ID }) => [ID, baseline.get(ID) ?? 0]));
       const [first] = lacking;
       return (
         first &&
-        `service ${first.name} runs ${runningOf(first)} of ${desiredOf(first)} tasks; see "shoal explain ${first.name}"`
+        `service ${first.Name} runs ${first.Working} of ${first.Wanted} tasks; see "shoal explain ${first.Name}"`
       );
     });
   }
@@ -272,8 +265,8 @@ export class Roll {
     return shoal?.Version ?? '';
   }
 
-  async #services(): Promise<readonly ServiceView[]> {
-    return (await listServices(this.context, {}, this.signal)).filter((one) => !isJob(one));
+  #services(): Promise<readonly ReplicaCounts[]> {
+    return askReplicaCounts(this.context, this.signal);
   }
 
   /** A node stays `ready` for some seconds without a session, so this asks the managers to call it. */
@@ -310,12 +303,4 @@ export function quorumCauses(
     .flatMap((node) => whyNeeded(all, node) ?? [])
     .slice(0, 1)
     .map(printable);
-}
-
-function runningOf({ status }: ServiceView): number {
-  return status?.running ?? 0;
-}
-
-function desiredOf({ status }: ServiceView): number {
-  return status?.desired ?? 0;
 }

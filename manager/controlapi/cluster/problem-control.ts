@@ -2,13 +2,17 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { ProblemApi } from '../../../common/ports/problem-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import type { Steps } from '../../../common/pure/steps.ts';
 import { Slicer } from '../../../common/run/slicer.ts';
 import type { Problem } from '../../../proto/http/problems.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
 import type { ProblemSources } from '../../problems/finding.ts';
 import { ProblemList } from '../../problems/problem-list.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
+import type { ServiceCondition } from '../../../proto/http/conditions.ts';
+import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
+import { serviceCondition } from '../../releases/current-condition.ts';
+import { findService } from '../services/service.ts';
+import type { ServiceRow } from '../../store/rows.ts';
 
 /** What the daemon adds to the store's contents. */
 export interface DaemonFacts {
@@ -48,6 +52,19 @@ export class ProblemControl implements ProblemApi {
       hasLeader = false;
     }
     return await this.#slicer.run(this.#compute(hasLeader, { suggests: true }), signal);
+  }
+
+  async conditions({ signal }: RequestContext, ref?: string): Promise<readonly ServiceCondition[]> {
+    const { proposer, wallMs } = this.#parts;
+    await proposer.barrier(signal);
+    const judge = ({ id }: ServiceRow): ServiceCondition[] => {
+      // The service may have changed since the first step, and must match its tasks.
+      const { view } = proposer;
+      const service = view.service(id);
+      return service ? [serviceCondition(view, service, Math.max(view.clusterMs, wallMs()))] : [];
+    };
+    if (ref !== undefined) return judge(findService(proposer.view, ref));
+    return (await this.#slicer.run(mapInSteps(proposer.view.services(), judge), signal)).flat();
   }
 
   /** The list for the leader's metrics, without a read barrier or suggested changes. */

@@ -9,7 +9,7 @@ import { isBound, usesOfNextTask } from '../../homes/mounts.ts';
 import { describeVolume } from '../../homes/policy.ts';
 import { formatRetention, lowersRetention, type Retention } from '../../homes/retention.ts';
 import { slotUsesOf, volumeRow } from '../../homes/users.ts';
-import { isDeployed } from '../../homes/writers.ts';
+import { isTranslated } from '../../homes/writers.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Change } from '../submit.ts';
@@ -116,7 +116,7 @@ function backupWarnings(view: StoreView, spec: ServiceSpec, names: readonly stri
   const { schedule = '', mode, command = '' } = backupSettingsOf(spec) ?? {};
   if (
     names.length === 0 &&
-    isDeployed(spec) &&
+    isTranslated(spec) &&
     spec.mode?.mode?.kind === 'replicated' &&
     spec.task?.container?.mounts.length === 0
   )

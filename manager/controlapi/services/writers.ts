@@ -11,7 +11,7 @@ import {
   allowsWriters,
   commonMounts,
   databaseIn,
-  isDeployed,
+  isTranslated,
   mayBeDefault,
   replicasAtMost,
 } from '../../homes/writers.ts';
@@ -69,7 +69,7 @@ export function addsRisk(view: StoreView, spec: ServiceSpec, before: ServiceSpec
 export function checkWriters(view: StoreView, spec: ServiceSpec, before: ServiceSpec): void {
   const isChosen =
     labelledPolicy(spec) !== labelledPolicy(before) && !hasFeature(view, 'singleWriters');
-  if (!isDeployed(spec) || allowsWriters(spec, isChosen || undefined)) return;
+  if (!isTranslated(spec) || allowsWriters(spec, isChosen || undefined)) return;
   const risk = databaseRisk(view, spec);
   if (risk !== undefined && addsRisk(view, spec, before))
     throw new ShoalError('failedPrecondition', risk);

@@ -69,7 +69,7 @@ export function planService(given: ServiceContext, wanted: WantedService): Servi
   }
   const [was, is] = [modeOf(before.current.spec), modeOf(spec)];
   if (was === is) return planUpdate(context, { ...wanted, spec }, before);
-  const downtime = isServing(draft.view, before) ? 'brief' : 'none';
+  const downtime = hasLiveTasks(draft.view, before) ? 'brief' : 'none';
   const Text = `${wanted.name} changes from ${was} to ${is}, which an update cannot do. Remove the service and create it again? Its volumes stay.`;
   draft.questions.push({ ID: `replace/${wanted.name}`, Text });
   draft.apply(removeServiceChange(draft.view, before.id));
@@ -216,7 +216,7 @@ function restartCauses(
   return state === 'failed' ? [...restarting, message] : restarting;
 }
 
-function isServing(view: StoreView, { id, job }: ServiceRow): boolean {
+function hasLiveTasks(view: StoreView, { id, job }: ServiceRow): boolean {
   return job === undefined && view.tasksOfService(id).some(isLive);
 }
 
@@ -226,7 +226,7 @@ function downtimeOf(
   spec: ServiceSpec,
 ): ServicePlan['downtime'] {
   const { order, parallelism } = settingsOf(view, spec, undefined);
-  if (isJobSpec(spec) || !isServing(view, before) || order === UpdateOrder.startFirst)
+  if (isJobSpec(spec) || !hasLiveTasks(view, before) || order === UpdateOrder.startFirst)
     return 'none';
   return view.tasksOfService(before.id).filter(isLive).length > parallelism ? 'rolling' : 'brief';
 }

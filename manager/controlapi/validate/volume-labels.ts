@@ -10,7 +10,7 @@ import {
   policyLabel,
   policyOf,
 } from '../../homes/policy.ts';
-import { isDeployed } from '../../homes/writers.ts';
+import { isTranslated } from '../../homes/writers.ts';
 import { dormantLabels, dormantLabelWarning, type LabelSet } from './dormant-labels.ts';
 
 export const volumeLabels: LabelSet = {
@@ -51,7 +51,7 @@ function policyProblem(spec: ServiceSpec): string | undefined {
     return `label ${policyLabel} must be per-node for a global service, which runs on every node`;
   const mount = sharedByReplicas(spec);
   if (policy !== VolumePolicy.volumesExclusive || mount === undefined) return undefined;
-  if (isDeployed(spec))
+  if (isTranslated(spec))
     return `${describeVolume(mount.name)} is exclusive, so only one replica may write to it: to run more, set replicas in the Compose file and deploy it, with x-shoal.volumes set to shared or per-node if that is safe`;
   return `label ${policyLabel}=exclusive allows only one replica to write to ${describeVolume(mount.name)}: put {{.Task.Slot}} into the volume's name, or set the label to shared or per-node if that is safe`;
 }

@@ -3,6 +3,7 @@ import type { TaskRow } from '../../store/rows.ts';
 import { restartDelayMs } from './policy.ts';
 import { crashDelayMs, crashLoopText, stableMs } from '../../../common/pure/restart-rules.ts';
 import { upSinceMs } from '../../specs/exits.ts';
+import { hasCrashed } from '../../specs/serving.ts';
 
 /**
  * Returns the delay before the replacement of a task that ended. It is the policy's delay, or twice
@@ -11,7 +12,7 @@ import { upSinceMs } from '../../specs/exits.ts';
 export function backoffDelayMs(task: TaskRow): number {
   const isLooping =
     task.reportedState === TaskState.failed && hasBackedOff(task) && task.restart !== undefined;
-  if (!hasCrashed(task) && !isLooping) return restartDelayMs(task);
+  if (!crashedEarly(task) && !isLooping) return restartDelayMs(task);
   return crashDelayMs(task.revision.spec.task?.restart, lastDelayMs(task));
 }
 
@@ -36,8 +37,8 @@ export function isInCrashLoop(task: TaskRow, clusterMs: number): boolean {
   return hasBackedOff(task) && clusterMs - upSinceMs(task) < stableMs;
 }
 
-/** A task that exits with 0 has not crashed: some services use the restart delay as a timer. */
-export function hasCrashed({ reportedState, runningSinceMs, appliedAtMs }: TaskRow): boolean {
-  if (reportedState !== TaskState.failed && reportedState !== TaskState.rejected) return false;
-  return runningSinceMs === 0 || appliedAtMs - runningSinceMs < stableMs;
+/** True for a crash that continues a crash loop. */
+export function crashedEarly(task: TaskRow): boolean {
+  const { runningSinceMs, appliedAtMs } = task;
+  return hasCrashed(task) && (runningSinceMs === 0 || appliedAtMs - runningSinceMs < stableMs);
 }

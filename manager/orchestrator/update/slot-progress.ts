@@ -3,6 +3,7 @@ import type { TaskRow } from '../../store/rows.ts';
 import { isOccupied, isWanted, slotName, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
 import { lastExitOf } from '../../specs/exits.ts';
+import { endedByItself, repeats } from '../../specs/serving.ts';
 
 /** The progress of a rolling update in one slot. */
 export interface SlotProgress {
@@ -93,7 +94,7 @@ export function failureIn(
   { monitorMs, sinceMs }: { readonly monitorMs: number; readonly sinceMs: number },
 ): TaskRow | undefined {
   return updated.find((task) => {
-    const runMs = shortestRunMs(task);
+    const runMs = repeats(task) ? undefined : shortestRunMs(task);
     return task.createdAtMs >= sinceMs && runMs !== undefined && runMs <= monitorMs;
   });
 }
@@ -113,13 +114,4 @@ function shortestRunMs(task: TaskRow): number | undefined {
  */
 function isUnfit({ reportedState, error, desiredState }: TaskRow): boolean {
   return reportedState === TaskState.running && error !== '' && desiredState <= TaskState.running;
-}
-
-function endedByItself(task: TaskRow): boolean {
-  if (task.desiredState === TaskState.remove) return false;
-  return (
-    task.reportedState === TaskState.complete ||
-    task.reportedState === TaskState.failed ||
-    task.reportedState === TaskState.rejected
-  );
 }

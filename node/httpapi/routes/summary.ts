@@ -7,15 +7,19 @@ import { shoalRoute } from '../shoal-route.ts';
 export function summaryRoutes({ control }: ApiParts): readonly Route[] {
   return [
     shoalRoute('GET /shoal/problems', ({ context }) => control.cluster().problems.list(context)),
+    shoalRoute('GET /shoal/conditions', ({ query, context }) =>
+      control.cluster().problems.conditions(context, query.get('service') || undefined),
+    ),
     shoalRoute('GET /shoal/summary', async ({ context }) => {
       const api = control.cluster();
-      const [nodes, services, tasks] = await Promise.all([
+      const [nodes, services, tasks, conditions] = await Promise.all([
         api.listNodes(context, new Map()),
         api.listServices(context, new Map(), true),
         api.listTasks(context, new Map()),
+        api.problems.conditions(context),
       ]);
       const { warnings } = control.facts();
-      return summarize({ warnings, nodes: [...nodes], services: [...services], tasks });
+      return summarize({ warnings, nodes: [...nodes], services: [...services], tasks, conditions });
     }),
   ];
 }

@@ -17,6 +17,7 @@ import {
 } from './enum-names.ts';
 import { bracketed } from '../../../common/pure/port-addresses.ts';
 import { isShownAsleep } from './service.ts';
+import type { ServiceCondition } from '../../../proto/http/conditions.ts';
 
 export interface SummarySources {
   readonly warnings: readonly string[];
@@ -24,6 +25,7 @@ export interface SummarySources {
   /** With their status. */
   readonly services: readonly ServiceView[];
   readonly tasks: Iterable<TaskView>;
+  readonly conditions: readonly ServiceCondition[];
 }
 
 /** What the tasks on one node add up to. */
@@ -48,7 +50,14 @@ const runNames = {
 } as const;
 
 /** Builds the summary in one pass over the tasks. */
-export function summarize({ warnings, nodes, services, tasks }: SummarySources): ClusterSummary {
+export function summarize({
+  warnings,
+  nodes,
+  services,
+  tasks,
+  conditions,
+}: SummarySources): ClusterSummary {
+  const states = new Map(conditions.map(({ ID, State, Cause }) => [ID, { State, Cause }]));
   const indexes = new Map(services.map(({ meta }, index) => [meta.id, index]));
   const loads = new Map(nodes.filter(isUp).map(({ meta }) => [meta.id, emptyLoad()]));
   const lacking = new Map(
@@ -66,9 +75,14 @@ export function summarize({ warnings, nodes, services, tasks }: SummarySources):
   return {
     Warnings: warnings,
     Nodes: nodes.map((node) => writeNode(node, loads.get(node.meta.id) ?? emptyLoad())),
-    Services: services.map((service, index) =>
-      writeService(service, newestError(lacking.get(service.meta.id) ?? [], loads), images[index]),
-    ),
+    Services: services.map((service, index) => ({
+      ...writeService(
+        service,
+        newestError(lacking.get(service.meta.id) ?? [], loads),
+        images[index],
+      ),
+      Condition: states.get(service.meta.id),
+    })),
   };
 }
 

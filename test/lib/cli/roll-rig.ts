@@ -13,6 +13,8 @@ export class RollRig {
   err = '';
   unlockKey = '';
   isWebBroken = false;
+  /** Undefined for managers before 0.4.0. */
+  conditions = undefined;
   /** The answer of `GET /shoal/volumes`, and the tasks of a job. */
   volumes = () => [];
   jobTasks = () => [];
@@ -150,6 +152,10 @@ export class RollRig {
     }
     if (node !== undefined) return this.#json(node);
     if (query?.services !== undefined) this.#note(`rebalance ${query.services}`);
+    if (path === '/shoal/conditions') {
+      if (this.conditions === undefined) throw new DaemonError(404, 'page not found');
+      return this.conditions;
+    }
     const service = (ID, Replicas, RunningTasks) => ({
       ID,
       Spec: { Name: ID, Mode: { Replicated: { Replicas } } },

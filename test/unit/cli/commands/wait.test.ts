@@ -11,6 +11,8 @@ import { waitForService, type WaitOptions } from '../../../../cli/commands/wait.
 import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli/cli-objects.ts';
 
 interface Look {
+  /** Absent for a daemon before 0.4.0. */
+  readonly condition?: object;
   readonly update?: string;
   readonly message?: string;
   readonly tasks?: readonly TaskFacts[];
@@ -43,6 +45,10 @@ async function wait({ looks, options, hasTerminal, abortAt }: WaitCase): Promise
     if (request.path.startsWith('/services/')) count += 1;
     const look = looks[Math.min(count, looks.length - 1)] ?? {};
     if (look.isGone === true) throw new DaemonError(404, 'service s1 not found');
+    if (request.path === '/shoal/conditions') {
+      if (look.condition === undefined) throw new DaemonError(404, 'page not found');
+      return Promise.resolve([look.condition]);
+    }
     if (request.path === '/tasks/b') return Promise.resolve(taskJson(failing[0] ?? { id: 'b' }));
     if (request.path.startsWith('/tasks/')) throw new DaemonError(404, 'no such task');
     if (request.path === '/tasks') return Promise.resolve((look.tasks ?? []).map(taskJson));
@@ -185,4 +191,11 @@ test('the wait fails when an extra replica stays refused, but not for an outdate
   const refused = { tasks: [{ id: 'a', state: 'pending', error }] };
   expect(await wait({ looks: [refused] })).toMatchObject({ code: 1, message: `web: ${error}` });
   expect(await wait({ looks: [refused, { tasks: running }] })).toMatchObject({ code: 0 });
+});
+
+test("the manager's condition overrules the states of the tasks", async () => {
+  const ended = [{ id: 'a', state: 'complete', desired: 'shutdown' }];
+  expect((await wait({ looks: [{ tasks: ended, condition: { State: 'done' } }] })).code).toBe(0);
+  const looks = [{ tasks: running, condition: { State: 'starting', UpToDate: 0 } }];
+  expect((await wait({ looks, abortAt: 100 })).code).toBe(130);
 });

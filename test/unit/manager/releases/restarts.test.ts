@@ -6,7 +6,6 @@ import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { drainedTasks } from '../../../../manager/controlapi/moves/move-views.ts';
 import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
 import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
-import { servesTraffic } from '../../../../manager/dispatcher/endpoint-set.ts';
 import { taskFeed } from '../../../../manager/dispatcher/feed.ts';
 import { planReports } from '../../../../manager/dispatcher/status-reports.ts';
 import { serviceFindings } from '../../../../manager/problems/services.ts';
@@ -20,6 +19,8 @@ import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { servesTraffic } from '../../../../manager/specs/serving.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
 
 let rig, clock, nodes;
 
@@ -29,8 +30,9 @@ class Node {
   statuses = new Map();
   isConnected = true;
   obstacle = undefined;
-  /** The containers of the tasks that it accepts exit with 7. */
+  /** The containers of the tasks that it accepts exit with `exitCode`. */
   crashes = () => false;
+  exitCode = 7;
 
   constructor(id) {
     this.id = id;
@@ -85,7 +87,7 @@ class Node {
     }
     for (const [id, { state }] of this.executor.containers) {
       if (state === 'running' && this.crashes(this.assignments.get(id)))
-        this.executor.change(id, { state: 'exited', exitCode: 7 });
+        this.executor.change(id, { state: 'exited', exitCode: this.exitCode });
     }
   }
 }
@@ -133,6 +135,7 @@ const change = (fields) => node().executor.change(first().id, fields);
 const starts = () =>
   nodes.flatMap(({ executor }) => executor.calls).filter((call) => call.startsWith('start')).length;
 const restartedOnce = [{ reportedState: TaskState.running, error: '', localRestarts: 1 }];
+const condition = async () => (await rig.api.problems.conditions(context, 'shop_web'))[0];
 const killed = { state: 'exited', exitCode: 137 };
 
 test.each([
@@ -213,6 +216,7 @@ test.each([
   for (let step = 0; step < 140; step += 1) {
     await pass(0.5);
     expect(problems()).toContain('is in a crash loop');
+    expect(await condition()).toMatchObject({ Cause: 'crash-loop', TaskIDs: [first().id] });
   }
   expect(tasks()).toMatchObject([{ localRestarts: 6, restart: { delayMs: 60_000 } }]);
   expect(problems()).toContain('"shoal service update --force shop_web"');
@@ -360,4 +364,36 @@ test('a task whose stopped container is pruned is replaced', async () => {
     { error: 'the container is gone' },
     { reportedState: TaskState.running },
   ]);
+});
+
+function exitEveryTwoSeconds() {
+  for (const one of nodes)
+    Object.assign(one, { exitCode: 0, crashes: () => rig.nowMs % 2000 === 0 });
+}
+
+test('a worker that keeps exiting with 0 is released, updated and ready throughout', async () => {
+  exitEveryTwoSeconds();
+  for (const image of ['web:1', 'web:2'])
+    expect(await deploy({ image, restart: 'always' })).toMatchObject({ State: 'succeeded' });
+  for (let step = 0; step < 20; step += 1) {
+    await pass(0.5);
+    expect(await condition()).toMatchObject({ State: 'ready', Working: 1, UpToDate: 1 });
+    expect((await rig.api.explainService(context, 'shop_web')).State).toBe('converged');
+  }
+  expect(tasks().at(-1).restart.exits).toBeGreaterThan(4);
+});
+
+test('a server that keeps exiting with 0 fails its release', async () => {
+  exitEveryTwoSeconds();
+  const { Failure } = await deploy({ restart: 'always', ports: [{ target: 80, published: '80' }] });
+  expect(Failure.Cause).toContain('keeps ending, and exited with code 0');
+});
+
+test('a finished one-shot is done in its condition, in explain and in the problems', async () => {
+  await deploy({ restart: 'no' });
+  change({ state: 'exited', exitCode: 0 });
+  await pass(2);
+  expect(await condition()).toMatchObject({ State: 'done', Cause: 'completed', Wanted: 0 });
+  expect((await rig.api.explainService(context, 'shop_web')).State).toBe('converged');
+  expect(problems()).toBe('');
 });

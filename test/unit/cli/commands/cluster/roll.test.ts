@@ -88,6 +88,12 @@ describe('cluster upgrade', () => {
     expect(rig.log).toEqual([]);
   });
 
+  test('reads the conditions as soon as an upgraded manager serves them', async () => {
+    const rig = old();
+    rig.onLog = () => (rig.conditions = [{ ID: 'web', Name: 'web', Wanted: 3, Working: 1 }]);
+    expect(await rig.run(upgrade)).toContain('service web runs 1 of 3 tasks');
+  });
+
   test('stops when a service does not recover', async () => {
     const rig = old();
     rig.onLog = () => (rig.isWebBroken = true);

@@ -23,7 +23,7 @@ function summaryOf(tasks, runningTasks) {
   const status = { runningTasks, desiredTasks: 3 };
   const services = [{ meta: { id: 'web' }, spec: newServiceSpec({ name: 'web' }), status }];
   const nodes = [node('up', NodeState.nodeReady), node('down', NodeState.nodeDown)];
-  return summarize({ warnings: [], nodes, services, tasks });
+  return summarize({ warnings: [], nodes, services, tasks, conditions: [] });
 }
 
 test('a node counts the tasks that are assigned to it and have not ended', () => {

@@ -1,0 +1,42 @@
+/** Why a service is in its state. Later releases add causes. */
+export type ConditionCause =
+  | 'serving'
+  | 'scaled-to-zero'
+  | 'not-run'
+  | 'completed'
+  | 'starting'
+  | 'no-node'
+  | 'no-address'
+  | 'extra-replica'
+  | 'held'
+  | 'volume'
+  | 'node-down'
+  | 'preparing'
+  | 'health-check'
+  | 'restarting'
+  | 'monitoring'
+  | 'updating'
+  | 'canary'
+  | 'run-active'
+  | 'ended'
+  | 'crash-loop'
+  | 'update-paused'
+  | 'run-failed'
+  | 'run-stopped'
+  | 'release-step';
+
+/** Whether a service works with its current spec. The counts are 0 for a job. */
+export interface ServiceCondition {
+  readonly ID: string;
+  readonly Name: string;
+  readonly State: 'starting' | 'ready' | 'done' | 'failed';
+  readonly Cause: ConditionCause;
+  /** Up to five tasks that explain the state, newest first. */
+  readonly TaskIDs: readonly string[];
+  /** The replicas that should work; 0 once the service is done. */
+  readonly Wanted: number;
+  /** The replicas that work, with any spec. */
+  readonly Working: number;
+  /** The replicas that work with the current spec. */
+  readonly UpToDate: number;
+}
