@@ -3,7 +3,13 @@ import type { Readable } from 'node:stream';
 
 import { limits } from '../common/pure/limits.ts';
 import { parseExactJson } from '../proto/http/json.ts';
-import { type ApiRequest, CliError, type DaemonApi, DaemonError } from './commands/context.ts';
+import {
+  type ApiRequest,
+  CliError,
+  ConnectionError,
+  type DaemonApi,
+  DaemonError,
+} from './commands/context.ts';
 import { resolveEndpoint, type Target } from './contexts.ts';
 import { at } from './render/json-fields.ts';
 import { printable } from './render/text.ts';
@@ -120,7 +126,7 @@ export class ApiClient implements DaemonApi, Disposable {
       request.setTimeout(isSlow === true ? 0 : limits.clientAnswerMs, () => {
         const seconds = String(limits.clientAnswerMs / 1000);
         request.destroy(
-          new CliError(
+          new ConnectionError(
             `no answer from the Shoal daemon at ${this.#host} within ${seconds} seconds`,
           ),
         );
@@ -174,10 +180,15 @@ export class ApiClient implements DaemonApi, Disposable {
     const code = String(at(error, 'code'));
     const why = error instanceof Error ? error.message : String(error);
     if (this.transport.isEngine === true)
-      return new CliError(`lost the Docker Engine at ${this.#host}: ${why}`, undefined, error);
+      return new ConnectionError(
+        `lost the Docker Engine at ${this.#host}: ${why}`,
+        undefined,
+        error,
+      );
     if (!this.#host.startsWith('unix:')) {
       const message = `cannot reach the Shoal daemon at ${this.#host}: ${why}${remoteHint(code)}`;
-      return new CliError(message, undefined, error);
+      const isUntrusted = /CERT|SIGNATURE/.test(code);
+      return new (isUntrusted ? CliError : ConnectionError)(message, undefined, error);
     }
     if (code === 'EACCES' || code === 'EPERM') {
       return new CliError(
@@ -187,13 +198,13 @@ export class ApiClient implements DaemonApi, Disposable {
       );
     }
     if (['ENOENT', 'ECONNREFUSED', 'ENOTSOCK', 'EPROTOTYPE'].includes(code)) {
-      return new CliError(
+      return new ConnectionError(
         `cannot connect to the Shoal daemon at ${this.#host}. Start it with "systemctl start shoal", and see "journalctl -u shoal" if that fails. Without the systemd unit, run "shoal daemon"`,
         undefined,
         error,
       );
     }
-    return new CliError(`lost the Shoal daemon at ${this.#host}: ${why}`, undefined, error);
+    return new ConnectionError(`lost the Shoal daemon at ${this.#host}: ${why}`, undefined, error);
   }
 }
 

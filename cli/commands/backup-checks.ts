@@ -4,9 +4,11 @@ import { printable } from '../render/text.ts';
 import { shortSnapshot } from '../render/volume-backups.ts';
 import { jsonLines } from './build/engine.ts';
 import { confirm } from './confirm.ts';
-import { CliError, usageError, type ApiRequest, type CommandContext } from './context.ts';
+import { CliError, ConnectionError, usageError, type CommandContext } from './context.ts';
+import { adviseOnOutage } from './outage.ts';
 import { printJson } from './resources.ts';
 import { routeRequest } from './shoal-api.ts';
+import { type Observation, waitFor } from './waiter.ts';
 
 export interface CheckFlags {
   readonly cluster?: boolean;
@@ -31,7 +33,15 @@ export async function runVolumeVerify(
     query: { name, snapshot: given.snapshot ?? '' },
   });
   context.err(`Checking the backups of ${shown}, and restoring one into scratch space...\n`);
-  const result = await outcomeOf<VerifyResult>(context, request, signal);
+  const first = await context.api.stream(request, signal);
+  // A check ends with its connection. It changes no data, so it starts again after an outage.
+  const observe = async (isResumed: boolean): Promise<Observation<VerifyResult>> => ({
+    result: await outcomeOf<VerifyResult>(
+      isResumed ? await context.api.stream(request, signal) : first,
+    ),
+  });
+  const advice = (): string => 'The check has not finished: run the command again.';
+  const result = await waitFor(context, { observe, advice }, signal);
   if (result.Damage !== '')
     context.err(`WARNING: ${printable(result.Damage)}: see "shoal status"\n`);
   if (given.flags.json === true) printJson(context, result);
@@ -47,7 +57,10 @@ export async function runVolumeRepair(
   const { name: Name, shown } = targetOf(given);
   const repair = async (Remove?: readonly string[]): Promise<RepairResult> => {
     const request = routeRequest('POST /shoal/volumes/repair', { body: { Name, Remove } });
-    const result = await outcomeOf<RepairResult>(context, request, signal);
+    const result = await context.api
+      .stream(request, signal)
+      .then(outcomeOf<RepairResult>)
+      .catch(adviseOnOutage('The repair may be incomplete: run the command again.'));
     if (result.Snapshot !== '')
       context.out(`Stored snapshot ${printable(shortSnapshot(result.Snapshot))} of ${shown}.\n`);
     return result;
@@ -80,15 +93,11 @@ function targetOf({ name, flags }: CheckArguments): {
     : { name, shown: printable(name) };
 }
 
-async function outcomeOf<Result>(
-  { api }: CommandContext,
-  request: ApiRequest,
-  signal: AbortSignal,
-): Promise<Result> {
-  const lines = jsonLines(await api.stream(request, signal)) as AsyncIterable<OutcomeLine<Result>>;
+async function outcomeOf<Result>(response: AsyncIterable<Uint8Array>): Promise<Result> {
+  const lines = jsonLines(response) as AsyncIterable<OutcomeLine<Result>>;
   for await (const line of lines) {
     if (line.Error !== undefined) throw new CliError(printable(line.Error));
     if (line.Result !== undefined) return line.Result;
   }
-  throw new CliError('the connection ended before the result: run the command again');
+  throw new ConnectionError('the connection ended before the result');
 }

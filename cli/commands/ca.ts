@@ -7,6 +7,7 @@ import { type CommandContext, usageError } from './context.ts';
 import { readPem } from './read-text.ts';
 import { getDocker } from './resources.ts';
 import { parseCertExpiry } from './spec/quantities.ts';
+import { checkWith, type Observation, waitFor } from './waiter.ts';
 
 export interface CaFlags {
   readonly rotate?: boolean;
@@ -19,7 +20,6 @@ export interface CaFlags {
 }
 
 const pemBytesMax = 65_536;
-const pollMs = 200;
 
 /** `ca`: changes the CA's settings or rotates its root. Prints the root certificate unless only settings change. */
 export async function runCa(
@@ -71,13 +71,12 @@ async function readGivenRoot(
 }
 
 /** Waits until the rotation is complete and every node that is up trusts only the new root. @returns the swarm then */
-async function awaitRotation(
+function awaitRotation(
   context: CommandContext,
   { quiet = false }: CaFlags,
   signal: AbortSignal,
 ): Promise<Sparse<Swarm>> {
-  let shown = '';
-  for (;;) {
+  const observe = async (): Promise<Observation<Sparse<Swarm>>> => {
     const swarm = await getDocker(context.api, '/swarm', signal);
     const nodes = (await getDocker(context.api, '/nodes', signal)) ?? [];
     const isRotating = swarm?.RootRotationInProgress === true;
@@ -94,15 +93,14 @@ async function awaitRotation(
         context.err(
           `Nodes that are down get a new certificate when they return: ${namesOf(behind)}\n`,
         );
-      return swarm;
+      return { result: swarm ?? {} };
     }
     const phase = isRotating ? 'have a new certificate' : 'trust only the new root';
     const waiting = behind.length === 0 ? '' : `; waiting for ${namesOf(behind)}`;
-    const line = `${nodes.length - behind.length}/${nodes.length} nodes ${phase}${waiting}\n`;
-    if (line !== shown && !quiet) context.err(line);
-    shown = line;
-    await context.clock.sleep(pollMs, signal);
-  }
+    const line = `${nodes.length - behind.length}/${nodes.length} nodes ${phase}${waiting}`;
+    return { lines: new Map(quiet ? [] : [['nodes', line]]), result: undefined };
+  };
+  return waitFor(context, { observe, advice: () => checkWith('status') }, signal);
 }
 
 function namesOf(nodes: readonly Sparse<Node>[]): string {

@@ -3,8 +3,8 @@ import { renderBackupCheck } from '../render/backup-checks.ts';
 import { printable } from '../render/text.ts';
 import { shortSnapshot } from '../render/volume-backups.ts';
 import { CliError, type CommandContext } from './context.ts';
-import { follow, type Observation } from './follow.ts';
 import { callRoute } from './shoal-api.ts';
+import { checkWith, type Observation, waitFor } from './waiter.ts';
 
 /** `backup --now` */
 export async function runClusterBackup(
@@ -37,7 +37,12 @@ async function backUp(
     const lines = new Map([['cluster', 'the cluster: backing up']]);
     return { lines, result: status.Served >= Requested || suffices(status) ? status : undefined };
   };
-  const { Failed, Last, Verification, Error: error } = await follow(context, observe, signal);
+  const {
+    Failed,
+    Last,
+    Verification,
+    Error: error,
+  } = await waitFor(context, { observe, advice: () => checkWith('status') }, signal);
   if (Failed || Last === undefined) return printable(`the backup of the cluster failed: ${error}`);
   if (error !== '') return printable(`the backup of the cluster is incomplete: ${error}`);
   context.out(

@@ -10,14 +10,13 @@ import { printable } from '../render/text.ts';
 import { timeWithAge } from '../render/volume-backups.ts';
 import { confirm } from './confirm.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from './context.ts';
-import { follow, type Observation } from './follow.ts';
 import { getInfo } from './resources.ts';
 import { callRoute, routeRequest } from './shoal-api.ts';
 import { runUnlockKey } from './unlock.ts';
 import { readEnvironment, readPassword } from './volume-repository.ts';
+import { type Observation, waitFor } from './waiter.ts';
 
-/** How long the daemon may be unreachable, which allows for a reboot. */
-const outageMs = 300_000;
+const resumeAdvice = 'Run the same command again to continue the restore.';
 
 export interface LocationFlags {
   readonly passwordFile?: string;
@@ -130,23 +129,17 @@ export async function resumeRestore(
 /** Prints the progress until the services run. @throws CliError with what is left to do */
 export async function watchRestore(context: CommandContext, signal: AbortSignal): Promise<void> {
   const { clock } = context;
-  let answeredAtMs = clock.nowMs();
   const observe = async (): Promise<Observation<ClusterRestoreProgress>> => {
-    try {
-      const progress = await callRoute(context, 'GET /shoal/restore', {}, signal);
-      answeredAtMs = clock.nowMs();
-      const shown = progress.Steps.filter(({ State }) => !progress.Ended || State === 'done');
-      const lines = new Map(shown.map(({ Name, Detail }) => [Name, `${Name}: ${Detail}`]));
-      return { lines, result: progress.Ended ? progress : undefined };
-    } catch (error) {
-      if (!(error instanceof CliError) || (error instanceof DaemonError && error.status < 500))
-        throw error;
-      if (clock.nowMs() - answeredAtMs > outageMs) throw lostDaemon(error);
-      const line = `waiting for the daemon: ${error.message}`;
-      return { lines: new Map([['daemon', line]]), result: undefined };
-    }
+    const progress = await callRoute(context, 'GET /shoal/restore', {}, signal);
+    const shown = progress.Steps.filter(({ State }) => !progress.Ended || State === 'done');
+    const lines = new Map(shown.map(({ Name, Detail }) => [Name, `${Name}: ${Detail}`]));
+    return { lines, result: progress.Ended ? progress : undefined };
   };
-  const { Steps, TakenAt } = await follow(context, observe, signal);
+  const { Steps, TakenAt } = await waitFor(
+    context,
+    { observe, advice: () => `Operation continuing in background.\n${resumeAdvice}` },
+    signal,
+  );
   const open = Steps.filter(({ State }) => State !== 'done');
   if (open.length > 0) {
     const lines = open.map(({ Name, Detail }) => printable(`  ${Name}: ${Detail}`));
@@ -157,5 +150,5 @@ export async function watchRestore(context: CommandContext, signal: AbortSignal)
 }
 
 function lostDaemon({ message }: CliError): CliError {
-  return new CliError(`${message}\nRun the same command again to continue the restore.`);
+  return new CliError(`${message}\n${resumeAdvice}`);
 }

@@ -149,6 +149,9 @@ export class CliError extends Error {
   }
 }
 
+/** The connection to the daemon could not be made, broke or timed out. */
+export class ConnectionError extends CliError {}
+
 /** An error response from the daemon. `detail` is the daemon's message. */
 export class DaemonError extends CliError {
   readonly status: number;

@@ -3,14 +3,14 @@ import { operationName, type ClusterVolume } from '../../proto/http/volumes.ts';
 import { printable } from '../render/text.ts';
 import { operationProgress } from '../render/volumes.ts';
 import { CliError, type CommandContext } from './context.ts';
-import { follow, type Observation } from './follow.ts';
 import { getVolume } from './volumes.ts';
+import { checkWith, type Observation, waitFor } from './waiter.ts';
 
 /** Shortest time between two lines that differ only in their byte counts. */
 const bytesEveryMs = 2000;
 
 /**
- * Shows the progress of a volume's operation until it ends, also through a leader change.
+ * Shows the progress of a volume's operation until it ends.
  *
  * @returns the volume after the operation has succeeded
  * @throws CliError with the cause if it fails; with exit code 130 if `signal` aborts
@@ -33,10 +33,10 @@ export function followVolumeOperation(
     const kind = operationName(operation);
     if (operation.State === 'failed')
       throw new CliError(printable(`the ${kind} of ${name} failed: ${operation.Error}`));
-    if (operation.State === 'done') return { lines: new Map(), result: volume };
+    if (operation.State === 'done') return { result: volume };
     return { lines: new Map([[name, progress.lineOf(volume)]]), result: undefined };
   };
-  return follow(context, observe, signal);
+  return waitFor(context, { observe, advice: () => checkWith(`volume inspect ${name}`) }, signal);
 }
 
 /** The progress lines of operations, with the byte counts rate-limited. */

@@ -6,10 +6,10 @@ import { drainProgress, renderDrainedVolumes, renderDrainPlan } from '../render/
 import { printable } from '../render/text.ts';
 import { CliError, type CommandContext } from './context.ts';
 import { DrainVolumes } from './drain-volumes.ts';
-import { follow, type Observation } from './follow.ts';
 import { changeNode } from './node-update.ts';
 import { getNode } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
+import { checkWith, type Observation, waitFor } from './waiter.ts';
 
 /** States in which a replacement is still on its way. */
 const startingStates = new Set('new pending assigned accepted preparing ready starting'.split(' '));
@@ -47,7 +47,14 @@ export async function runNodeDrain(
     context.out(`${node}\n`);
     return;
   }
-  const stuck = await follow(context, () => drain.observe(signal), signal);
+  const stuck = await waitFor(
+    context,
+    {
+      observe: (isResumed) => drain.observe(isResumed, signal),
+      advice: () => checkWith(`node ps ${node}`),
+    },
+    signal,
+  );
   const { failures } = volumes;
   if (stuck.length === 0 && failures.length === 0) context.out(`${node} is drained\n`);
   else {
@@ -102,7 +109,8 @@ class Drain {
   }
 
   /** The result describes the tasks whose replacement does not run. */
-  async observe(signal: AbortSignal): Promise<Observation<readonly string[]>> {
+  async observe(isResumed: boolean, signal: AbortSignal): Promise<Observation<readonly string[]>> {
+    if (isResumed) this.#stuckSinceMs = undefined;
     const node = await getNode(this.#context, this.#nodeId, signal);
     if (node?.Spec?.Availability !== 'drain')
       throw new CliError("the drain was cancelled: the node's availability was changed");

@@ -1,9 +1,9 @@
 import type { RebalanceReport } from '../../proto/http/moves.ts';
 import { counted, moveProgress, renderPlan } from '../render/moves.ts';
 import { CliError, type CommandContext, usageError } from './context.ts';
-import { follow, type Observation } from './follow.ts';
 import { printJson } from './resources.ts';
 import { callRoute } from './shoal-api.ts';
+import { checkWith, type Observation, waitFor } from './waiter.ts';
 
 export interface RebalanceFlags {
   readonly dryRun?: boolean;
@@ -24,7 +24,11 @@ export async function runRebalance(
   if (flags.json === true) printJson(context, plan);
   else context.out(renderPlan(plan));
   if (flags.dryRun === true || flags.detach === true || plan.Moves.length === 0) return;
-  const done = await follow(context, () => observe(context, plan, signal), signal);
+  const done = await waitFor(
+    context,
+    { observe: () => observe(context, plan, signal), advice: () => checkWith('ps') },
+    signal,
+  );
   const summary = `${done} of ${counted(plan.Moves.length, 'task')} moved`;
   if (done < plan.Moves.length) throw new CliError(summary);
   if (flags.json !== true) context.out(`${summary}\n`);

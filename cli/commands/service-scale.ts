@@ -8,6 +8,7 @@ import { apiPath, getService, printWarnings } from './resources.ts';
 import { editMode } from './spec/mode.ts';
 import { parseCount } from './spec/quantities.ts';
 import { type WaitFlags, waitForService } from './wait.ts';
+import { AbandonedWait } from './waiter.ts';
 
 interface Target {
   readonly service: string;
@@ -48,7 +49,7 @@ export async function runServiceScale(
 
 /**
  * Waits for each service in turn, even after one fails to converge, so that every outcome is
- * reported.
+ * reported. A daemon that stays unavailable ends all waits.
  */
 async function waitForAll(
   context: CommandContext,
@@ -63,6 +64,7 @@ async function waitForAll(
     } catch (error) {
       if (!(error instanceof CliError) || signal.aborted) throw error;
       failures.push(error);
+      if (error instanceof AbandonedWait) break;
     }
   }
   return failures;

@@ -5,10 +5,10 @@ import { printable } from '../render/text.ts';
 import { renderSnapshots, shortSnapshot } from '../render/volume-backups.ts';
 import { catchUpState } from './cluster-backup.ts';
 import { CliError, type CommandContext, type OutputFlags } from './context.ts';
-import { follow, type Observation } from './follow.ts';
 import { printJson } from './resources.ts';
 import { callRoute, routeRequest } from './shoal-api.ts';
 import { getVolume } from './volumes.ts';
+import { checkWith, type Observation, waitFor } from './waiter.ts';
 
 /** After this long, `volume backup` asks the nodes whether the backup is waiting. */
 const slowMs = 10_000;
@@ -42,7 +42,11 @@ export async function runVolumeBackup(
     NotPruned,
     Verification,
     Error: error,
-  } = await follow(context, observe, signal);
+  } = await waitFor(
+    context,
+    { observe, advice: () => checkWith(`volume inspect ${name}`) },
+    signal,
+  );
   if (Failed || Last === undefined)
     throw new CliError(printable(`the backup of ${name} failed: ${error}`));
   if (error !== '') context.err(`WARNING: ${printable(error)}\n`);

@@ -9,13 +9,13 @@ import {
   exitCodes,
   type ProgressScreen,
 } from './context.ts';
-import { followJob } from './follow-job.ts';
+import { jobObserver } from './follow-job.ts';
 import { getService, isNotFound, listTasks, getObject } from './resources.ts';
 import { blamedTaskIn, unplacedCode } from '../../common/pure/older-texts.ts';
 import { askConditions } from './conditions.ts';
+import { isOutage } from './outage.ts';
+import { checkWith, type Observation, waitFor } from './waiter.ts';
 
-/** Polling interval while waiting for a service, in milliseconds; the same as in the Docker CLI. */
-const pollMs = 200;
 /** How long a replica must be refused before the wait fails. The reason may stem from the previous spec. */
 const refusedMs = 3000;
 
@@ -61,11 +61,8 @@ export async function waitForService(
     if (flags.json === true) printVerdict(context, serviceId, { outcome: 'started', message: '' });
     return;
   }
-  const shown =
-    flags.quiet === true
-      ? { ...context, err: (): void => undefined, openScreen: (): undefined => undefined }
-      : context;
-  const ending = await followService(shown, { serviceId, isRollbackWanted, iteration }, signal);
+  const followed = { serviceId, isRollbackWanted, iteration, isQuiet: flags.quiet === true };
+  const ending = await followService(context, followed, signal);
   const message = ending.kind === 'converged' ? '' : ending.message;
   if (flags.json === true) printVerdict(context, serviceId, { outcome: ending.kind, message });
   if (ending.kind === 'converged') return;
@@ -84,43 +81,63 @@ interface Followed {
   readonly serviceId: string;
   readonly isRollbackWanted: boolean;
   readonly iteration: number | undefined;
+  readonly isQuiet: boolean;
 }
 
 async function followService(
   context: CommandContext,
-  { serviceId, isRollbackWanted, iteration }: Followed,
+  { serviceId, isRollbackWanted, iteration, isQuiet }: Followed,
   signal: AbortSignal,
 ): Promise<Ending> {
   let progress = startProgress;
   let name = serviceId;
   let unrefusedAtMs = context.clock.nowMs();
-  const screen = context.openScreen();
-  try {
-    for (;;) {
-      const service = readService(await getService(context, serviceId, signal));
-      name = service.name;
-      if (isJob(service)) return await followJob(context, { service, iteration, pollMs }, signal);
-      const [condition] = (await askConditions(context, { service: serviceId }, signal)) ?? [];
-      const filters = { service: [serviceId], '_up-to-date': ['true'] };
-      const tasks = await listTasks(context, filters, signal);
-      const nowMs = context.clock.nowMs();
-      const step = stepProgress(progress, { service, condition, tasks, nowMs, isRollbackWanted });
-      progress = step.progress;
-      show(context, screen, step);
-      if (step.verdict.kind !== 'waiting') {
-        return await withCause(context, step.verdict, progress.taskError, signal);
-      }
-      const refused = tasks.find(
-        ({ error, desiredState }) =>
-          desiredState === 'running' && unplacedCode(error) === 'extra-replica',
-      );
-      if (refused === undefined) unrefusedAtMs = nowMs;
-      else if (nowMs - unrefusedAtMs >= refusedMs)
-        return { kind: 'failed', message: `${name}: ${refused.error}` };
-      await context.clock.sleep(pollMs, signal);
+  let observeJob: (() => Promise<Observation<Ending>>) | undefined;
+  const screen = isQuiet ? undefined : context.openScreen();
+  const shown = isQuiet ? { ...context, err: (): void => undefined } : context;
+  const observe = async (isResumed: boolean): Promise<Observation<Ending>> => {
+    if (observeJob !== undefined) return await observeJob();
+    const service = readService(await getService(context, serviceId, signal));
+    name = service.name;
+    if (isJob(service)) {
+      observeJob = jobObserver(shown, { service, iteration }, signal);
+      return await observeJob();
     }
+    const [condition] = (await askConditions(context, { service: serviceId }, signal)) ?? [];
+    const filters = { service: [serviceId], '_up-to-date': ['true'] };
+    const tasks = await listTasks(context, filters, signal);
+    const nowMs = context.clock.nowMs();
+    if (isResumed) {
+      progress = { ...progress, runningSinceMs: undefined, givenUpSinceMs: undefined };
+      unrefusedAtMs = nowMs;
+      // The next drawing starts below the waiter's notice.
+      screen?.done();
+    }
+    const step = stepProgress(progress, { service, condition, tasks, nowMs, isRollbackWanted });
+    progress = step.progress;
+    show(shown, screen, step);
+    if (step.verdict.kind !== 'waiting') {
+      return { result: await withCause(context, step.verdict, progress.taskError, signal) };
+    }
+    const refused = tasks.find(
+      ({ error, desiredState }) =>
+        desiredState === 'running' && unplacedCode(error) === 'extra-replica',
+    );
+    if (refused === undefined) unrefusedAtMs = nowMs;
+    else if (nowMs - unrefusedAtMs >= refusedMs)
+      return { result: { kind: 'failed', message: `${name}: ${refused.error}` } };
+    return { result: undefined };
+  };
+  try {
+    return await waitFor(
+      context,
+      { observe, advice: () => checkWith(`service ps ${name}`) },
+      signal,
+    );
   } catch (error) {
-    throw explainEnd(error, name, signal);
+    throw isNotFound(error)
+      ? new CliError(`service ${name} was removed before it converged`)
+      : error;
   } finally {
     screen?.done();
   }
@@ -154,7 +171,7 @@ async function findTaskError(
     return task.error === '' ? '' : `${task.state}: ${task.error}`;
   } catch (error) {
     // The task may already have been deleted; report the outcome without its error.
-    if (error instanceof DaemonError) return '';
+    if (error instanceof DaemonError || isOutage(error)) return '';
     throw error;
   }
 }
@@ -169,15 +186,4 @@ function show(
   } else {
     screen.draw(progressScreen(step, screen.columns()));
   }
-}
-
-function explainEnd(error: unknown, name: string, signal: AbortSignal): unknown {
-  if (signal.aborted) {
-    return new CliError(
-      `Operation continuing in background.\nUse \`shoal service ps ${name}\` to check progress.`,
-      exitCodes.interrupted,
-    );
-  }
-  if (isNotFound(error)) return new CliError(`service ${name} was removed before it converged`);
-  return error;
 }

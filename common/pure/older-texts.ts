@@ -110,3 +110,9 @@ export function isPortTaken(error: string): boolean {
 export function isEngineWarning(warning: string): boolean {
   return warning.startsWith('WARNING: engine unavailable');
 }
+
+/** The code of swarm mode's refusal by a node that serves no control API. A worker's text has none, because a manager also sends it while its role restarts. */
+export function notManagerCode(refusal: string): 'no-swarm' | 'locked' | undefined {
+  if (refusal.startsWith('Swarm is encrypted')) return 'locked';
+  return refusal.startsWith('This node is not a swarm manager. Use') ? 'no-swarm' : undefined;
+}

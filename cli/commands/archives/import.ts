@@ -5,6 +5,7 @@ import { printable } from '../../render/text.ts';
 import { undoHint } from '../../render/volumes.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
 import { followVolumeOperation } from '../follow-volume.ts';
+import { adviseOnOutage } from '../outage.ts';
 import { routeRequest } from '../shoal-api.ts';
 import type { ArchiveHost, ArchiveSource } from './port.ts';
 import { TransferProgress } from './progress.ts';
@@ -63,6 +64,10 @@ export async function importVolume(
     { ...query, ...facts },
     upload,
     signal,
+  ).catch(
+    adviseOnOutage(
+      printable(`Unless "shoal volume inspect ${name}" shows the import, run the command again.`),
+    ),
   );
   const { Copies } = await followVolumeOperation(
     context,

@@ -1,13 +1,9 @@
-import { type ApiRequest, CliError, type DaemonApi, DaemonError } from '../context.ts';
+import type { ApiRequest, DaemonApi } from '../context.ts';
+import { isHostOutage } from '../outage.ts';
 
 interface Manager {
   readonly nodeId: string;
   readonly api: DaemonApi;
-}
-
-/** True for a failure that a restart or an election explains. */
-export function isOutage(error: unknown): error is CliError {
-  return error instanceof DaemonError ? error.status >= 500 : error instanceof CliError;
 }
 
 /** The cluster's API through whichever manager works. A call that meets an outage fails, and the next one goes to another manager. */
@@ -43,7 +39,7 @@ export class ManagerLink implements DaemonApi {
     try {
       return await send(chosen.api);
     } catch (error) {
-      if (isOutage(error)) this.add(chosen);
+      if (isHostOutage(error)) this.add(chosen);
       throw error;
     }
   }

@@ -1,6 +1,7 @@
 import { printable } from '../../render/text.ts';
 import { type InfoView, readInfo } from '../../render/views.ts';
-import { CliError, type DaemonApi, DaemonError } from '../context.ts';
+import { CliError, type DaemonApi } from '../context.ts';
+import { reasonOf } from '../outage.ts';
 import { getDocker } from '../resources.ts';
 import { parseDestination, SshError } from '../ssh-port.ts';
 import { ManagerLink } from './manager-link.ts';
@@ -29,10 +30,6 @@ export function orFailure<Result>(result: Promise<Result>): Promise<Result | Cli
     if (error instanceof CliError) return error;
     throw error;
   });
-}
-
-export function reasonOf(error: CliError): string {
-  return error instanceof DaemonError ? error.detail : error.message;
 }
 
 /** Finds the ssh destination of each node. A destination counts only if its daemon has the node's id. */

@@ -4,13 +4,14 @@ import { CliError, type CommandContext, exitCodes, usageError } from '../context
 import { askList, filterQuery, getNode, isNotFound, getDocker } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { parseDurationNanoseconds } from '../spec/quantities.ts';
-import { parseDestination, SshError } from '../ssh-port.ts';
-import { isOutage } from './manager-link.ts';
-import { askInfo, NodeHosts, orFailure, reasonOf } from './node-hosts.ts';
+import { parseDestination } from '../ssh-port.ts';
+import { askInfo, NodeHosts, orFailure } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { readRollNode, type RollNode, whyNeeded, whyUnhealthy } from './roll-nodes.ts';
 import { missingNodeCode } from '../../../common/pure/older-texts.ts';
 import { askReplicaCounts, type ReplicaCounts } from '../conditions.ts';
+import { reasonOf } from '../outage.ts';
+import { waitUntil } from '../waiter.ts';
 
 export interface RollFlags {
   readonly node?: readonly string[];
@@ -32,10 +33,6 @@ export interface RollRequest {
 export type Baseline = ReadonlyMap<string, number>;
 
 const pollMs = 500;
-/** The pause after a failed login. `ufw limit` blocks a client that connects six times in 30 s. */
-const loginPollMs = 6500;
-/** How long a wait stays silent. */
-const quietMs = 10_000;
 /** Time for the controllers to act on a node's return, before the counts of tasks are read. */
 const settleMs = 2000;
 
@@ -183,23 +180,9 @@ export class Roll {
   }
 
   /** Polls until `whyNot` returns undefined. An outage counts as a reason. @throws CliError with the last reason, after `--timeout` */
-  async until(whyNot: () => Promise<string | undefined>): Promise<void> {
-    const { clock, err } = this.context;
-    const startMs = clock.nowMs();
-    for (let shown = ''; ;) {
-      const answer = await whyNot().catch((error: unknown) => {
-        if (isOutage(error) && !this.signal.aborted) return error;
-        throw error;
-      });
-      if (answer === undefined) return;
-      const reason = typeof answer === 'string' ? printable(answer) : reasonOf(answer);
-      const waitedMs = clock.nowMs() - startMs;
-      if (waitedMs >= this.#timeoutMs)
-        throw new CliError(`after ${this.#flags.timeout}, ${reason}`);
-      if (waitedMs >= quietMs && reason !== shown) err(`  waiting: ${(shown = reason)}\n`);
-      const isLogin = answer instanceof SshError && answer.failure !== 'noDaemon';
-      await clock.sleep(isLogin ? loginPollMs : pollMs, this.signal);
-    }
+  until(whyNot: () => Promise<string | undefined>): Promise<void> {
+    const limit = { timeoutMs: this.#timeoutMs, prefix: `after ${this.#flags.timeout}, ` };
+    return waitUntil(this.context, { whyNot, ...limit, pollMs, expectsRestart: true }, this.signal);
   }
 
   /** Repeats an idempotent action during an outage. */

@@ -2,10 +2,11 @@
 import { printable } from '../../render/text.ts';
 import type { InfoView } from '../../render/views.ts';
 import { CliError, DaemonError } from '../context.ts';
+import { reasonOf } from '../outage.ts';
 import { SshError } from '../ssh-port.ts';
 import { type HostFacts, inspectHost } from './host-facts.ts';
 import { readCluster, type RunningCluster } from './membership.ts';
-import { askInfo, orFailure, reasonOf } from './node-hosts.ts';
+import { askInfo, orFailure } from './node-hosts.ts';
 import type { ClusterPorts, ClusterRecord } from './ports.ts';
 
 export interface Host extends HostFacts {

@@ -5,14 +5,14 @@ import { printable } from '../../render/text.ts';
 import type { InfoView } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { lastLine } from '../ssh-port.ts';
+import { waitUntil } from '../waiter.ts';
 import { installShoal } from './install.ts';
 import { readCluster, type RunningCluster } from './membership.ts';
-import { askInfo, reasonOf } from './node-hosts.ts';
+import { askInfo } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { onEach, type Survey } from './survey.ts';
 import type { ContextPlan, HostPlan, Plan } from './up-plan.ts';
 
-const pollMs = 250;
 /** How long a daemon may take to start, and a node to become ready. */
 const waitMs = 90_000;
 const joinHint =
@@ -106,14 +106,19 @@ export class ClusterBuilder {
       const body = { ...addressesOf(plan), RemoteAddrs, JoinToken: cluster.tokens[plan.role] };
       const request = { method: 'POST', path: '/swarm/join', body } as const;
       await this.#ports.ssh.api(plan.destination).call(request, this.#signal);
-      const { nodeId } = await this.#info(plan);
-      await this.#until('it has joined, but is not ready; see "shoal status" there', async () => {
-        const { members } = await read();
-        const { state, manager } = members.find(({ id }) => id === nodeId) ?? {};
-        return (
-          state === 'ready' && (plan.role === 'worker' || manager?.reachability === 'reachable')
-        );
-      });
+      let nodeId = '';
+      await this.#until(
+        plan,
+        'it has joined, but is not ready; see "shoal status" there',
+        async () => {
+          nodeId ||= (await this.#info(plan)).nodeId;
+          const { members } = await read();
+          const { state, manager } = members.find(({ id }) => id === nodeId) ?? {};
+          return (
+            state === 'ready' && (plan.role === 'worker' || manager?.reachability === 'reachable')
+          );
+        },
+      );
       this.#report(plan, `joined as a ${plan.role}`);
     };
     const managers = hosts.filter(({ role }) => role === 'manager').map((plan) => [plan]);
@@ -141,6 +146,7 @@ export class ClusterBuilder {
     // The unit also starts the engine.
     await this.#run(plan, 'cannot start Shoal', 'systemctl -q enable --now shoal');
     await this.#until(
+      plan,
       'its Docker Engine does not respond; see "systemctl status docker" there',
       async () => (await this.#info(plan)).engineVersion !== '',
     );
@@ -160,18 +166,13 @@ export class ClusterBuilder {
   }
 
   /** Polls `holds`. @throws CliError after `waitMs`, with the last error of `holds` or else with `failure` */
-  async #until(failure: string, holds: () => Promise<boolean>): Promise<void> {
-    const { clock } = this.#context;
-    for (const startMs = clock.nowMs(); ; await clock.sleep(pollMs, this.#signal)) {
-      let cause = failure;
-      try {
-        if (await holds()) return;
-      } catch (error) {
-        if (!(error instanceof CliError)) throw error;
-        cause = reasonOf(error);
-      }
-      if (clock.nowMs() - startMs > waitMs) throw new CliError(cause);
-    }
+  #until(plan: HostPlan, failure: string, holds: () => Promise<boolean>): Promise<void> {
+    const whyNot = async (): Promise<string | undefined> => ((await holds()) ? undefined : failure);
+    const context = {
+      ...this.#context,
+      err: (text: string): void => this.#report(plan, text.trim()),
+    };
+    return waitUntil(context, { whyNot, timeoutMs: waitMs, expectsRestart: true }, this.#signal);
   }
 
   #report({ destination }: HostPlan, text: string): void {

@@ -4,13 +4,13 @@ import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type DaemonApi } from '../context.ts';
 import { apiPath, editsMax, isNotFound, isOutOfSequence } from '../resources.ts';
+import { waitUntil } from '../waiter.ts';
 import { hostnameOf, isRunning, list, mayRun, type Import } from './cluster.ts';
 import { joined } from './findings.ts';
 import type { MovedService } from './record.ts';
 import { stopped } from './specs.ts';
 import { readVolumes } from './survey.ts';
 
-const pollMs = 250;
 /** A service is up once the same tasks have run for this long. */
 const steadyMs = 5000;
 
@@ -21,17 +21,23 @@ function apiOf(run: Import, side: Side): DaemonApi {
 }
 
 /** Polls until `look` has nothing left to wait for. @throws CliError with its last answer after the run's timeout */
-export async function until(
-  { clock, timeoutMs }: Import,
-  look: () => Promise<string | undefined>,
+export function until(
+  run: Import,
+  look: (isResumed: boolean) => Promise<string | undefined>,
   signal: AbortSignal,
 ): Promise<void> {
-  const endMs = clock.nowMs() + timeoutMs;
-  for (let missing = await look(); missing !== undefined; missing = await look()) {
-    if (clock.nowMs() >= endMs)
-      throw new CliError(printable(`after ${timeoutMs / 1000} s, ${missing}`));
-    await clock.sleep(pollMs, signal);
-  }
+  const { timeoutMs } = run;
+  return waitUntil(
+    run,
+    { whyNot: look, timeoutMs, prefix: `after ${timeoutMs / 1000} s, ` },
+    signal,
+  );
+}
+
+/** Waits for a cluster that may have restarted while the import waited for the other one. */
+function untilOtherAnswers(run: Import, side: Side, signal: AbortSignal): Promise<void> {
+  const api = side === 'swarm' ? run.api : run.swarm;
+  return until(run, () => list(api, 'nodes', {}, signal).then(() => undefined), signal);
 }
 
 /** Replaces a service's spec with what `change` returns, unless that is undefined. */
@@ -93,6 +99,7 @@ export async function untilStopped(
     return `tasks on ${joined(names)} have not stopped`;
   };
   await until(run, look, signal);
+  await untilOtherAnswers(run, side, signal);
 }
 
 /** Waits until the engines themselves show that only Shoal's tasks mount these volumes. */
@@ -149,7 +156,7 @@ export async function untilUp(
   const idOf = ({ spec }: MovedService): string =>
     listed.find(({ Spec }) => Spec.Name === spec.Name)?.ID ?? spec.Name;
   let steady = { ids: '', sinceMs: run.clock.nowMs() };
-  const look = async (): Promise<string | undefined> => {
+  const look = async (isResumed: boolean): Promise<string | undefined> => {
     const tasks = await tasksOf(api, services.map(idOf), signal);
     const own = (service: MovedService): Task[] =>
       tasks.filter(({ ServiceID }) => ServiceID === idOf(service));
@@ -163,7 +170,7 @@ export async function untilUp(
     }
     const settled = services.filter(({ running }) => running > 0).flatMap(own);
     const ids = joined(settled.filter(isRunning).map(({ ID }) => ID));
-    if (ids !== steady.ids) steady = { ids, sinceMs: run.clock.nowMs() };
+    if (isResumed || ids !== steady.ids) steady = { ids, sinceMs: run.clock.nowMs() };
     const [missing] = services.flatMap((service) => shortfall(service, side, own(service)) ?? []);
     return (
       missing ??

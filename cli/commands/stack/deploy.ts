@@ -8,6 +8,7 @@ import type { ArchiveHost } from '../archives/port.ts';
 import type { DockerHost } from '../build/host.ts';
 import { loadProject } from '../compose-project.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
+import { adviseOnOutage } from '../outage.ts';
 import { isNotFound, printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { followRelease } from './follow.ts';
@@ -87,7 +88,12 @@ export async function runDeploy(
     name,
     body: { ...body, ...consent, Basis: plan.Basis },
   };
-  const started = await callRoute(context, 'POST /shoal/stacks/:name/releases', accepted, signal);
+  const started = await callRoute(
+    context,
+    'POST /shoal/stacks/:name/releases',
+    accepted,
+    signal,
+  ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
   await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
   await offer.afterRelease(Volumes, signal);
 }

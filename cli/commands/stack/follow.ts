@@ -3,14 +3,13 @@ import { bareMessage, withHealthNote } from '../../../common/pure/health-note.ts
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
 import { printable, printableLog, shortId } from '../../render/text.ts';
-import { CliError, type CommandContext, DaemonError, exitCodes } from '../context.ts';
+import { CliError, type CommandContext, exitCodes } from '../context.ts';
 import { getObject } from '../resources.ts';
 import { runServiceLogs } from '../service-logs.ts';
 import { callRoute } from '../shoal-api.ts';
+import { type Observation, waitFor } from '../waiter.ts';
 
 const pollMs = 100;
-/** How long the client waits for a manager that restarts or has no leader. */
-const outageMs = 60_000;
 const logLines = 20;
 
 export interface FollowFlags {
@@ -51,11 +50,7 @@ export async function followRelease(
   if (number === undefined) return conclude('unchanged', `${Stack} is up to date`);
   const release = `release ${number} of ${Stack}`;
   if (flags.detach === true) return conclude('started', `${release} has started`);
-  const status = await awaitEnd(context, Stack, number, signal).catch((error: unknown) => {
-    const hint = `${release} continues in the cluster: see "shoal stack history ${Stack}"`;
-    if (signal.aborted) throw new CliError(hint, exitCodes.interrupted);
-    throw error instanceof CliError ? new CliError(`${error.message}\n${hint}`) : error;
-  });
+  const status = await awaitEnd(context, Stack, number, signal);
   const isSuccess = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
   const exitCode = isSuccess ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
   conclude(status.State, `${release} ${verdictText(status)}`, exitCode);
@@ -78,7 +73,7 @@ function verdictText({
   return `could not be rolled back: ${RollbackFailure?.Cause}. It had failed: ${cause}`;
 }
 
-async function awaitEnd(
+function awaitEnd(
   context: CommandContext,
   name: string,
   number: number,
@@ -86,8 +81,14 @@ async function awaitEnd(
 ): Promise<ReleaseStatus> {
   const shown = new Set<string>();
   const explained = new Set<string>();
-  for (;;) {
-    const status = await readStatus(context, name, number, signal);
+  const input = { name, number: String(number) };
+  const observe = async (): Promise<Observation<ReleaseStatus>> => {
+    const status = await callRoute(
+      context,
+      'GET /shoal/stacks/:name/releases/:number',
+      input,
+      signal,
+    );
     for (const { Name, Changed, State, Message } of status.Services) {
       const line = `${Name}: ${State}${Message ? ` (${Message})` : ''}`;
       if ((Changed || State === 'failed') && !shown.has(line)) context.err(`${printable(line)}\n`);
@@ -100,30 +101,12 @@ async function awaitEnd(
       explained.add(taskId);
       await printTask(context, failure.Service, taskId, signal);
     }
-    if (status.State !== 'running' && status.State !== 'rolling-back') return status;
-    await context.clock.sleep(pollMs, signal);
-  }
-}
-
-async function readStatus(
-  context: CommandContext,
-  name: string,
-  number: number,
-  signal: AbortSignal,
-): Promise<ReleaseStatus> {
-  const endMs = context.clock.nowMs() + outageMs;
-  for (let isFirst = true; ; isFirst = false) {
-    try {
-      const input = { name, number: String(number) };
-      return await callRoute(context, 'GET /shoal/stacks/:name/releases/:number', input, signal);
-    } catch (error) {
-      const isFinal =
-        !(error instanceof CliError) || (error instanceof DaemonError && error.status < 500);
-      if (isFinal || signal.aborted || context.clock.nowMs() > endMs) throw error;
-      if (isFirst) context.err('waiting for the manager to answer again\n');
-      await context.clock.sleep(5 * pollMs, signal);
-    }
-  }
+    const isRunning = status.State === 'running' || status.State === 'rolling-back';
+    return { result: isRunning ? undefined : status };
+  };
+  const advice = (): string =>
+    `release ${number} of ${name} continues in the cluster: see "shoal stack history ${name}"`;
+  return waitFor(context, { observe, advice, pollMs }, signal);
 }
 
 /** Prints a failed task's status and the end of its log. */

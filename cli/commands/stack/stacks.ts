@@ -3,6 +3,7 @@ import { renderPlan, renderReleases, renderStackList } from '../../render/stacks
 import { printable } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
+import { adviseOnOutage } from '../outage.ts';
 import { printJson } from '../resources.ts';
 import { runServicePs, type ServicePsFlags } from '../service-ps.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -113,6 +114,8 @@ export async function runStackRm(
     'DELETE /shoal/stacks/:name',
     { name, query: { volumes: flags.volumes } },
     signal,
+  ).catch(
+    adviseOnOutage('The stack may be partly removed: run the command again to remove the rest.'),
   );
   const lines = [
     ...removal.Services.map((service) => `removed service ${service}`),

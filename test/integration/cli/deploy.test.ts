@@ -78,7 +78,7 @@ test('prints the plan and the verdict, and outlasts a manager without a leader',
   expect(await deploy('    cpu_shares: 5\n', '--timeout', '90s')).toMatchInlineSnapshot(`
     {
       "code": 0,
-      "err": "waiting for the manager to answer again
+      "err": "waiting for the daemon to answer again
     web: ready
     ",
       "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { runRestore } from '../../../../cli/commands/backup.ts';
-import { CliError, DaemonError } from '../../../../cli/commands/context.ts';
+import { ConnectionError, DaemonError } from '../../../../cli/commands/context.ts';
 
 const { signal } = new AbortController();
 const time = '2026-01-01T07:00:00Z';
@@ -47,7 +47,7 @@ async function run(given, answers, file?) {
 }
 
 test('it restores the snapshot of the plan, and outlasts a restart of the daemon', async () => {
-  const outage = [new CliError('refused'), new DaemonError(503, 'no leader')];
+  const outage = [new ConnectionError('refused'), new DaemonError(503, 'no leader')];
   const answers = [blank, plan, {}, progress('working', ''), ...outage, progress('done', '')];
   const { out, posts } = await run({ yes: true }, answers);
   expect(posts.at(-1)).toEqual(['start', 'cd']);

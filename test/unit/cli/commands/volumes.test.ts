@@ -220,6 +220,7 @@ test.each([
     [
       'pg: moving to n2: copying, 1B of 20B',
       'pg: moving to n2: copying, 11B of 20B',
+      'waiting for the daemon to answer again',
       'pg: moving to n2, tasks stop',
       '',
     ],
