@@ -32,8 +32,8 @@ export async function runVolumeVerify(
   const request = routeRequest('POST /shoal/volumes/verify', {
     query: { name, snapshot: given.snapshot ?? '' },
   });
-  context.err(`Checking the backups of ${shown}, and restoring one into scratch space...\n`);
   const first = await context.api.stream(request, signal);
+  context.err(`Checking the backups of ${shown}, and restoring one into scratch space...\n`);
   // A check ends with its connection. It changes no data, so it starts again after an outage.
   const observe = async (isResumed: boolean): Promise<Observation<VerifyResult>> => ({
     result: await outcomeOf<VerifyResult>(

@@ -8,6 +8,7 @@ import { outputOf, runCommand } from '../lib/clients.ts';
 import { eventually } from '../lib/shoal-node.ts';
 import { Client, type Insert } from './client.ts';
 import { ServerRuns, type ServerRun } from './server-runs.ts';
+import { restartUnder, waitNotice } from '../../integration/cli/lib/restart-under.ts';
 
 const port = 5432;
 const patienceMs = 90_000;
@@ -50,6 +51,18 @@ export class Database {
   /** Runs a `shoal` command whose arguments contain no spaces. @throws unless it exits with 0 */
   async shoal(host: Host, line: string): Promise<string> {
     return outputOf(await host.shoal(...line.split(' ')));
+  }
+
+  /** Like `shoal`, but kills the host's daemon once the output matches `waits`, and starts it again. */
+  async shoalOverRestart(host: Host, line: string, waits: RegExp): Promise<void> {
+    const outcome = await restartUnder({
+      host: `unix://${host.node.socketPath}`,
+      line,
+      waits,
+      stop: () => host.kill(),
+      start: () => host.startDaemon(),
+    });
+    expect(outcome).toMatchObject({ code: 0, err: expect.stringContaining(waitNotice) });
   }
 
   /** Waits until the server has acknowledged new inserts through each of `hosts`. */

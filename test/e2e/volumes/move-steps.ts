@@ -18,4 +18,21 @@ export function moveSteps(db: Database): void {
     await db.expectIntact();
     expect(third.host.name).toBe(home.name);
   });
+
+  test('a restart of the leader under `service scale` and `volume move`', async () => {
+    await db.shoal(db.bed.host(1), `service create -d --name web --replicas 0 ${db.bed.image}`);
+    await db.shoalOverRestart(await db.swarm.agreedLeader(), 'service scale web=2', /scaled to/);
+    await db.shoal(db.bed.host(1), 'service rm web');
+
+    const old = await db.server();
+    const [{ name }] = db.others(old.host);
+    await db.shoalOverRestart(
+      await db.swarm.agreedLeader(),
+      `volume move pgdata ${name}`,
+      /Moving/,
+    );
+    const { host } = await db.server(old);
+    await db.expectIntact();
+    expect(host.name).toBe(name);
+  });
 }

@@ -14,7 +14,7 @@ export function recoverySteps(db: Database): void {
     const heir =
       survivors.find((one) => db.runs.all.some(({ host }) => host === one)) ?? survivors[0];
     await setBackupRepository(heir);
-    await db.shoal(heir, 'volume backup pgdata');
+    await db.shoalOverRestart(heir, 'volume backup pgdata', /backing up/);
     await db.untilWritable();
     const backedUp = [...db.client.inserts];
     await db.shoal(heir, 'volume backup pgdata');
@@ -28,7 +28,11 @@ export function recoverySteps(db: Database): void {
     await rm(data, { recursive: true });
     await db.expectWaitsFor(old.host);
 
-    await db.shoal(heir, `volume recover pgdata --to ${heir.name} --from backup --yes`);
+    await db.shoalOverRestart(
+      heir,
+      `volume recover pgdata --to ${heir.name} --from backup --yes`,
+      /^pgdata: /m,
+    );
     const { host } = await db.server(old);
     await db.expectIntact(survivors, backedUp);
     expect(host.name).toBe(heir.name);

@@ -163,6 +163,8 @@ export class TwoClusters {
     const api = (cluster) => ({
       call: async (request, signal) => {
         signal.throwIfAborted();
+        if (this.nowMs > cluster.outage?.fromMs && this.nowMs < cluster.outage.toMs)
+          throw new DaemonError(503, 'starting');
         const answer = copy(this.#answer(cluster, copy(request)));
         if (request.method === 'GET') return answer;
         this.writes += 1;

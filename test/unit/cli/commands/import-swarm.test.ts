@@ -354,3 +354,13 @@ test.each([
   expect(text).toContain(message);
   expect([code, world.writes]).toEqual([1, writes]);
 });
+
+test.each([0, 3000])('an import outlasts a restart of Shoal after %d ms', async (afterMs) => {
+  const { world, expectIn } = shop();
+  world.shoal.outage = { fromMs: world.nowMs + afterMs, toMs: world.nowMs + 20_000 };
+  expect(await world.run(['shop'])).toMatchObject({
+    code: 0,
+    text: expect.stringContaining('waiting for the daemon'),
+  });
+  expectIn('shoal');
+});

@@ -18,6 +18,7 @@ interface Look {
   readonly tasks?: readonly TaskFacts[];
   /** If true, this poll finds that the service was removed. */
   readonly isGone?: boolean;
+  readonly isDown?: boolean;
 }
 
 interface Outcome {
@@ -44,6 +45,7 @@ async function wait({ looks, options, hasTerminal, abortAt }: WaitCase): Promise
   const call = (request: ApiRequest): Promise<unknown> => {
     if (request.path.startsWith('/services/')) count += 1;
     const look = looks[Math.min(count, looks.length - 1)] ?? {};
+    if (look.isDown === true) throw new DaemonError(503, 'starting');
     if (look.isGone === true) throw new DaemonError(404, 'service s1 not found');
     if (request.path === '/shoal/conditions') {
       if (look.condition === undefined) throw new DaemonError(404, 'page not found');
@@ -198,4 +200,10 @@ test("the manager's condition overrules the states of the tasks", async () => {
   expect((await wait({ looks: [{ tasks: ended, condition: { State: 'done' } }] })).code).toBe(0);
   const looks = [{ tasks: running, condition: { State: 'starting', UpToDate: 0 } }];
   expect((await wait({ looks, abortAt: 100 })).code).toBe(130);
+});
+
+test('an outage does not count as time in which the tasks were stable', async () => {
+  const outage = Array.from({ length: 20 }, () => ({ isDown: true }));
+  const looks = [{ tasks: running }, ...outage, { tasks: running }, { tasks: failing }];
+  expect((await wait({ looks })).message).toContain('cannot converge');
 });

@@ -1,0 +1,35 @@
+import { onTestFinished } from 'vitest';
+
+import { startShoal, type Outcome } from './run.ts';
+
+export const waitNotice = 'waiting for the daemon to answer again\n';
+
+interface Restart {
+  readonly host: string;
+  readonly line: string;
+  /** Output that shows that the command waits. */
+  readonly waits: RegExp;
+  readonly stop: () => Promise<unknown>;
+  readonly start: () => Promise<unknown>;
+  readonly variables?: Readonly<Record<string, string>>;
+}
+
+/** Runs a command, stops its daemon once the command waits, and starts the daemon again once the command has noticed. */
+export async function restartUnder(restart: Restart): Promise<Outcome> {
+  const { host, line, waits, variables } = restart;
+  const { child, outcome } = startShoal(host, line.split(' '), '', variables);
+  const [waiting, noticed] = [Promise.withResolvers<void>(), Promise.withResolvers<void>()];
+  let output = '';
+  for (const stream of [child.stdout, child.stderr])
+    stream?.on('data', (text: string) => {
+      output += text;
+      if (waits.test(output)) waiting.resolve();
+      if (output.includes(waitNotice)) noticed.resolve();
+    });
+  onTestFinished(() => void child.kill());
+  await Promise.race([waiting.promise, outcome]);
+  await restart.stop();
+  await Promise.race([noticed.promise, outcome]);
+  await restart.start();
+  return await outcome;
+}
