@@ -36,7 +36,7 @@ test.each([
   ['ca --ca-cert a --ca-key b', 'need --rotate'],
   ['ca --rotate --ca-cert a', 'give both --ca-cert and --ca-key'],
   ['ca --rotate --ca-cert /nowhere --ca-key b', 'cannot read the file of --ca-cert: no such file'],
-  ['ca --cert-expiry 30d', '"30d" is not a duration'],
+  ['ca --cert-expiry 30x', '"30x" is not a duration'],
 ])('%s is refused before the daemon is asked', async (line, reason) => {
   expect(await shoal(line)).toMatchObject({ code: 2, err: expect.stringContaining(reason) });
   expect(daemon.requests).toEqual([]);
