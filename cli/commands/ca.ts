@@ -100,7 +100,11 @@ function awaitRotation(
     const line = `${nodes.length - behind.length}/${nodes.length} nodes ${phase}${waiting}`;
     return { lines: new Map(quiet ? [] : [['nodes', line]]), result: undefined };
   };
-  return waitFor(context, { observe, advice: () => checkWith('status') }, signal);
+  return waitFor(
+    context,
+    { observe, advice: () => checkWith('status --json | grep RootRotation') },
+    signal,
+  );
 }
 
 function namesOf(nodes: readonly Sparse<Node>[]): string {

@@ -42,7 +42,11 @@ async function backUp(
     Last,
     Verification,
     Error: error,
-  } = await waitFor(context, { observe, advice: () => checkWith('status') }, signal);
+  } = await waitFor(
+    context,
+    { observe, advice: () => checkWith('volume repository show') },
+    signal,
+  );
   if (Failed || Last === undefined) return printable(`the backup of the cluster failed: ${error}`);
   if (error !== '') return printable(`the backup of the cluster is incomplete: ${error}`);
   context.out(
