@@ -61,6 +61,7 @@ test('a drain shows its progress through an election, and names a replacement wi
     '  db.1 stops first (volume pgdata)',
     '  web.1 stops once its replacement runs',
     'web.1: active, replacement starting on n2',
+    'waiting for the daemon to answer again',
     'db.1: stopped, replacement pending (no suitable node)',
     'web.1: stopped, replacement running on n2',
     'box is drained, but not every replacement runs:',

@@ -25,7 +25,7 @@ async function wait(failureAt) {
     context,
     { observe, advice: () => 'look' },
     new AbortController().signal,
-  ).catch(({ exitCode, message }) => [exitCode, message]);
+  ).catch((error: unknown) => error instanceof CliError && [error.exitCode, error.message]);
   return { ...seen, end };
 }
 
