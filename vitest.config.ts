@@ -3,7 +3,7 @@ import { defineConfig, type TestProjectInlineConfiguration } from 'vitest/config
 
 import { testFiles } from './test/tiers.ts';
 
-/** `quick` or `long`, set by test/run.sh. Without it vitest finds every file. */
+/** `quick`, `hosts` or `long`, set by test/run.sh. Without it vitest finds every file. */
 const tier = process.env['SHOAL_TEST_TIER'];
 
 /** One folder of `test/` is one project. */
@@ -19,7 +19,7 @@ const projects: readonly Project[] = [
   { name: 'unit', testTimeoutMs: 60_000, sequential: false },
   { name: 'conformance', testTimeoutMs: 60_000, sequential: false },
   { name: 'sim', testTimeoutMs: 300_000, sequential: false },
-  { name: 'integration', testTimeoutMs: 300_000, sequential: tier !== 'quick' },
+  { name: 'integration', testTimeoutMs: 300_000, sequential: tier !== 'hosts' },
   { name: 'e2e', testTimeoutMs: 300_000, sequential: true },
   { name: 'bench', testTimeoutMs: 600_000, sequential: true },
 ];
@@ -31,7 +31,7 @@ function projectConfig(project: Project): TestProjectInlineConfiguration {
       include: testFiles(project.name, tier),
       setupFiles: ['unit', 'sim'].includes(project.name) ? ['test/fixed-seed.ts'] : [],
       tags: [
-        { name: 'long', description: 'Left out of `npm test`; `npm run test:long` runs it.' },
+        { name: 'long', description: 'Only `npm run test:long` runs it.' },
         { name: 'shared', description: 'Needs ../shared/reference and is skipped without it.' },
       ],
       pool: 'forks',

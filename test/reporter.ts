@@ -28,9 +28,9 @@ function reportOf(module: TestModule): FileReport {
   const file = module.relativeModuleId;
   const { duration, collectDuration, setupDuration } = module.diagnostic();
   const failed = [...module.children.allTests('failed')];
-  // A test of the long tier is not part of a quick run, so it does not count as skipped.
+  // A test of the long tier is not part of the others, so it does not count as skipped.
   const skipped = [...module.children.allTests('skipped')].filter(
-    ({ tags }) => !tags.includes('long') || process.env['SHOAL_TEST_TIER'] !== 'quick',
+    ({ tags }) => !tags.includes('long') || process.env['SHOAL_TEST_TIER'] === 'long',
   );
   const sources = [
     { name: file, errors: module.errors() },

@@ -1,4 +1,4 @@
-// Sums up the reports that run.sh left in a directory: failures, skipped tests, the slowest files, the time of each part, and last
+// Sums up the reports that run.sh left in the given directories: failures, skipped tests, the slowest files, the time of each part, and last
 // `N passed, N failed, N skipped`. Exits with 1 if anything failed or no test ran.
 import { existsSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -81,11 +81,13 @@ function timed(seconds: number, text: string): string {
   return `${seconds.toFixed(0).padStart(5)} s  ${text}`;
 }
 
-function summarize(directory: string): number {
-  const parts = readFileSync(join(directory, 'parts.txt'), 'utf8')
-    .split('\n')
-    .filter((line) => line !== '')
-    .map((line) => readPart(directory, line));
+function summarize(directories: readonly string[]): number {
+  const parts = directories.flatMap((directory) =>
+    readFileSync(join(directory, 'parts.txt'), 'utf8')
+      .split('\n')
+      .filter((line) => line !== '')
+      .map((line) => readPart(directory, line)),
+  );
   const files = parts.flatMap((part) => part.files);
   const slowest = files.toSorted((a, b) => b.durationMs - a.durationMs).slice(0, slowestFiles);
   const total = {
@@ -104,11 +106,11 @@ function summarize(directory: string): number {
       sum(parts, (part) => part.seconds),
       'in all',
     ),
-    ...(parts.length === 0 ? ['No test file matches.'] : []),
+    ...(parts.length === 0 ? ['No test file of this tier matches.'] : []),
     describeCounts(total),
   ];
   process.stdout.write(`${lines.join('\n')}\n`);
   return total.failed === 0 && parts.length > 0 ? 0 : 1;
 }
 
-process.exitCode = summarize(process.argv[2] ?? '.');
+process.exitCode = summarize(process.argv.slice(2));

@@ -1,8 +1,11 @@
-// Decides which test files `npm test` runs and which `npm run test:long` runs.
+// Decides which test files `npm test`, `npm run test:hosts` and `npm run test:long` run.
 import { globSync, readFileSync } from 'node:fs';
 import { join, matchesGlob } from 'node:path';
 
 const root = join(import.meta.dirname, '..');
+
+/** The files of `npm test`. `npm run test:hosts` runs the others. */
+const quick = ['test/{tidy,unit,conformance}/**', 'test/e2e/main-job.test.ts'];
 
 /** Files that only `npm run test:long` runs. Give a new file the suffix instead of adding it here. */
 const longOnly = [
@@ -29,22 +32,25 @@ const longOnly = [
 /** Files that need the engine that SHOAL_TEST_ENGINE names. The long tier runs them in its second run only. */
 const currentEngineOnly = ['test/e2e/image-stores.long.test.ts'];
 
-/** A file that matches does more in a long run (tagged tests, fresh seeds, a second client), so both tiers run it. */
+/** A file that matches does more in a long run (tagged tests, fresh seeds, a second client), so that tier runs it too. */
 const doesMoreWhenLong = /tags: \[[^\]]*'long'|isLongRun|from 'fast-check'|findDockerClients/;
 
 /** The test files of one project in a tier, relative to the repository. Without a tier, all of them. */
 export function testFiles(project: string, tier: string | undefined): string[] {
   const files = globSync(`test/${project}/**/*.test.ts`, { cwd: root });
-  if (tier === 'quick') return files.filter((file) => !isLongOnly(file));
+  if (tier === 'quick' || tier === 'hosts') return files.filter((file) => tierOf(file) === tier);
   if (tier !== 'long') return files;
   const hasCurrentEngine = (process.env['SHOAL_TEST_ENGINE'] ?? '') !== '';
   return files
     .filter((file) => hasCurrentEngine || !currentEngineOnly.includes(file))
     .filter(
-      (file) => isLongOnly(file) || doesMoreWhenLong.test(readFileSync(join(root, file), 'utf8')),
+      (file) =>
+        tierOf(file) === 'long' || doesMoreWhenLong.test(readFileSync(join(root, file), 'utf8')),
     );
 }
 
-function isLongOnly(file: string): boolean {
-  return longOnly.some((glob) => matchesGlob(file, glob));
+function tierOf(file: string): 'quick' | 'hosts' | 'long' {
+  const matches = (glob: string) => matchesGlob(file, glob);
+  if (longOnly.some(matches)) return 'long';
+  return quick.some(matches) ? 'quick' : 'hosts';
 }

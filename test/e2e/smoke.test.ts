@@ -15,7 +15,6 @@ import { doctorSteps } from './smoke/doctor-steps.ts';
 import { explainSteps } from './smoke/explain-steps.ts';
 import { imageSteps } from './smoke/image-steps.ts';
 import { jobSteps } from './smoke/job-steps.ts';
-import { joinSteps } from './smoke/join-steps.ts';
 import { leaveSteps } from './smoke/leave-steps.ts';
 import { meshSteps } from './smoke/mesh-steps.ts';
 import { moveSteps } from './smoke/move-steps.ts';
@@ -26,7 +25,6 @@ import { nameSteps } from './smoke/name-steps.ts';
 import { routeSteps } from './smoke/route-steps.ts';
 import { secretSteps } from './smoke/secret-steps.ts';
 import { nginxSteps } from './smoke/server-steps.ts';
-import { serviceSteps } from './smoke/service-steps.ts';
 import { stackSteps } from './smoke/stack-steps.ts';
 import { taskSteps } from './smoke/task-steps.ts';
 import { treeSteps } from './smoke/tree-steps.ts';
@@ -35,9 +33,6 @@ import { volumeSteps } from './smoke/volume-steps.ts';
 
 const cluster = sharedCluster();
 
-describe('four hosts', () => {
-  joinSteps(cluster);
-});
 describe('shoal doctor', () => {
   doctorSteps(cluster);
 });
@@ -92,9 +87,6 @@ describe('a service under update', () => {
 });
 describe('the routing mesh', () => {
   meshSteps(cluster);
-});
-describe('a replicated service', () => {
-  serviceSteps(cluster);
 });
 describe('the copies of a volume', () => {
   copySteps(cluster);

@@ -1,4 +1,4 @@
-// Steps of upgrade.long.test.ts: n2 and n4 go from the `dockerd` of the PATH to that of SHOAL_TEST_ENGINE, with the bridges of an earlier
+// Steps of upgrade.test.ts: n2 and n4 go from the `dockerd` of the PATH to that of SHOAL_TEST_ENGINE, with the bridges of an earlier
 // release. Each has a task and a plain container on the network `old`. Without SHOAL_TEST_ENGINE, the engines only restart.
 import { expect, test } from 'vitest';
 

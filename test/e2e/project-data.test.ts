@@ -25,7 +25,7 @@ import {
   writerSteps,
 } from './project-data/writer-steps.ts';
 
-describe('deployed by 0.3.0 and upgraded', () => {
+describe('deployed by 0.3.0 and upgraded', { tags: ['long'] }, () => {
   const cluster = new Cluster(releases.find(({ version }) => version === '0.3.0'));
   upgradeSteps(cluster);
   separateUploadSteps(cluster);

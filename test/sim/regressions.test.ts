@@ -18,7 +18,7 @@ test.each(keptSeeds())('seed %s, which once failed', async (line) => {
   await runWell(parseReplayLine(line));
 });
 
-test(`${freshSeeds} fresh seeds`, async () => {
+test(`${freshSeeds} fresh seeds`, { tags: ['long'] }, async () => {
   const first = Date.now() % 1_000_000_000;
   process.stdout.write(`fresh seeds: ${first} to ${first + freshSeeds - 1}\n`);
   for (let count = 0; count < freshSeeds; count += 1) await runWell(parseReplay(first + count, {}));

@@ -48,7 +48,8 @@ const outages = new Map<Host, Outage>();
 for (const release of releases) {
   if (!hasRelease(release))
     console.log(`An upgrade test is skipped: the git history lacks commit ${release.commit}.`);
-  describe.runIf(hasRelease(release))(`an upgrade from ${release.version}`, () => {
+  const options = release === releases[0] ? {} : { tags: ['long'] };
+  describe.runIf(hasRelease(release))(`an upgrade from ${release.version}`, options, () => {
     beforeAll(async () => {
       await startOldCluster(release);
     });
