@@ -2,7 +2,7 @@ import { homedir } from 'node:os';
 import { text as readText } from 'node:stream/consumers';
 import { NodeClock } from '../../../../common/platform/clock.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import type { ResticRepository } from '../../../../proto/gen/backups.ts';
 import { detailOf, isLocked, resticError, retriesInVain } from './restic-errors.ts';
 import { ResticLocks, type SeenLocks } from './restic-locks.ts';
@@ -11,6 +11,8 @@ import { ResticRuns } from './restic-runs.ts';
 
 /** How long restic may take to open or create a repository. */
 const backupOpenMs = 45_000;
+/** Together with `backupOpenMs`, less than `limits.backupQueryMs`. */
+const quickMs = 3000;
 /** A restic that reads and writes next to nothing for this long is stopped. */
 const backupStallMs = 900_000;
 
@@ -71,6 +73,16 @@ export class ResticRunner {
 
   runBriefly(args: readonly string[], signal: AbortSignal): Promise<Outcome> {
     return this.run(args, signal, this.#options.openLimitMs ?? backupOpenMs);
+  }
+
+  /** For a command that only reads. Stops it and returns undefined after a few seconds. */
+  async runIfQuick(args: readonly string[], signal: AbortSignal): Promise<Outcome | undefined> {
+    try {
+      return await this.run(args, signal, Math.min(quickMs, this.#options.openLimitMs ?? quickMs));
+    } catch (error) {
+      if (signal.aborted || !isShoalError(error, 'unavailable')) throw error;
+      return undefined;
+    }
   }
 
   /** Runs a command to its end. A failure is returned, not thrown. */

@@ -41,11 +41,12 @@ export class Restic implements Repository {
   }
 
   async snapshots(signal: AbortSignal): Promise<readonly StoredSnapshot[] | undefined> {
-    this.#isOpen ||= await this.#open(signal);
+    const args = ['snapshots', '--json', '--no-lock'];
+    // Each start of restic takes half a second, and most listings are short enough to open the repository too.
+    const quick = this.#isOpen ? undefined : await this.#runner.runIfQuick(args, signal);
+    this.#isOpen ||= await this.#open(quick, signal);
     if (!this.#isOpen) return undefined;
-    const { stdout } = this.#runner.succeeded(
-      await this.#runner.run(['snapshots', '--json', '--no-lock'], signal),
-    );
+    const { stdout } = this.#runner.succeeded(quick ?? (await this.#runner.run(args, signal)));
     const list = stdout.split('\n').map(parseLine).find(Array.isArray);
     if (list === undefined) throw unreadable();
     return list.map(readSnapshot).toSorted((left, right) => left.timeMs - right.timeMs);
@@ -145,8 +146,9 @@ export class Restic implements Repository {
   }
 
   /** Returns whether the repository exists. Unlike a listing, which may be long, this has a time limit. */
-  async #open(signal: AbortSignal): Promise<boolean> {
-    const opened = await this.#runner.runBriefly(['cat', 'config', '--no-lock'], signal);
+  async #open(listing: Outcome | undefined, signal: AbortSignal): Promise<boolean> {
+    const opened =
+      listing ?? (await this.#runner.runBriefly(['cat', 'config', '--no-lock'], signal));
     if (isMissingRepository(opened)) await this.#checkDirectory();
     else this.#runner.succeeded(opened);
     return opened.code === 0;

@@ -1,5 +1,5 @@
 import { once } from 'node:events';
-import { mkdir, mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { createServer, type RequestListener } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { tmpdir } from 'node:os';
@@ -104,6 +104,16 @@ describe('a repository', () => {
       );
     },
   );
+
+  it('is listed with one start of restic, and without a time limit once it has opened', async () => {
+    const program = join(root, 'fake-restic');
+    const script =
+      'echo $2 >>$0.log; case $2$RESTIC_REPOSITORY in snapshots/slow) sleep 0.6; esac; echo []';
+    await writeFile(program, `#!/bin/sh\n${script}`, { mode: 0o755 });
+    await snapshots('/fast', { program });
+    expect(await readFile(`${program}.log`, 'utf8')).toBe('snapshots\n');
+    expect(await snapshots('/slow', { program, openLimitMs: 500 })).toEqual([]);
+  });
 
   it('names the package when restic is missing', async () => {
     await expect(snapshots(root, { program: 'no-such-restic' })).rejects.toThrow(
