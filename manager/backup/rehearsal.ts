@@ -32,7 +32,7 @@ interface NewIdentity extends Pick<
 
 /** What the plan of a rehearsal warns of. */
 export const rehearsalWarnings: readonly string[] = [
-  'the applications still hold their real credentials, so they can send mail, charge customers and write to outside databases or network volumes: block their outgoing traffic first if they must not',
+  'the applications still hold their real credentials, so they can send mail, charge customers and write to outside databases or shared host paths: block their outgoing traffic first if they must not',
   'a rehearsal is a separate cluster that never takes backups and runs no cron job, notifier or ACME order, so it cannot replace the original',
 ];
 

@@ -1,15 +1,18 @@
 // What `shoal restore --from` shows before it changes anything.
 import { humanBytes } from '../../common/pure/byte-size.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { belongsToSystem } from '../../common/pure/system-paths.ts';
+import { showsHost } from '../../common/pure/volume-options.ts';
 import type { BackupSnapshot } from '../../proto/gen/backups.ts';
 import { Table } from '../../proto/gen/objects.ts';
-import { MountType, NodeRole } from '../../proto/gen/specs.ts';
+import { MountType, NodeRole, type Mount } from '../../proto/gen/specs.ts';
 import type { ClusterRestorePlan, RestorePart } from '../../proto/http/cluster-restore.ts';
+import { refuseOriginalAddress } from '../ca/join-address.ts';
 import { shownLocation } from '../controlapi/volumes/repository-spec.ts';
 import { nodeName } from '../homes/copies.ts';
 import { dumpGap, pendingDumpOf } from '../homes/dumps.ts';
 import { isBound } from '../homes/mounts.ts';
-import { describeVolume, homedPaths, isHostPath } from '../homes/policy.ts';
+import { cleanPath, describeVolume, homedPaths, isHostPath } from '../homes/policy.ts';
 import { unkeptPathsOf } from '../homes/slots.ts';
 import { isRestorable, restoreGap } from '../homes/unrestored.ts';
 import { servicesWithMounts, slotsUsing, slotUsesOf, volumeRow } from '../homes/users.ts';
@@ -22,12 +25,13 @@ import {
   serviceOfPart,
   stackOf,
 } from '../releases/stack.ts';
+import { whyNotRehearsed } from '../specs/rehearsal-mounts.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted, listed } from '../timeline/names.ts';
 import { shrinkWarning, snapshotText } from '../volumes/backup/shrunk-snapshot.ts';
-import { rehearsalWarnings } from './rehearsal.ts';
+import { nodeAddresses, rehearsalWarnings } from './rehearsal.ts';
 import type { Survey, SurveyedVolume } from './survey.ts';
 
 /** The request, and what the restoring node has found out. */
@@ -35,6 +39,8 @@ export interface RestoreSetting {
   readonly location: string;
   readonly nodes: number;
   readonly rehearse: boolean;
+  /** In a rehearsal, the addresses that this node would advertise. */
+  readonly addresses: readonly string[];
   /** The old managers at whose address a manager of this cluster still responds. */
   readonly answering: readonly NodeRow[];
   /** The room for volumes on this node, and the volumes that have data on it. */
@@ -42,8 +48,10 @@ export interface RestoreSetting {
   readonly localVolumes: readonly string[];
 }
 
+/** @throws ShoalError `invalidArgument` if a rehearsal would take an address of the original */
 export function describeRestore(survey: Survey, setting: RestoreSetting): ClusterRestorePlan {
   const { view } = survey.state.store;
+  if (setting.rehearse) refuseOriginalAddress(nodeAddresses(view), setting.addresses);
   return {
     Location: shownLocation(setting.location),
     Snapshot: survey.snapshot.id,
@@ -53,6 +61,9 @@ export function describeRestore(survey: Survey, setting: RestoreSetting): Cluste
       ...missingContents(survey),
       ...view.services().flatMap((service) => unnamedData(view, service)),
       ...servicesWithMounts(view).flatMap((service) => dataWithoutHome(view, service)),
+      ...(setting.rehearse ? view.services() : []).flatMap(
+        ({ current }) => whyNotRehearsed(current.spec) ?? [],
+      ),
     ],
     Warnings: [
       ...stateWarnings(survey),
@@ -164,17 +175,19 @@ function dataWithoutHome(view: StoreView, service: ServiceRow): readonly string[
     );
   const homed = homedPaths(spec);
   const paths = (spec.task?.container?.mounts ?? [])
-    .filter(
-      ({ type, source }) =>
-        type === MountType.bind &&
-        !/^\/(?:$|(?:dev|proc|sys|run|var\/run|etc\/localtime)\b)/.test(source),
-    )
-    .filter(({ source }) => !homed.some((path) => `${source}/`.startsWith(`${path}/`)))
+    .flatMap(hostDataOf)
+    .filter((source) => !homed.some((path) => `${source}/`.startsWith(`${path}/`)))
     .map(
-      ({ source }) =>
+      (source) =>
         `host path ${source} of ${spec.name} has no backup: put it on the new nodes first`,
     );
   return [...new Set([...volumes, ...paths])];
+}
+
+function hostDataOf({ type, source, volumeDriverOptions }: Mount): readonly string[] {
+  if (type === MountType.bind) return belongsToSystem(cleanPath(source)) ? [] : [source];
+  const options = Object.fromEntries(volumeDriverOptions);
+  return showsHost(options) ? [options['device'] ?? ''] : [];
 }
 
 function stateWarnings({ state, otherClusters }: Survey): readonly string[] {

@@ -15,7 +15,7 @@ import { beginSeries } from '../homes/backups.ts';
 import { activeOperation, beginOperation, readVolume, setHome } from '../homes/changes.ts';
 import { homeNode, isReporting, nodeName } from '../homes/copies.ts';
 import { isBound } from '../homes/mounts.ts';
-import { awaitsRestore, successorOf } from '../homes/unrestored.ts';
+import { attemptsMax, awaitsRestore, successorOf } from '../homes/unrestored.ts';
 import { slotsBoundTo, slotsUsing, volumeGroup, volumeRow } from '../homes/users.ts';
 import { conditionOf } from '../releases/condition.ts';
 import { awaitedDumps } from '../releases/dump-clients.ts';
@@ -40,6 +40,8 @@ import { chooseSuccessors, inheritedSpec } from './successors.ts';
 const retryBackoff = { firstMs: 5000, maxMs: 60_000 };
 /** How long the services may take to start, counted from the last one that was let go. */
 const startMs = 300_000;
+/** How long a volume waits for its node, which allows for a reboot. No backup runs meanwhile. */
+const outageMs = 300_000;
 /** A service counts as failed only after this time, because the scheduler may not have seen it yet. */
 const settleMs = 5000;
 
@@ -121,7 +123,13 @@ function beginVolume(scope: RestoreScope, newId: () => string): Write | undefine
     if (entry.attempts > 0 && nowMs < failedAtMs + backoffMs(retryBackoff, entry.attempts - 1))
       continue;
     const node = destinationOf(view, row);
-    if (!isReporting(node)) continue;
+    if (!isReporting(node)) {
+      if (nowMs < Math.max(failedAtMs, restore.changedAtMs) + outageMs) continue;
+      const volumes = restore.volumes.map((one) =>
+        one === entry ? { ...one, attempts: attemptsMax } : one,
+      );
+      return changeRestore(scope, reasonWith('volume restore failed', entry.name), { volumes });
+    }
     return entry.wasEmpty
       ? startEmpty(scope, row, node)
       : restoreVolume(scope, { entry, row, node }, newId());

@@ -47,25 +47,38 @@ export interface SurveyedVolume {
   readonly error: string;
 }
 
-export interface Survey extends StoredState {
+interface ChosenState extends StoredState {
   /** The newest snapshot of each other cluster at the location. */
   readonly otherClusters: readonly BackupSnapshot[];
+}
+
+export interface Survey extends ChosenState {
   readonly volumes: readonly SurveyedVolume[];
   readonly contents: readonly StoredContent[];
 }
 
 /** @param ref the start of the id of a snapshot of the state, or no text. @throws ShoalError with the way out */
-export async function surveyLocation(
+export async function chooseState(
   reader: LocationReader,
   ref: string,
   signal: AbortSignal,
-): Promise<Survey> {
+): Promise<ChosenState> {
   const all = await listStates(reader);
   const newest = [...new Map(all.map((one) => [one.series, one])).values()];
   const candidates: StoredState[] = [];
   for (const snapshot of ref === '' ? newest : [namedState(all, ref)])
     candidates.push(await readState(reader, { snapshot, all }, signal));
   const stored = onlyCluster(candidates);
+  const otherClusters = newest.filter(({ series }) => series !== stored.snapshot.series);
+  return { ...stored, otherClusters };
+}
+
+/** Finds the snapshots of the volumes, file trees and images that the state needs. */
+export async function surveyLocation(
+  reader: LocationReader,
+  stored: ChosenState,
+  signal: AbortSignal,
+): Promise<Survey> {
   const { view } = stored.state.store;
   const list: ContentLocation['list'] = async (repository) => (await reader.list(repository)) ?? [];
   const [volumes, contents] = await Promise.all([
@@ -73,8 +86,7 @@ export async function surveyLocation(
     surveyContents(view, { ...reader, list }),
   ]);
   signal.throwIfAborted();
-  const otherClusters = newest.filter(({ series }) => series !== stored.snapshot.series);
-  return { ...stored, otherClusters, volumes, contents };
+  return { ...stored, volumes, contents };
 }
 
 async function listStates(reader: LocationReader): Promise<readonly BackupSnapshot[]> {

@@ -11,7 +11,7 @@ import { homeNode, isReporting } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
 
 /** A restart of a node's daemon or an outage of the storage fails an attempt too. */
-const attemptsMax = 4;
+export const attemptsMax = 4;
 
 /** The volume's entry in the restore, while its home is still a lost node. */
 export function unrestored(view: StoreView, row: VolumeRow): RestoredVolume | undefined {
@@ -56,7 +56,7 @@ export function restoreGap(
   const recover = `shoal volume recover ${name} --to ${node} --from`;
   if (isRestorable(entry)) {
     return {
-      reason: `${what} was not restored: ${error}`,
+      reason: `${what} was not restored: ${error || 'its node is not ready'}`,
       remedy: `remove the cause and run "${recover} backup", or choose an older snapshot with --snapshot`,
     };
   }

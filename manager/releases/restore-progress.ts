@@ -18,6 +18,8 @@ import { holdText, lostHomeHold } from '../homes/holds.ts';
 import { describeVolume } from '../homes/policy.ts';
 import { isRestorable } from '../homes/unrestored.ts';
 import { volumeRow } from '../homes/users.ts';
+import { whyNotRehearsed } from '../specs/rehearsal-mounts.ts';
+import { isRehearsal } from '../store/cluster-restore.ts';
 import { dependenciesOf } from '../store/dependency-label.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -155,6 +157,8 @@ export function serviceVerdict(scope: RestoreScope, service: ServiceRow): Verdic
 function lackOf(view: StoreView, service: ServiceRow): string | undefined {
   const needed = new Set([service]);
   for (const one of needed) {
+    const refusal = isRehearsal(view) ? whyNotRehearsed(one.current.spec) : undefined;
+    if (refusal !== undefined) return refusal;
     const content = contentsOfService(view, one).find(
       (each) => holdersOfContent(view, each).length === 0,
     );

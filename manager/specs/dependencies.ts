@@ -1,7 +1,7 @@
 import type { ServiceId } from '../../common/pure/ids.ts';
 import { Facet, JobRunState, Table, TaskState, UpdateState } from '../../proto/gen/objects.ts';
 import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
-import { isHeldByRestore } from '../store/cluster-restore.ts';
+import { isHeldByRestore, isRehearsal } from '../store/cluster-restore.ts';
 import { dependenciesOf, dependentsKey, type Dependency } from '../store/dependency-label.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { isJobSpec } from '../store/job.ts';
@@ -11,6 +11,7 @@ import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { hasJobCompleted, latestRun } from './job.ts';
 import { hasRestoreGaps, lostImage } from './lost-image.ts';
+import { whyNotRehearsed } from './rehearsal-mounts.ts';
 import { isSameContainer, isSameVersion } from './same-container.ts';
 import { isServing, servesTraffic } from './serving.ts';
 
@@ -50,6 +51,8 @@ export function placementHold(
   clusterMs: number,
 ): Hold | undefined {
   if (isHeldByRestore(view, service.id)) return holdFor(['the restore of the cluster']);
+  const reason = isRehearsal(view) ? whyNotRehearsed(revision.spec) : undefined;
+  if (reason !== undefined) return { reason, restMs: undefined };
   const image = lostImage(view, revision.spec);
   if (image !== undefined) return holdFor([`a push of image ${image}, which no node has`]);
   const dependencies = dependenciesOf(service.current.spec);

@@ -277,11 +277,11 @@ export class Node implements NodeControl, AsyncDisposable {
     { signal }: RequestContext,
     request: LocationRequest,
   ): Promise<ClusterRestorePlan> {
-    return await (await this.#openLocation()).plan(request, signal);
+    return await (await this.#openLocation()).plan(this.#placed(request), signal);
   }
 
   async restoreFrom(context: RequestContext, request: LocationRequest): Promise<Restored> {
-    const order = await (await this.#openLocation()).order(request, context.signal);
+    const order = await (await this.#openLocation()).order(this.#placed(request), context.signal);
     const withState = { ...request, order, backup: order.survey.backup };
     return await this.restore(context, withState);
   }

@@ -14,7 +14,12 @@ import {
 } from '../../manager/backup/restore-plan.ts';
 import type { RestoreOrder } from '../../manager/backup/restore-record.ts';
 import type { BackupState } from '../../manager/backup/restore.ts';
-import { surveyLocation, type LocationReader, type Survey } from '../../manager/backup/survey.ts';
+import {
+  chooseState,
+  surveyLocation,
+  type LocationReader,
+  type Survey,
+} from '../../manager/backup/survey.ts';
 import { trustOf } from '../../manager/ca/issuing.ts';
 import { sha256 } from '../../manager/ca/signer/public-key.ts';
 import { checkedStorage } from '../../manager/controlapi/volumes/repository-spec.ts';
@@ -25,7 +30,12 @@ import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import { describeSnapshot, validOnly } from '../../worker/volumes/backup/snapshots.ts';
 import { Restic } from '../../worker/volumes/platform/backup/restic.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
-import { readHostPort } from './addresses.ts';
+import {
+  chooseAdvertiseAddress,
+  parseListenAddress,
+  readHostPort,
+  type Interfaces,
+} from './addresses.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
 
 const probeMs = 2000;
@@ -36,12 +46,19 @@ interface LocationParts {
   readonly engine: EngineApi & { readonly volumes?: EngineVolumeClient };
   readonly paths: Pick<DataRootPaths, 'worker'>;
   readonly clock: Clock;
+  readonly interfaces: () => Interfaces;
+}
+
+interface Planned {
+  readonly key: string;
+  readonly order: RestoreOrder;
+  readonly atMs: number;
 }
 
 /** Reads a backup location on a node that is in no swarm. It writes nothing there. */
 export class RestoreLocation {
   readonly #parts: LocationParts;
-  #planned: { readonly key: string; readonly order: RestoreOrder } | undefined;
+  #planned: Planned | undefined;
   #expiry: NodeJS.Timeout | undefined;
 
   constructor(parts: LocationParts) {
@@ -52,7 +69,8 @@ export class RestoreLocation {
     const order = await this.#inspect(request, signal);
     const plan = describeRestore(order.survey, order.setting);
     const key = keyOf({ ...request, snapshot: plan.Snapshot });
-    this.#planned = plan.Refusals.length === 0 ? { key, order } : undefined;
+    this.#planned =
+      plan.Refusals.length === 0 ? { key, order, atMs: this.#parts.clock.nowMs() } : undefined;
     clearTimeout(this.#expiry);
     this.#expiry = setTimeout(() => (this.#planned = undefined), planValidMs).unref();
     return plan;
@@ -63,7 +81,9 @@ export class RestoreLocation {
     const planned = this.#planned;
     this.#planned = undefined;
     const order =
-      planned?.key === keyOf(request) ? planned.order : await this.#inspect(request, signal);
+      planned?.key === keyOf(request)
+        ? await this.#refresh(planned, request)
+        : await this.#inspect(request, signal);
     const { Refusals } = describeRestore(order.survey, order.setting);
     if (Refusals.length > 0) throw new ShoalError('failedPrecondition', Refusals.join('; '));
     return order;
@@ -72,11 +92,40 @@ export class RestoreLocation {
   async #inspect(request: LocationRequest, signal: AbortSignal): Promise<RestoreOrder> {
     const { nodes, rehearse, snapshot } = request;
     const storage = checkedStorage(request);
-    const survey: Survey = await surveyLocation(this.#reader(storage, signal), snapshot, signal);
-    const answering = rehearse ? [] : await answeringManagers(survey.state);
+    const addresses = this.#addresses(request);
+    const reader = this.#reader(storage, signal);
+    const chosen = await chooseState(reader, snapshot, signal);
+    const [survey, answering] = await Promise.all([
+      surveyLocation(reader, chosen, signal),
+      rehearse ? [] : answeringManagers(chosen.state),
+    ]);
     const { location } = storage;
-    const setting = { location, nodes, rehearse, answering, ...(await this.#disk(survey, signal)) };
-    return { storage, survey, setting };
+    const disk = await this.#disk(survey, signal);
+    return {
+      storage,
+      survey,
+      setting: { location, nodes, rehearse, addresses, answering, ...disk },
+    };
+  }
+
+  /** The old managers may have come back while the user read the plan. */
+  async #refresh({ order, atMs }: Planned, request: LocationRequest): Promise<RestoreOrder> {
+    const isStale = !request.rehearse && this.#parts.clock.nowMs() - atMs >= probeMs;
+    const answering = isStale
+      ? await answeringManagers(order.survey.state)
+      : order.setting.answering;
+    return {
+      ...order,
+      setting: { ...order.setting, answering, addresses: this.#addresses(request) },
+    };
+  }
+
+  #addresses(request: LocationRequest): readonly string[] {
+    if (!request.rehearse) return [];
+    const interfaces = this.#parts.interfaces();
+    const listen = parseListenAddress(request.listenAddress, interfaces);
+    const { host } = chooseAdvertiseAddress(request.advertiseAddress, listen, interfaces);
+    return [host, request.dataPathAddress];
   }
 
   #reader(storage: BackupStorage, signal: AbortSignal): LocationReader {

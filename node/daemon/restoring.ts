@@ -5,7 +5,7 @@ import type { RestoreRequest } from '../../common/ports/node-control.ts';
 import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
 import { newId, type NodeId, type SetId } from '../../common/pure/ids.ts';
 import type { Random } from '../../common/pure/random.ts';
-import { nodeAddresses, separateFromOriginal } from '../../manager/backup/rehearsal.ts';
+import { separateFromOriginal } from '../../manager/backup/rehearsal.ts';
 import { beginRestore, type RestoreOrder } from '../../manager/backup/restore-record.ts';
 import {
   applyChanges,
@@ -23,7 +23,6 @@ import { Storage } from '../../manager/consensus/storage.ts';
 import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
 import { newRaftId } from '../../manager/membership/raft-ids.ts';
 import { laterIncarnation } from '../../manager/bootstrap/recovery.ts';
-import { refuseOriginalAddress } from '../../manager/ca/join-address.ts';
 import { parseBackup } from '../../manager/store/backup.ts';
 import type { Store } from '../../manager/store/store.ts';
 import type { DataRootPaths } from '../dataroot/data-root.ts';
@@ -90,7 +89,7 @@ export async function planRestore(
       self,
     );
   const state = request.order?.setting.rehearse
-    ? await asRehearsal({ entropy, random }, loaded, { ...self, dataPath: request.dataPathAddress })
+    ? await asRehearsal({ entropy, random }, loaded, self)
     : loaded;
   const identity: Identity = {
     ...(await issueCredentials(state, self)),
@@ -114,10 +113,8 @@ export async function planRestore(
 async function asRehearsal(
   { entropy, random }: Pick<RestoreParts, 'entropy' | 'random'>,
   state: BackupState,
-  self: Restorer & { readonly dataPath: string },
+  self: Restorer,
 ): Promise<BackupState> {
-  const original = nodeAddresses(state.store.view, self.nodeId);
-  refuseOriginalAddress(original, [self.nodeAddress, self.dataPath]);
   const { X509Signer } = await import('../../manager/ca/signer/x509-signer.ts');
   const authority = await createAuthority(new X509Signer(), entropy, self.wallMs);
   return separateFromOriginal(state, self, { ...authority, clusterId: newId(random) });

@@ -1,12 +1,15 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { ClusterRestoreApi } from '../../../common/ports/cluster-restore-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { RestoreStage, type ClusterRestore } from '../../../proto/gen/objects.ts';
+import { RestoreStage, Table, type ClusterRestore } from '../../../proto/gen/objects.ts';
 import type {
   ClusterRestoreProgress,
   ResumeRestoreRequest,
 } from '../../../proto/http/cluster-restore.ts';
 import { backupRepository } from '../../homes/backups.ts';
+import { awaitsLoad } from '../../homes/dumps.ts';
+import { unrestored } from '../../homes/unrestored.ts';
+import { contentsInUse, holdersOfContent } from '../../releases/contents.ts';
 import { restoreProgress, volumeVerdict } from '../../releases/restore-progress.ts';
 import {
   clusterRestore,
@@ -49,8 +52,7 @@ export class ClusterRestoreControl implements ClusterRestoreApi {
     await submitChange(this.#parts, context, (view) => {
       const restore = requireSame(view, request);
       const failed = restore.volumes.filter((one) => volumeVerdict(view, one).State === 'failed');
-      const isComplete = !isRestoring(view) && failed.length + restore.gaps.length === 0;
-      if (isComplete && this.#nowMs > restore.changedAtMs + attachMs)
+      if (isComplete(view, restore) && this.#nowMs > restore.changedAtMs + attachMs)
         throw inSwarm('whose restore has ended');
       const next = {
         ...restore,
@@ -78,6 +80,19 @@ export class ClusterRestoreControl implements ClusterRestoreApi {
   get #nowMs(): number {
     return Math.max(this.#parts.proposer.view.clusterMs, Math.floor(this.#parts.wallMs()));
   }
+}
+
+/** What has failed since the restore brought it back does not count. */
+function isComplete(view: StoreView, { gaps }: ClusterRestore): boolean {
+  const lacksContent =
+    gaps.length > 0 &&
+    contentsInUse(view).some(
+      (one) => one.services.length > 0 && holdersOfContent(view, one).length === 0,
+    );
+  const lacksVolume = view
+    .rows(Table.volumes)
+    .some((row) => unrestored(view, row) !== undefined || awaitsLoad(view, row));
+  return !isRestoring(view) && !lacksContent && !lacksVolume;
 }
 
 function requireSame(view: StoreView, request: ResumeRestoreRequest): ClusterRestore {

@@ -1,6 +1,7 @@
 // Real daemons on the loopback, the real `shoal` command and real restic. The steps share one autolocked cluster of two managers, and run in order.
 import { mkdir, readdir, rm } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { runShoal } from '../cli/lib/run.ts';
@@ -55,6 +56,18 @@ test('bad input and a cluster that still runs are refused', slowly, async () => 
   expect(await restore(`--from ${location}/absent`)).toMatchObject(failure('cannot reach'));
   expect(await restore()).toMatchObject(failure('the cluster still runs on old and second'));
   expect((await fresh.swarm()).LocalNodeState).toBe('inactive');
+});
+
+test('a cluster that comes back while the user reads the plan is not stopped', slowly, async () => {
+  const body = { Location: location, Password: 'master', ListenAddr: fresh.address };
+  await second.end('SIGTERM');
+  const { Snapshot, Refusals } = (await fresh.ask('POST', '/shoal/restore/plan', body)).json;
+  expect(Refusals).toEqual([]);
+  await Promise.all([second.start(), sleep(2000)]);
+  await second.ask('POST', '/swarm/unlock', { UnlockKey: unlockKey });
+  await second.until('it serves', async () => (await second.ask('GET', '/nodes')).status === 200);
+  const { json } = await fresh.ask('POST', '/shoal/restore/start', { ...body, Snapshot });
+  expect(json).toMatchObject({ message: expect.stringContaining('the cluster still runs') });
 });
 
 test(

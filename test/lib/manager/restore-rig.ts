@@ -6,7 +6,7 @@ import { RestoreDriver } from '../../../manager/backup/restore-driver.ts';
 import { describeRestore } from '../../../manager/backup/restore-plan.ts';
 import { beginRestore } from '../../../manager/backup/restore-record.ts';
 import { takeOver } from '../../../manager/backup/restore.ts';
-import { surveyLocation } from '../../../manager/backup/survey.ts';
+import { chooseState, surveyLocation } from '../../../manager/backup/survey.ts';
 import { takeBackup } from '../../../manager/backup/take.ts';
 import { sha256 } from '../../../manager/ca/signer/public-key.ts';
 import { seriesOf } from '../../../manager/homes/backups.ts';
@@ -30,8 +30,15 @@ import {
   Table,
   VolumeOperationState,
 } from '../../../proto/gen/objects.ts';
-import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
+import {
+  MountType,
+  newContainerSpec,
+  newMount,
+  NodeAvailability,
+  NodeRole,
+} from '../../../proto/gen/specs.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
+import { volumeSpec } from './homes-rig.ts';
 import { ReleasesRig } from './releases-rig.ts';
 
 const { signal } = new AbortController();
@@ -84,6 +91,20 @@ export class RestoreRig extends ReleasesRig {
     ]);
     const volumes = Object.fromEntries(names.map((name) => [name, { name }]));
     return this[method](Object.fromEntries(full), { volumes });
+  }
+
+  /** Starts a service whose only mount is the volume `NAME-data` at /data, with these driver options. */
+  serveVolume(name, options, fields = {}) {
+    const mount = newMount({
+      type: MountType.volume,
+      source: `${name}-data`,
+      target: '/data',
+      volumeDriverOptions: new Map(Object.entries(options)),
+      ...fields,
+    });
+    const container = newContainerSpec({ image: 'db:1', mounts: [mount] });
+    this.service(name, volumeSpec(name, { task: { container } }));
+    this.run();
   }
 
   /** Has the node report a copy with the record of the volume's home. */
@@ -225,11 +246,13 @@ export class RestoreRig extends ReleasesRig {
       nodes: 1,
       rehearse: false,
       answering: [],
+      addresses: [],
       freeBytes: 2 ** 30,
       localVolumes: [],
     };
     const setting = { location: storage.location, ...defaults, ...given };
-    return { storage, setting, survey: await surveyLocation(reader, snapshot, signal) };
+    const chosen = await chooseState(reader, snapshot, signal);
+    return { storage, setting, survey: await surveyLocation(reader, chosen, signal) };
   }
 
   async #resign() {

@@ -228,3 +228,63 @@ test('only the same restore can be continued, and a complete one not for long', 
   rig.advance(7_200_000);
   await expect(rig.resume()).rejects.toThrow('whose restore has ended');
 });
+
+test('neither a node that fails later nor a gap that was filled reopens the restore', async () => {
+  const rig = await backedUp();
+  rig.missing = [{ kind: 'image', name: 'x:1', services: ['x'], error: 'gone', isLacking: true }];
+  await rig.restore({ nodes: 2 });
+  rig.join('other', 'n2');
+  await rig.pass();
+  await rig.end('data');
+  rig.advance(7_200_000);
+  await expect(rig.resume()).rejects.toThrow('whose restore has ended');
+  rig.nodeState('other', NodeState.nodeDown);
+  await expect(rig.resume()).rejects.toThrow('whose restore has ended');
+});
+
+test('a successor that fails between two volumes does not keep the restore open', async () => {
+  const rig = await backedUp({ db: { ...db, volumes: ['data', 'wal'] } });
+  rig.backUp('wal');
+  await rig.restore({ nodes: 2 });
+  rig.join('other', 'n2');
+  await rig.pass();
+  await rig.end('data');
+  rig.nodeState('other', NodeState.nodeDown);
+  await rig.end('wal', 'node n2 is down');
+  await rig.pass(400);
+  expect(await rig.progress()).toMatchObject({
+    Ended: true,
+    'volume wal': expect.stringMatching(/^failed: .*n2 is down.*shoal volume recover wal/),
+  });
+  rig.nodeState('other', NodeState.nodeReady);
+  rig.advance(7_200_000);
+  await rig.resume();
+  expect(rig.restoring()).toEqual(['wal@other']);
+});
+
+test.for([
+  [true, /^failed: .*writer-data.*--mount-rm .data writer/],
+  [false, /^done: running/],
+])(
+  'with rehearse %s, a service that writes to a network volume is %s',
+  async ([rehearse, step]) => {
+    const rig = new RestoreRig();
+    const nfs = { type: 'nfs', device: ':/export' };
+    rig.serveVolume('writer', nfs);
+    rig.serveVolume('reader', nfs, { readOnly: true });
+    rig.serveVolume('memory', { type: 'tmpfs', device: 'tmpfs' });
+    await rig.restore({ rehearse });
+    await rig.pass(20);
+    expect(rig.started).toHaveLength(rehearse ? 2 : 3);
+    expect(await rig.progress()).toMatchObject({
+      Ended: true,
+      'service writer': expect.stringMatching(step),
+    });
+    expect((await rig.planRestore({ rehearse })).Missing).toHaveLength(rehearse ? 1 : 0);
+    const { version } = rig.view.service('writer').current;
+    const spec = volumeSpec('writer', { mounts: [] });
+    await rig.api.updateService(rig.caller.context, 'writer', version, spec, {});
+    await rig.pass(20);
+    expect((await rig.progress())['service writer']).toBe('done: running');
+  },
+);

@@ -113,3 +113,31 @@ test('the anonymous volume of a task of 0.3.0 is named', async () => {
     like(/^shop_db starts without its data in .data/),
   ]);
 });
+
+test("a removable disk and a device are named, and the system's paths are not", async () => {
+  const rig = new RestoreRig();
+  const mounts = [
+    '/run/media/disk',
+    '/dev-data',
+    '/dev/dri',
+    '/etc/timezone:ro',
+    '/var/lib/docker',
+  ];
+  rig.service('app', volumeSpec('app', { mounts }));
+  rig.serveVolume('db', { type: 'none', o: 'bind', device: '/srv/db' });
+  await rig.backUpState();
+  expect((await rig.planRestore()).Missing).toEqual([
+    like(/media.disk of app/),
+    like(/dev-data of app/),
+    like(/srv.db of db/),
+  ]);
+});
+
+test('the plan of a rehearsal refuses an address of the original', async () => {
+  const rig = new RestoreRig();
+  rig.nodeDescription('n2', { dataPathAddress: '192.0.2.2' });
+  await rig.backUpState();
+  await expect(rig.planRestore({ rehearse: true, addresses: ['192.0.2.2'] })).rejects.toThrow(
+    '192.0.2.2 is the address of a node of the original',
+  );
+});
