@@ -2,7 +2,7 @@ import type { ClientRequest, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 
 import { limits } from '../common/pure/limits.ts';
-import { parseExactJson } from '../proto/http/json.ts';
+import { parseExactJson } from '../common/pure/json.ts';
 import {
   type ApiRequest,
   CliError,

@@ -1,4 +1,4 @@
-import type { ClusterApi } from '../common/ports/cluster-api.ts';
+import type { ClusterApi } from '../proto/ports/cluster-api.ts';
 import { noMetrics } from '../common/ports/metrics.ts';
 import type { RpcHandler } from '../common/ports/rpc.ts';
 import type { ConnectionServer } from '../common/ports/streams.ts';

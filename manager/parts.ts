@@ -1,5 +1,5 @@
 import type { Clock } from '../common/ports/clock.ts';
-import type { ClusterEvent } from '../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../proto/ports/cluster-api.ts';
 import type { Entropy } from '../common/ports/entropy.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { Metrics } from '../common/ports/metrics.ts';

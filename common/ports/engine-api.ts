@@ -489,3 +489,19 @@ export interface ContainerStats {
   /** Memory in use, without the inactive file cache. */
   readonly memoryBytes: number;
 }
+
+/** A container that mounts a volume or a host path. */
+export interface VolumeUser {
+  readonly containerId: string;
+  readonly containerName: string;
+  /** The names of the volumes and the host paths that it mounts. */
+  readonly mounts: readonly string[];
+  /** Those of `mounts` that it can write to. The default is all. */
+  readonly writableMounts?: readonly string[] | undefined;
+  /** The container's labels, which identify a task. */
+  readonly labels: Readonly<Record<string, string>>;
+  /** True while it runs, is paused or restarts. */
+  readonly isRunning: boolean;
+  /** True until its first start. */
+  readonly isCreated: boolean;
+}

@@ -1,4 +1,4 @@
-import type { GivenRoot } from '../../common/ports/cluster-api.ts';
+import type { GivenRoot } from '../../proto/ports/cluster-api.ts';
 import type { PeerIdentity } from '../../common/ports/identity.ts';
 
 /** A certificate's subject, following swarm mode: CN = node id, OU = role, O = cluster id. */

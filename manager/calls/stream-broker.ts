@@ -12,9 +12,9 @@ import { asId, type NodeId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';
-import { acceptedStream, connectWithHello } from '../../common/run/streams/connect.ts';
-import { FramedStream } from '../../common/run/streams/framed-stream.ts';
-import { closeFrame, FrameReader, FrameType } from '../../common/run/streams/frames.ts';
+import { acceptedStream, connectWithHello } from '../../proto/streams/connect.ts';
+import { FramedStream } from '../../proto/streams/framed-stream.ts';
+import { closeFrame, FrameReader, FrameType } from '../../proto/streams/frames.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import {
   decodeStreamHello,

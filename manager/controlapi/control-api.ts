@@ -20,11 +20,11 @@ import type {
   ServiceView,
   TaskView,
   TimelineQuery,
-} from '../../common/ports/cluster-api.ts';
+} from '../../proto/ports/cluster-api.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
-import type { TokenApi } from '../../common/ports/token-api.ts';
-import type { SecretApis } from '../../common/ports/secret-api.ts';
+import type { TokenApi } from '../../proto/ports/token-api.ts';
+import type { SecretApis } from '../../proto/ports/secret-api.ts';
 import {
   NodeRole,
   type ClusterSpec,

@@ -1,5 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import type { Filters } from '../../common/ports/cluster-api.ts';
+import type { Filters } from '../../proto/ports/cluster-api.ts';
 
 /** True when no filter of that name is given, or one of its values passes. */
 export function anyOf(filters: Filters, name: string, passes: (value: string) => boolean): boolean {

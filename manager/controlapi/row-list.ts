@@ -1,4 +1,4 @@
-import type { RowList } from '../../common/ports/cluster-api.ts';
+import type { RowList } from '../../proto/ports/cluster-api.ts';
 
 /**
  * A list that converts rows to API views lazily. Rows are immutable, so all items reflect the same

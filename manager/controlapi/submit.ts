@@ -1,6 +1,6 @@
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import type { SetId } from '../../common/pure/ids.ts';
-import type { RequestContext } from '../../common/ports/cluster-api.ts';
+import type { RequestContext } from '../../proto/ports/cluster-api.ts';
 import type { Claim, Op, Read } from '../../proto/gen/changeset.ts';
 import type { DropReason, ProposerPort, Refusal } from '../proposer/port.ts';
 import { minLevelOf } from '../store/min-level.ts';

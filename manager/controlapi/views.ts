@@ -4,7 +4,7 @@ import type {
   NodeView,
   ServiceStatusView,
   ServiceView,
-} from '../../common/ports/cluster-api.ts';
+} from '../../proto/ports/cluster-api.ts';
 import { NodeState, TaskState } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import { replicasOf, withReplicas } from '../store/replicas.ts';

@@ -1,4 +1,4 @@
-import type { ClusterEvent } from '../../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../../proto/ports/cluster-api.ts';
 import type { StoreEvent } from '../store/events.ts';
 import type { Store } from '../store/store.ts';
 import type { Watcher } from '../store/watch.ts';

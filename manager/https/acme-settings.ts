@@ -1,4 +1,4 @@
-import type { AcmeChange } from '../../common/ports/route-api.ts';
+import type { AcmeChange } from '../../proto/ports/route-api.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { newAcmeSettings, type AcmeSettings } from '../../proto/gen/specs.ts';

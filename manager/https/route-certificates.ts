@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { noMetrics, type Metrics } from '../../common/ports/metrics.ts';
-import type { AcmeChange } from '../../common/ports/route-api.ts';
+import type { AcmeChange } from '../../proto/ports/route-api.ts';
 import type { RpcChannel, RpcHandler, ServerCall } from '../../common/ports/rpc.ts';
 import type { NodeId, SetId } from '../../common/pure/ids.ts';
 import { newAcmeSettings, type AcmeSettings } from '../../proto/gen/specs.ts';

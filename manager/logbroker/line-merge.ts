@@ -1,4 +1,4 @@
-import type { LogMessage } from '../../common/ports/cluster-api.ts';
+import type { LogMessage } from '../../proto/ports/cluster-api.ts';
 import type { NodeId, TaskId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { LogSource, type LogLine } from '../../proto/gen/logs.ts';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { LogMessage, LogOptions } from '../../common/ports/cluster-api.ts';
+import type { LogMessage, LogOptions } from '../../proto/ports/cluster-api.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';

@@ -1,9 +1,9 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { LogMessage, LogOptions } from '../../common/ports/cluster-api.ts';
+import type { LogMessage, LogOptions } from '../../proto/ports/cluster-api.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { NodeId, ServiceId, TaskId } from '../../common/pure/ids.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import { passesFilter } from '../../common/run/log-filter.ts';
+import { passesFilter } from '../../proto/streams/log-filter.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { LogVerdict, newLogRead } from '../../proto/gen/logs.ts';

@@ -1,4 +1,4 @@
-import type { RequestContext } from '../../common/ports/cluster-api.ts';
+import type { RequestContext } from '../../proto/ports/cluster-api.ts';
 import type { RpcHandler, ServerCall } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../common/pure/ids.ts';

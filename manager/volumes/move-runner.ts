@@ -5,7 +5,7 @@ import { humanBytes } from '../../common/pure/byte-size.ts';
 import { Capability } from '../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId } from '../../common/pure/ids.ts';
-import { MoveHandler } from '../../common/run/streams/move-channel.ts';
+import { MoveHandler } from '../../proto/streams/move-channel.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { newMoveEndRequest } from '../../proto/gen/moves.ts';
 import { activeOperation, stopsTasks } from '../homes/changes.ts';

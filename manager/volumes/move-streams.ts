@@ -1,6 +1,6 @@
 import type { ByteStream, StreamOpener } from '../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
-import { MoveChannel, type PassLink } from '../../common/run/streams/move-channel.ts';
+import { MoveChannel, type PassLink } from '../../proto/streams/move-channel.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import {
   decodeMoveReady,

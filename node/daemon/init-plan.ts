@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
-import type { InitRequest } from '../../common/ports/node-control.ts';
+import type { InitRequest } from '../../proto/ports/node-control.ts';
 import { certificateValidityMs } from '../../common/pure/certificate-policy.ts';
 import { defaultDataPathPort } from '../../common/pure/data-plane.ts';
 import { newId } from '../../common/pure/ids.ts';

@@ -1,4 +1,4 @@
-import type { ClusterApi, RequestContext } from '../../common/ports/cluster-api.ts';
+import type { ClusterApi, RequestContext } from '../../proto/ports/cluster-api.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 
 /**

@@ -1,4 +1,4 @@
-import type { ClusterApi, ClusterEvent } from '../../common/ports/cluster-api.ts';
+import type { ClusterApi, ClusterEvent } from '../../proto/ports/cluster-api.ts';
 import { systemCalendar } from '../../common/platform/calendar.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';

@@ -1,7 +1,7 @@
 import { checkBesideSwarm } from './beside-swarm.ts';
 import { dirname } from 'node:path';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
-import type { ClusterApi, ClusterEvent, RequestContext } from '../../common/ports/cluster-api.ts';
+import type { ClusterApi, ClusterEvent, RequestContext } from '../../proto/ports/cluster-api.ts';
 import type {
   InitRequest,
   JoinRequest,
@@ -11,7 +11,7 @@ import type {
   Restored,
   RestoreRequest,
   SwarmState,
-} from '../../common/ports/node-control.ts';
+} from '../../proto/ports/node-control.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { parseUnlockKey } from '../../common/pure/unlock-key.ts';
 import { awaitWithin, withDeadline } from '../../common/run/deadline.ts';
@@ -36,7 +36,7 @@ import { loadManagerCode } from './load-manager-code.ts';
 import { requireManagerPorts } from './ports-check.ts';
 import { roleHost, startHostWorker, type RoleHostParts } from './role-host.ts';
 import { sweepNode } from './sweep.ts';
-import type { VolumeRemovals } from '../../common/ports/volume-host.ts';
+import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import type { RestoreLocation } from './restore-location.ts';
 

@@ -1,6 +1,6 @@
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Entropy } from '../../common/ports/entropy.ts';
-import type { InitRequest } from '../../common/ports/node-control.ts';
+import type { InitRequest } from '../../proto/ports/node-control.ts';
 import { freeBytes } from '../../common/pure/bytes.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { driverOptions } from '../../manager/consensus/options.ts';

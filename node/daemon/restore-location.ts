@@ -5,7 +5,7 @@ import { contextRules, identityCheck, isManagerOf } from '../../common/platform/
 import type { Clock } from '../../common/ports/clock.ts';
 import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
-import type { LocationRequest } from '../../common/ports/node-control.ts';
+import type { LocationRequest } from '../../proto/ports/node-control.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import {
   describeRestore,

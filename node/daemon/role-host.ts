@@ -3,7 +3,7 @@ import type { EngineVolumeClient } from '../../common/platform/engine/volume-cli
 import { KernelGauges } from '../../common/platform/host-gauges.ts';
 import { HostResolverFiles } from '../../common/platform/resolver-files.ts';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
-import type { ClusterEvent } from '../../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../../proto/ports/cluster-api.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { RequestContext } from '../../common/ports/cluster-api.ts';
-import type { NodeControl } from '../../common/ports/node-control.ts';
+import type { RequestContext } from '../../proto/ports/cluster-api.ts';
+import type { NodeControl } from '../../proto/ports/node-control.ts';
 import type { CallOptions } from '../../common/ports/rpc.ts';
 import type { Random } from '../../common/pure/random.ts';
 import {

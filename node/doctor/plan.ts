@@ -1,6 +1,6 @@
 // Decides which nodes one run of the doctor asks, and which addresses each of them tests.
-import type { ClusterView, NetworkView, NodeView } from '../../common/ports/cluster-api.ts';
-import type { NodeFacts } from '../../common/ports/node-control.ts';
+import type { ClusterView, NetworkView, NodeView } from '../../proto/ports/cluster-api.ts';
+import type { NodeFacts } from '../../proto/ports/node-control.ts';
 import { defaultDataPathPort, wireGuardPort } from '../../common/pure/data-plane.ts';
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { isEncrypted, isOverlay, mtuOption } from '../../common/pure/network-kinds.ts';

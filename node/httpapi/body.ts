@@ -1,7 +1,7 @@
 import { ShoalError } from '../../common/pure/errors.ts';
 import { decodeText } from '../../common/pure/text.ts';
 import { awaitSignal } from '../../common/run/await-signal.ts';
-import { type JsonValue, parseUntrustedJson } from '../../proto/http/json.ts';
+import { type JsonValue, parseUntrustedJson } from '../../common/pure/json.ts';
 import type { Call } from './call.ts';
 import type { Headers } from './http.ts';
 import { maxApiBodyBytes } from './limits.ts';

@@ -1,5 +1,5 @@
 import type { ApiRole } from '../../common/pure/api-roles.ts';
-import type { RequestContext } from '../../common/ports/cluster-api.ts';
+import type { RequestContext } from '../../proto/ports/cluster-api.ts';
 import type { Caller, Request, Response } from './http.ts';
 
 /** An API request with its routing results, as a route handler receives it. */

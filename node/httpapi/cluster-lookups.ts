@@ -1,4 +1,4 @@
-import type { ClusterApi } from '../../common/ports/cluster-api.ts';
+import type { ClusterApi } from '../../proto/ports/cluster-api.ts';
 import { hasCredentials } from '../../common/pure/registry-auth.ts';
 import type { Call } from './call.ts';
 import type { EngineAnswer } from './engine-calls.ts';

@@ -4,7 +4,7 @@ import { limits } from '../../common/pure/limits.ts';
 import { decodeUtf8 } from '../../common/pure/utf8.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import { type JsonValue, parseExactJson } from '../../proto/http/json.ts';
+import { type JsonValue, parseExactJson } from '../../common/pure/json.ts';
 import type { Call } from './call.ts';
 import type { EngineHttp, EngineRequest, EngineResponse } from './engine-port.ts';
 import type { Response } from './http.ts';

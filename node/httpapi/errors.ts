@@ -1,5 +1,5 @@
 import { type ErrorCodeName, type ErrorFields, ShoalError } from '../../common/pure/errors.ts';
-import type { NodeFacts } from '../../common/ports/node-control.ts';
+import type { NodeFacts } from '../../proto/ports/node-control.ts';
 import { maxApiBodyBytes } from './limits.ts';
 
 /** An API error response: the HTTP status and Docker's error text. */

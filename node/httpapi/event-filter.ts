@@ -1,4 +1,4 @@
-import type { ClusterEvent, Filters } from '../../common/ports/cluster-api.ts';
+import type { ClusterEvent, Filters } from '../../proto/ports/cluster-api.ts';
 
 /** Filters that name one object by id or name; each must match, whatever the type of the event (moby's `events.Filter`). */
 const objectFilters = [

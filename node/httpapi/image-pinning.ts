@@ -2,7 +2,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { splitImageReference } from '../../common/pure/image-reference.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { newPlacement, type Platform, type ServiceSpec } from '../../proto/gen/specs.ts';
-import { JsonFields } from '../../proto/http/json-fields.ts';
+import { JsonFields } from '../../common/pure/json-fields.ts';
 import type { Call } from './call.ts';
 import { decodeJson } from './engine-calls.ts';
 import { booleanParameter } from './query.ts';

@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { RowList } from '../../common/ports/cluster-api.ts';
+import type { RowList } from '../../proto/ports/cluster-api.ts';
 import type { Response } from './http.ts';
 import { encodeText, streamReply, textReply } from './reply.ts';
 import { maxApiListSliceRows } from './limits.ts';

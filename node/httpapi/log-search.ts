@@ -1,10 +1,10 @@
 // Searches the logs of a stack's services, and keeps the newest matches.
-import type { LogFilter, LogLineMessage, LogMessage } from '../../common/ports/cluster-api.ts';
+import type { LogFilter, LogLineMessage, LogMessage } from '../../proto/ports/cluster-api.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import { plainLogText } from '../../common/run/log-filter.ts';
+import { plainLogText } from '../../proto/streams/log-filter.ts';
 import type { FoundLine, LogSearch, MissingLogs } from '../../proto/http/log-search.ts';
 import type { Call } from './call.ts';
 import { timeParameter } from './log-stream.ts';

@@ -9,7 +9,7 @@ import type {
   LogOptions,
   LogSelector,
   RequestContext,
-} from '../../common/ports/cluster-api.ts';
+} from '../../proto/ports/cluster-api.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Call } from './call.ts';
 import { errorReply, incompleteLogs } from './errors.ts';

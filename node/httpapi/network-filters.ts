@@ -1,7 +1,7 @@
 import { parseDuration } from '../../common/pure/duration.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
-import type { Filters } from '../../common/ports/cluster-api.ts';
+import type { Filters } from '../../proto/ports/cluster-api.ts';
 import type { ShownNetwork } from './shapes/network.ts';
 
 /** True when a cluster network passes the filters of a list. Values of one filter are alternatives, except that all labels must match. */

@@ -1,13 +1,13 @@
 import type { Random } from '../../common/pure/random.ts';
 import type { Clock } from '../../common/ports/clock.ts';
-import type { RequestContext } from '../../common/ports/cluster-api.ts';
+import type { RequestContext } from '../../proto/ports/cluster-api.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { NodeControl } from '../../common/ports/node-control.ts';
+import type { NodeControl } from '../../proto/ports/node-control.ts';
 import type { NodeNetwork } from '../../proto/gen/dispatcher.ts';
 import type { DoctorReport } from '../../proto/http/doctor-report.ts';
 import type { ContainerAttachments } from '../../worker/attachments/port.ts';
 import type { EngineHttp } from './engine-port.ts';
-import type { VolumeRemovals } from '../../common/ports/volume-host.ts';
+import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 
 /** Shoal's version and the host's details, for `/version` and `/info`. */
 export interface ProductInfo {

@@ -7,8 +7,8 @@ import {
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import { awaitWithin } from '../../common/run/deadline.ts';
-import { isJsonObject } from '../../proto/http/json.ts';
-import { JsonFields } from '../../proto/http/json-fields.ts';
+import { isJsonObject } from '../../common/pure/json.ts';
+import { JsonFields } from '../../common/pure/json-fields.ts';
 import type { Call } from './call.ts';
 import type { EngineAnswer, EngineCalls } from './engine-calls.ts';
 import type { ClusterLookups } from './cluster-lookups.ts';

@@ -6,7 +6,7 @@ import * as tls from 'node:tls';
 
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import type { Credential } from '../../common/ports/token-api.ts';
+import type { Credential } from '../../proto/ports/token-api.ts';
 import { awaitWithin } from '../../common/run/deadline.ts';
 import { Authenticator, type AuthenticatorParts } from '../httpapi/access/authenticator.ts';
 import { flatHeaders } from '../httpapi/adapter/engine-http.ts';

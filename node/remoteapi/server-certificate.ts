@@ -6,7 +6,7 @@ import { createSecureContext, type SecureContextOptions } from 'node:tls';
 import { ShoalError } from '../../common/pure/errors.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { NodeControl } from '../../common/ports/node-control.ts';
+import type { NodeControl } from '../../proto/ports/node-control.ts';
 import { decodeText } from '../../common/pure/text.ts';
 
 /** Lifetime of a certificate from the cluster's CA. It is replaced after half of that. */

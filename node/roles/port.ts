@@ -1,4 +1,4 @@
-import type { ClusterApi } from '../../common/ports/cluster-api.ts';
+import type { ClusterApi } from '../../proto/ports/cluster-api.ts';
 import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import type { UnlockKeyFile } from '../../manager/ca/unlock-key.ts';

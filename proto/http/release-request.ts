@@ -1,4 +1,4 @@
-import type { JsonRecord } from './json.ts';
+import type { JsonRecord } from '../../common/pure/json.ts';
 
 /** The label with which Docker's clients find the objects of a stack. */
 export const stackNamespaceLabel = 'com.docker.stack.namespace';

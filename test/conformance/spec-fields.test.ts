@@ -5,8 +5,8 @@
 import { describe, expect, test } from 'vitest';
 
 import { newAssignment } from '../../proto/gen/dispatcher.ts';
-import type { JsonObject, JsonValue } from '../../proto/http/json.ts';
-import { JsonFields } from '../../proto/http/json-fields.ts';
+import type { JsonObject, JsonValue } from '../../common/pure/json.ts';
+import { JsonFields } from '../../common/pure/json-fields.ts';
 import { readServiceSpec } from '../../node/httpapi/shapes/service-spec-reader.ts';
 import { containerBody } from '../../worker/executor/docker/container-body.ts';
 import { ApiDefinitions } from '../lib/api/definitions.ts';

@@ -1,5 +1,5 @@
 import type { Log } from '../../common/ports/log.ts';
-import type { NodeControl } from '../../common/ports/node-control.ts';
+import type { NodeControl } from '../../proto/ports/node-control.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { decodeUtf8, encodeUtf8 } from '../../common/pure/utf8.ts';
 import { seededRandom } from '../../common/pure/random.ts';

@@ -67,6 +67,7 @@ const breaches: readonly (readonly [file: string, specifier: string, complaint: 
   ['manager/store/a.ts', '../loop/loop.ts', /pure code imports only pure code/],
   ['manager/loop/a.ts', '../consensus/thread/thread.ts', /shell code never imports edge code/],
   ['node/httpapi/a.ts', '../daemon/daemon.ts', /shell code never imports edge code/],
+  ['common/ports/a.ts', '../../proto/gen/specs.ts', /common\/ports may not import/],
   ['manager/raft/a.ts', '../../common/pure/invariant.ts', /manager\/raft may not import/],
   ['manager/scheduler/a.ts', '../orchestrator/slot.ts', /may not import manager\/orchestrator/],
   ['manager/store/a.ts', '../explain/a.ts', /may not import manager\/explain/],

@@ -40,7 +40,8 @@ function row(paths: readonly string[], mayImport: readonly string[]): Folder[] {
 }
 
 const shapes = ['common/pure', 'proto/gen', 'proto/http'];
-const shared = [...shapes, 'common/ports', 'proto/rpc', 'common/run'];
+const common = ['common/pure', 'common/ports', 'common/run'];
+const shared = [...common, 'proto/gen', 'proto/http', 'proto/rpc', 'proto/ports', 'proto/streams'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
 const model = ['manager/store', 'manager/specs', 'manager/homes', 'manager/traffic'];
 const reports = ['manager/explain', 'manager/timeline', 'manager/releases'];
@@ -131,10 +132,12 @@ function commonAndProto(): Folder[] {
     folder('pure', 'common/pure', []),
     folder('pure', 'proto/gen', ['common/pure']),
     folder('pure', 'proto/http', ['common/pure']),
-    folder('shell', 'common/ports', shapes),
+    folder('shell', 'common/ports', ['common/pure']),
     folder('shell', 'proto/rpc', [...shapes, 'common/ports']),
-    folder('shell', 'common/run', [...shapes, 'common/ports']),
-    folder('edge', 'common/platform', shared, {
+    folder('shell', 'proto/ports', [...shapes, 'common/ports']),
+    folder('shell', 'proto/streams', [...common, 'proto/gen', 'proto/ports']),
+    folder('shell', 'common/run', common),
+    folder('edge', 'common/platform', common, {
       packages: ['@grpc/grpc-js', 'croner', 'pino', 'prom-client'],
     }),
     folder('edge', 'proto/generate', shapes, { packages: ['protobufjs'] }),

@@ -6,7 +6,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { NetworkSink } from '../../common/ports/network-sink.ts';
+import type { NetworkSink } from '../../proto/ports/network-sink.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
@@ -38,7 +38,7 @@ import { Session } from './session.ts';
 import type { Intent, SessionServer, SessionSink } from './session.ts';
 import type { TaskSecrets } from './task-secrets.ts';
 import { TaskSet } from './task-set.ts';
-import type { VolumeRemovals } from '../../common/ports/volume-host.ts';
+import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 
 /** Backoff before the agent retries a session with a manager. */
 const sessionBackoff = { firstMs: 100, maxMs: 6_000 };

@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { NetworkSink } from '../../common/ports/network-sink.ts';
+import type { NetworkSink } from '../../proto/ports/network-sink.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';

@@ -9,8 +9,8 @@ import type {
 } from '../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { acceptedStream, connectWithHello } from '../../common/run/streams/connect.ts';
-import { FramedStream } from '../../common/run/streams/framed-stream.ts';
+import { acceptedStream, connectWithHello } from '../../proto/streams/connect.ts';
+import { FramedStream } from '../../proto/streams/framed-stream.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import { newConnectStreamResponse, type ConnectStreamRequest } from '../../proto/gen/streams.ts';
 import { nodeStreamsHandlers } from '../../proto/rpc/streams.ts';

@@ -10,7 +10,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
-import { isPastEnd, passesFilter } from '../../common/run/log-filter.ts';
+import { isPastEnd, passesFilter } from '../../proto/streams/log-filter.ts';
 import { LogSource, newLogLine } from '../../proto/gen/logs.ts';
 import type { LogLine, LogRead } from '../../proto/gen/logs.ts';
 

@@ -4,7 +4,7 @@ import type { Disk } from '../../common/ports/disk.ts';
 import type { EngineApi } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { noMetrics, type Metrics } from '../../common/ports/metrics.ts';
-import type { NetworkSink } from '../../common/ports/network-sink.ts';
+import type { NetworkSink } from '../../proto/ports/network-sink.ts';
 import { defaultDataPathPort } from '../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';

@@ -2,7 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { Metrics } from '../../common/ports/metrics.ts';
 import type { ByteStream, Net } from '../../common/ports/net.ts';
-import type { NetworkSink } from '../../common/ports/network-sink.ts';
+import type { NetworkSink } from '../../proto/ports/network-sink.ts';
 import { backoffMs, jitterBelow } from '../../common/pure/backoff.ts';
 import type { Random } from '../../common/pure/random.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';

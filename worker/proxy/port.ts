@@ -1,4 +1,4 @@
-import type { NetworkSink } from '../../common/ports/network-sink.ts';
+import type { NetworkSink } from '../../proto/ports/network-sink.ts';
 import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
 import type {
   PortFailure,

@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { HostVolume, VolumeHost } from '../../common/ports/volume-host.ts';
+import type { HostVolume, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { CopyDigest } from '../../proto/gen/volumes.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { HostVolume, VolumeContents, VolumeHost } from '../../common/ports/volume-host.ts';
+import type { HostVolume, VolumeContents, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { equalBytes } from '../../common/pure/bytes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';

@@ -1,4 +1,4 @@
-import type { HostVolume, StoredRecord, VolumeHost } from '../../common/ports/volume-host.ts';
+import type { HostVolume, StoredRecord, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';

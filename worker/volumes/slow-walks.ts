@@ -1,5 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { HostVolume, TreeUsage, VolumeHost } from '../../common/ports/volume-host.ts';
+import type { HostVolume, TreeUsage, VolumeHost } from '../../proto/ports/volume-host.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 

@@ -1,5 +1,6 @@
+import type { VolumeUser } from '../../common/ports/engine-api.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { HostVolume, VolumeUser } from '../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../proto/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { taskLabels } from '../../common/pure/task-labels.ts';
 import { SpecTemplates } from '../../common/pure/template/spec-templates.ts';

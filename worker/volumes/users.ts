@@ -1,4 +1,4 @@
-import type { VolumeUser } from '../../common/ports/volume-host.ts';
+import type { VolumeUser } from '../../common/ports/engine-api.ts';
 import { taskLabels } from '../../common/pure/task-labels.ts';
 
 export function isHostPath(name: string): boolean {

@@ -1,7 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import type { EngineApi } from '../../common/ports/engine-api.ts';
+import type { VolumeUser, EngineApi } from '../../common/ports/engine-api.ts';
 import type { ServerCall } from '../../common/ports/rpc.ts';
-import type { HostVolume, TreeUsage, VolumeUser } from '../../common/ports/volume-host.ts';
+import type { HostVolume, TreeUsage } from '../../proto/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';

@@ -3,7 +3,7 @@ import { decodeBase64, encodeBase64 } from '../../../common/pure/base64.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import type { DataObject } from '../../../proto/http/docker-objects.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
-import { parseExactJson } from '../../../proto/http/json.ts';
+import { parseExactJson } from '../../../common/pure/json.ts';
 import type { DaemonApi } from '../context.ts';
 import { apiPath } from '../resources.ts';
 import { list } from './cluster.ts';

@@ -1,7 +1,7 @@
 import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { renameRouteSecrets } from '../../../common/pure/route-secret-name.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
 import type { ReleaseFile } from '../../../proto/http/release-request.ts';
 import type { ComposeFile, ComposeModel } from '../model.ts';
 import type { Place } from './findings.ts';

@@ -1,6 +1,6 @@
 import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { ComposeLabel, HostOptionLabel } from '../../../common/pure/labels.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
 import type { ComposeDeviceRequest, ComposeResources } from '../model.ts';
 import type { Place } from './findings.ts';
 import type { ServiceScope } from './scope.ts';

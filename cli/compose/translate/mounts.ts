@@ -1,6 +1,6 @@
 import { disposableLabel, ComposeLabel, VolumeLabel } from '../../../common/pure/labels.ts';
 import { isTmpfsOption } from '../../../common/pure/tmpfs-options.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import type { ComposeMount } from '../model.ts';
 import type { Place } from './findings.ts';

@@ -1,5 +1,5 @@
 import { ComposeLabel } from '../../../common/pure/labels.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
 import { stackNamespaceLabel, type ReleaseNetwork } from '../../../proto/http/release-request.ts';
 import type { ComposeModel, ComposeNetwork, ComposePort } from '../model.ts';
 import type { Place } from './findings.ts';

@@ -5,7 +5,7 @@ import {
   serviceLabels,
   VolumeLabel,
 } from '../../../common/pure/labels.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
 import { stackNamespaceLabel, type ReleaseService } from '../../../proto/http/release-request.ts';
 import { translateContainer } from './container.ts';
 import { readExtension } from './extension.ts';

@@ -1,5 +1,4 @@
-import type { StringMap } from '../../ports/engine-api.ts';
-import type { VolumeUser } from '../../ports/volume-host.ts';
+import type { VolumeUser, StringMap } from '../../ports/engine-api.ts';
 import { listOf, member, parseEngineJson, textMapOf, textOf, textsOf } from './parse.ts';
 import type { EngineCall, EngineTransport } from './transport.ts';
 import { engineAnswerMs } from './limits.ts';

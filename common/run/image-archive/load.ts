@@ -1,5 +1,5 @@
-import { JsonFields } from '../../../proto/http/json-fields.ts';
-import type { JsonValue } from '../../../proto/http/json.ts';
+import { JsonFields } from '../../pure/json-fields.ts';
+import type { JsonValue } from '../../pure/json.ts';
 import { type EngineJson, usesContainerdStore } from './layers.ts';
 
 /** The calls to the engine that loads an archive. */

@@ -1,7 +1,7 @@
 import { isShoalError, ShoalError } from '../../pure/errors.ts';
 import { decodeUtf8, encodeUtf8 } from '../../pure/utf8.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
-import { parseUntrustedJson } from '../../../proto/http/json.ts';
+import { JsonFields } from '../../pure/json-fields.ts';
+import { parseUntrustedJson } from '../../pure/json.ts';
 import { type ImageIdentity, maxDocumentBytes } from './image-identity.ts';
 import { blockBytes, damaged, padded, tarFile, tarHeader } from './tar.ts';
 import type { TarEntry, TarReader } from './tar.ts';

@@ -11,7 +11,7 @@ import type { ConnectionServer, NodeConnection } from '../../ports/streams.ts';
 import { isShoalError, ShoalError } from '../../pure/errors.ts';
 import { InvariantError } from '../../pure/invariant.ts';
 import { limits } from '../../pure/limits.ts';
-import { memoryConnection } from '../streams/memory-connection.ts';
+import { memoryConnection } from './memory-connection.ts';
 import { TaskGroup } from '../task-group.ts';
 import { MemoryCall } from './memory-call.ts';
 import { StreamQueue } from './stream-queue.ts';

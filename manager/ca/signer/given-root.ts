@@ -4,7 +4,7 @@ import { createPrivateKey, type KeyObject, type X509Certificate } from 'node:cry
 import * as x509 from '@peculiar/x509';
 
 import { readCertificates } from '../../../common/platform/tls/roots.ts';
-import type { GivenRoot } from '../../../common/ports/cluster-api.ts';
+import type { GivenRoot } from '../../../proto/ports/cluster-api.ts';
 import type { Issuer } from '../port.ts';
 
 const yearMs = 365 * 86_400_000;

@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { ClusterRotations } from '../../../common/ports/cluster-api.ts';
+import type { ClusterRotations } from '../../../proto/ports/cluster-api.ts';
 import type { Entropy } from '../../../common/ports/entropy.ts';
 import { equalBytes } from '../../../common/pure/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { NotifierApi } from '../../../common/ports/notifier-api.ts';
+import type { NotifierApi } from '../../../proto/ports/notifier-api.ts';
 import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { parseDuration } from '../../../common/pure/duration.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { ProblemApi } from '../../../common/ports/problem-api.ts';
+import type { ProblemApi } from '../../../proto/ports/problem-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { Slicer } from '../../../common/run/slicer.ts';
 import type { Problem } from '../../../proto/http/problems.ts';

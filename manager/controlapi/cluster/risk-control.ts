@@ -1,7 +1,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { actorName } from '../../../common/ports/identity.ts';
-import type { RiskApi } from '../../../common/ports/risk-api.ts';
+import type { RiskApi } from '../../../proto/ports/risk-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { Slicer } from '../../../common/run/slicer.ts';

@@ -1,4 +1,4 @@
-import type { ClusterEvent } from '../../../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../../../proto/ports/cluster-api.ts';
 import {
   Facet,
   nodeStateName,

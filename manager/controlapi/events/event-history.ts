@@ -1,4 +1,4 @@
-import type { ClusterEvent } from '../../../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../../../proto/ports/cluster-api.ts';
 import { EventQueue } from './event-queue.ts';
 
 /** Past events of one type that `GET /events` can replay. The engine keeps the same number. */

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import type { ClusterEvent } from '../../../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../../../proto/ports/cluster-api.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 
 /** Bounded queue of cluster events for one subscriber. */

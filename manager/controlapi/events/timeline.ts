@@ -1,4 +1,4 @@
-import type { TimelineQuery } from '../../../common/ports/cluster-api.ts';
+import type { TimelineQuery } from '../../../proto/ports/cluster-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { TimelineLine } from '../../../proto/gen/changeset.ts';
 import type { TimelineReport } from '../../../proto/http/timeline.ts';

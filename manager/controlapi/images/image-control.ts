@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { ImageApi, Push, PushRequest } from '../../../common/ports/image-api.ts';
+import type { ImageApi, Push, PushRequest } from '../../../proto/ports/image-api.ts';
 import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';

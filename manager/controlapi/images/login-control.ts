@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { Login, LoginApi } from '../../../common/ports/image-api.ts';
+import type { Login, LoginApi } from '../../../proto/ports/image-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import {

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { MoveApi } from '../../../common/ports/move-api.ts';
+import type { MoveApi } from '../../../proto/ports/move-api.ts';
 import type { Steps } from '../../../common/pure/steps.ts';
 import { Slicer } from '../../../common/run/slicer.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../proto/http/moves.ts';

@@ -1,7 +1,7 @@
 import { checkDiskThreshold } from '../../../common/pure/disk-threshold.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
-import type { Filters } from '../../../common/ports/cluster-api.ts';
+import type { Filters } from '../../../proto/ports/cluster-api.ts';
 import { diskThresholdLabel, keepVolumesLabel } from '../../../common/pure/labels.ts';
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { RouteApi, RouteSettingsChange } from '../../../common/ports/route-api.ts';
+import type { RouteApi, RouteSettingsChange } from '../../../proto/ports/route-api.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';

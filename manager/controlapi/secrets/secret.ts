@@ -1,5 +1,5 @@
-import type { Filters } from '../../../common/ports/cluster-api.ts';
-import type { SecretInput } from '../../../common/ports/secret-api.ts';
+import type { Filters } from '../../../proto/ports/cluster-api.ts';
+import type { SecretInput } from '../../../proto/ports/secret-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { fileKinds, fileReferences, type FileKind } from '../../../common/pure/file-references.ts';
 import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.ts';

@@ -1,7 +1,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import type { ServiceId } from '../../../common/pure/ids.ts';
-import type { Filters } from '../../../common/ports/cluster-api.ts';
+import type { Filters } from '../../../proto/ports/cluster-api.ts';
 import { Facet, newService, Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { reasonWith } from '../../timeline/reasons.ts';

@@ -1,5 +1,5 @@
 // Applies the caller's role to a release at its submission. The leader later writes only what was checked here.
-import type { ReleaseCaller } from '../../../common/ports/stack-api.ts';
+import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import type { Release } from '../../../proto/gen/objects.ts';

@@ -1,5 +1,5 @@
 // Finds two specs of a service, among those of its stack's releases and its own.
-import type { SpecComparison, SpecRange } from '../../../common/ports/stack-api.ts';
+import type { SpecComparison, SpecRange } from '../../../proto/ports/stack-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
-import type { ImageAnswer } from '../../../common/ports/stack-api.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
+import type { ImageAnswer } from '../../../proto/ports/stack-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { newDescribeImageRequest } from '../../../proto/gen/images.ts';

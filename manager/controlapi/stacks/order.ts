@@ -1,4 +1,4 @@
-import type { ProjectService } from '../../../common/ports/stack-api.ts';
+import type { ProjectService } from '../../../proto/ports/stack-api.ts';
 import type { PlanNote } from '../../../proto/http/stacks.ts';
 
 /** Sorts services so that each follows its dependencies. It notes and drops a dependency that cannot be met. */

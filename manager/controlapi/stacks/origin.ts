@@ -1,5 +1,5 @@
 // Keeps a project from taking over the stack of another whose folder has the same name.
-import type { Project } from '../../../common/ports/stack-api.ts';
+import type { Project } from '../../../proto/ports/stack-api.ts';
 import { isSameRemote } from '../../../common/pure/git-remote.ts';
 import { Table, type StackOrigin } from '../../../proto/gen/objects.ts';
 import { volumesOfStack } from '../../releases/stack-volumes.ts';

@@ -4,7 +4,7 @@ import type {
   Project,
   ProjectService,
   ReleaseCaller,
-} from '../../../common/ports/stack-api.ts';
+} from '../../../proto/ports/stack-api.ts';
 import { canonicalTag, digestOf, registryOf } from '../../../common/pure/image-reference.ts';
 import { newPlacement, type Platform, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackOf } from '../../releases/stack.ts';

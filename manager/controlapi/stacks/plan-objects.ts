@@ -1,5 +1,5 @@
 // The networks, secrets, configs and external volumes of a plan.
-import type { Project } from '../../../common/ports/stack-api.ts';
+import type { Project } from '../../../proto/ports/stack-api.ts';
 import { concatBytes, equalBytes } from '../../../common/pure/bytes.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { asId } from '../../../common/pure/ids.ts';

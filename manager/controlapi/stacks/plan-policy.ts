@@ -1,5 +1,5 @@
 // The volume policy that a release gives a service.
-import type { ProjectService } from '../../../common/ports/stack-api.ts';
+import type { ProjectService } from '../../../proto/ports/stack-api.ts';
 import { VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { copiesOf } from '../../homes/copies.ts';
 import { localMountsOf } from '../../homes/mounts.ts';

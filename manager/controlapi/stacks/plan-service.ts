@@ -1,5 +1,5 @@
 // Decides what a release does with one service, by admitting its spec on the plan's view.
-import type { ProjectService } from '../../../common/ports/stack-api.ts';
+import type { ProjectService } from '../../../proto/ports/stack-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { UpdateOrder, UpdateFailureAction } from '../../../proto/gen/specs.ts';

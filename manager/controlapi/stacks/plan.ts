@@ -1,5 +1,5 @@
 // Computes the plan of a release. Nothing here writes to the store.
-import type { Project } from '../../../common/ports/stack-api.ts';
+import type { Project } from '../../../proto/ports/stack-api.ts';
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { RouteLabel } from '../../../common/pure/labels.ts';

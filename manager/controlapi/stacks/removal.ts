@@ -1,5 +1,5 @@
-import type { ReleaseCaller } from '../../../common/ports/stack-api.ts';
-import type { VolumeApi } from '../../../common/ports/volume-api.ts';
+import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import type { VolumeApi } from '../../../proto/ports/volume-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';

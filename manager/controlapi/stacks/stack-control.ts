@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { actorName } from '../../../common/ports/identity.ts';
 import type {
   Project,
@@ -7,7 +7,7 @@ import type {
   SpecComparison,
   SpecRange,
   StackApi,
-} from '../../../common/ports/stack-api.ts';
+} from '../../../proto/ports/stack-api.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { ReleaseState, Table } from '../../../proto/gen/objects.ts';

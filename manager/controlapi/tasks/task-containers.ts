@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { TaskContainer, TaskContainerApi } from '../../../common/ports/task-container-api.ts';
+import type { TaskContainer, TaskContainerApi } from '../../../proto/ports/task-container-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';

@@ -1,4 +1,4 @@
-import type { TaskView } from '../../../common/ports/cluster-api.ts';
+import type { TaskView } from '../../../proto/ports/cluster-api.ts';
 import { healthNoteOf, reportedMessage } from '../../../common/pure/health-note.ts';
 import { newTaskStatus, TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskAddress, TaskStatus } from '../../../proto/gen/objects.ts';

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId, type ServiceId } from '../../../common/pure/ids.ts';
-import type { Filters } from '../../../common/ports/cluster-api.ts';
+import type { Filters } from '../../../proto/ports/cluster-api.ts';
 import { TaskState, taskStateName } from '../../../proto/gen/objects.ts';
 import { Freshness } from '../../orchestrator/slot/freshness.ts';
 import { latestRun, shownDesiredState, shownSlot } from '../../specs/job.ts';

@@ -1,6 +1,6 @@
 import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import type { TokenView } from '../../../common/ports/token-api.ts';
+import type { TokenView } from '../../../proto/ports/token-api.ts';
 import { Facet, newApiToken, Table } from '../../../proto/gen/objects.ts';
 import type { ApiTokenSpec } from '../../../proto/gen/specs.ts';
 import { createOp, deleteOp, giveBack, readOf, take } from '../../store/ops.ts';

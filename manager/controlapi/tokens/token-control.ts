@@ -10,7 +10,7 @@ import type {
   TokenApi,
   TokenRequest,
   TokenView,
-} from '../../../common/ports/token-api.ts';
+} from '../../../proto/ports/token-api.ts';
 import { type AuthorityKeys, Table } from '../../../proto/gen/objects.ts';
 import { newApiTokenSpec } from '../../../proto/gen/specs.ts';
 import { toPem } from '../../ca/pem.ts';

@@ -1,7 +1,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { ServerCall } from '../../../common/ports/rpc.ts';
-import type { TreeApi } from '../../../common/ports/tree-api.ts';
+import type { TreeApi } from '../../../proto/ports/tree-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { decodeTree, setIdBits } from '../../../common/pure/file-tree.ts';
 import { isTreeHash } from '../../../common/pure/tree-mounts.ts';

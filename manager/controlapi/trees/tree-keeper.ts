@@ -9,7 +9,7 @@ import { treeStream } from '../../../common/pure/tree-mounts.ts';
 import { encodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
-import { acceptedStream, connectWithHello } from '../../../common/run/streams/connect.ts';
+import { acceptedStream, connectWithHello } from '../../../proto/streams/connect.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import {

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { CallOptions, RpcChannel } from '../../../common/ports/rpc.ts';
-import type { HistoryApi } from '../../../common/ports/usage-api.ts';
+import type { HistoryApi } from '../../../proto/ports/usage-api.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { type HistoryRange, historyRanges } from '../../../common/pure/history-ranges.ts';

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import type { UsageApi, UsageScope } from '../../../common/ports/usage-api.ts';
+import type { UsageApi, UsageScope } from '../../../proto/ports/usage-api.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';

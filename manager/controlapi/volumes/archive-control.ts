@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import type { VolumeArchiveApi } from '../../../common/ports/volume-archive-api.ts';
+import type { VolumeArchiveApi } from '../../../proto/ports/volume-archive-api.ts';
 import { newImportVolumeJob } from '../../../proto/gen/backups.ts';
 import {
   newVolumeOperation,

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
-import type { VolumeBackupApi } from '../../../common/ports/volume-backup-api.ts';
+import type { VolumeBackupApi } from '../../../proto/ports/volume-backup-api.ts';
 import { encodeBase64 } from '../../../common/pure/base64.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { VolumeRequest } from '../../../common/ports/volume-api.ts';
+import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
 import { beginSeries } from '../../homes/backups.ts';

@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { BackupCheckApi } from '../../../common/ports/backup-check-api.ts';
+import type { BackupCheckApi } from '../../../proto/ports/backup-check-api.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';

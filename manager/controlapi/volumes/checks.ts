@@ -1,4 +1,4 @@
-import type { VolumeRequest } from '../../../common/ports/volume-api.ts';
+import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ClusterVolume, ListedCopy, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
 import { describeVolume } from '../../homes/policy.ts';

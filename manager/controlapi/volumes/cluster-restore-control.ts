@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { ClusterRestoreApi } from '../../../common/ports/cluster-restore-api.ts';
+import type { ClusterRestoreApi } from '../../../proto/ports/cluster-restore-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { RestoreStage, Table, type ClusterRestore } from '../../../proto/gen/objects.ts';
 import type {

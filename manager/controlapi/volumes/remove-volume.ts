@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { VolumeRequest } from '../../../common/ports/volume-api.ts';
+import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { CopyRemoval, ListedCopy, VolumeRemoval } from '../../../proto/http/volumes.ts';

@@ -1,4 +1,4 @@
-import type { LocationRequest } from '../../../common/ports/node-control.ts';
+import type { LocationRequest } from '../../../proto/ports/node-control.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';

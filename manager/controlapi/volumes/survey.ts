@@ -1,5 +1,5 @@
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
-import type { VolumeQuery } from '../../../common/ports/volume-api.ts';
+import type { VolumeQuery } from '../../../proto/ports/volume-api.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { NodeState, type VolumeCopy } from '../../../proto/gen/objects.ts';

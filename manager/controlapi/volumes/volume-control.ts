@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { VolumeApi, VolumeQuery, VolumeRequest } from '../../../common/ports/volume-api.ts';
+import type { VolumeApi, VolumeQuery, VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import type {
   ClusterVolume,

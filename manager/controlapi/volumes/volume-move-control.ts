@@ -1,5 +1,5 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
-import type { MoveOrder, VolumeMoveApi } from '../../../common/ports/volume-move-api.ts';
+import type { MoveOrder, VolumeMoveApi } from '../../../proto/ports/volume-move-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { Table, VolumeOperationKind } from '../../../proto/gen/objects.ts';

@@ -2,7 +2,7 @@ import { backupStream } from '../../../common/ports/backup-stream.ts';
 import type { ByteStream, StreamOpener } from '../../../common/ports/streams.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { piecesOf } from '../../../common/run/streams/join.ts';
+import { piecesOf } from '../../../proto/streams/join.ts';
 import {
   decodeBackupResult,
   encodeBackupJob,

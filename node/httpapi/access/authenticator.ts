@@ -1,8 +1,8 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Log } from '../../../common/ports/log.ts';
-import type { NodeControl } from '../../../common/ports/node-control.ts';
-import type { Credential, TokenView } from '../../../common/ports/token-api.ts';
+import type { NodeControl } from '../../../proto/ports/node-control.ts';
+import type { Credential, TokenView } from '../../../proto/ports/token-api.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { errorReply } from '../errors.ts';
 import type { Headers, Response } from '../http.ts';

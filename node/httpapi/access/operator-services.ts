@@ -1,7 +1,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { registryOf } from '../../../common/pure/image-reference.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
-import type { ClusterApi, ServiceView } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi, ServiceView } from '../../../proto/ports/cluster-api.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { newServiceSpec, type ServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import type { Call } from '../call.ts';

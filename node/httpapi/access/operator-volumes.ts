@@ -1,5 +1,5 @@
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
-import type { ClusterApi, RequestContext, ServiceView } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi, RequestContext, ServiceView } from '../../../proto/ports/cluster-api.ts';
 import { type Mount, MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isPrivilegedMount, privilegedSetting } from './operator-spec.ts';
 

@@ -1,10 +1,10 @@
-import { piecesOf } from '../../../common/run/streams/join.ts';
+import { piecesOf } from '../../../proto/streams/join.ts';
 import { once } from 'node:events';
 import type * as http from 'node:http';
 import type { Duplex } from 'node:stream';
 
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { NodeControl } from '../../../common/ports/node-control.ts';
+import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';

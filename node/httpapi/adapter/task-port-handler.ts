@@ -4,12 +4,12 @@ import * as net from 'node:net';
 
 import { socketStream } from '../../../common/platform/socket-stream.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { NodeControl } from '../../../common/ports/node-control.ts';
+import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
-import { joinStreams } from '../../../common/run/streams/join.ts';
+import { joinStreams } from '../../../proto/streams/join.ts';
 import { decodePortRequest, type PortRequest } from '../../../proto/gen/containers.ts';
 import { requireOwnTask } from '../containers/own-task.ts';
 import {

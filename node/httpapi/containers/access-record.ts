@@ -1,4 +1,4 @@
-import type { TaskContainer } from '../../../common/ports/task-container-api.ts';
+import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import type { Call } from '../call.ts';
 import type { ApiParts } from '../parts.ts';

@@ -1,7 +1,7 @@
 import type { ByteStream } from '../../../common/ports/streams.ts';
-import type { TaskContainer } from '../../../common/ports/task-container-api.ts';
+import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { FrameReader } from '../../../common/run/streams/frames.ts';
+import { FrameReader } from '../../../proto/streams/frames.ts';
 import {
   decodeContainerResponse,
   encodeContainerRequest,

@@ -2,7 +2,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import type { ContainerRequest } from '../../../proto/gen/containers.ts';
-import type { JsonObject } from '../../../proto/http/json.ts';
+import type { JsonObject } from '../../../common/pure/json.ts';
 import { readWhole } from '../engine-calls.ts';
 import type { EngineHttp } from '../engine-port.ts';
 import { objectAt, parseObject } from '../shapes/container-networks.ts';

@@ -1,4 +1,4 @@
-import type { TaskContainer, TaskContainerApi } from '../../../common/ports/task-container-api.ts';
+import type { TaskContainer, TaskContainerApi } from '../../../proto/ports/task-container-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';

@@ -1,7 +1,7 @@
 // Where a node connects for `shoal port-forward`, and why a connection was refused.
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
-import type { JsonObject } from '../../../proto/http/json.ts';
+import type { JsonObject } from '../../../common/pure/json.ts';
 import { objectAt } from '../shapes/container-networks.ts';
 
 /** The name of the stream handler. See `PortRequest` in `proto/containers.proto`. */

@@ -1,6 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
-import { isJsonObject, type JsonObject } from '../../../proto/http/json.ts';
+import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { isJsonObject, type JsonObject } from '../../../common/pure/json.ts';
 import type { BridgedNetwork, ContainerAttachments } from '../../../worker/attachments/port.ts';
 import { readBody, readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';

@@ -1,7 +1,7 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import type { ClusterEvent, Filters } from '../../../common/ports/cluster-api.ts';
+import type { ClusterEvent, Filters } from '../../../proto/ports/cluster-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { NodeControl } from '../../../common/ports/node-control.ts';
+import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { Call, Route } from '../call.ts';
 import type { EngineCalls } from '../engine-calls.ts';
 import { askEngineEvents, type EngineEvents, type EventSpan } from '../engine-events.ts';

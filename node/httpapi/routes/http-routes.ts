@@ -1,4 +1,4 @@
-import type { RouteApi } from '../../../common/ports/route-api.ts';
+import type { RouteApi } from '../../../proto/ports/route-api.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import { readRouteSettings, writeRouteSettings } from '../shapes/route-settings.ts';

@@ -1,4 +1,4 @@
-import type { Push } from '../../../common/ports/image-api.ts';
+import type { Push } from '../../../proto/ports/image-api.ts';
 import type { PushLine } from '../../../proto/http/images.ts';
 import type { Route } from '../call.ts';
 import type { Response } from '../http.ts';

@@ -1,4 +1,4 @@
-import type { MoveApi } from '../../../common/ports/move-api.ts';
+import type { MoveApi } from '../../../proto/ports/move-api.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';
 import type { Query } from '../query.ts';

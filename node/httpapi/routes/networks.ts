@@ -1,7 +1,7 @@
 import { ShoalError, isShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { requireRole } from '../access/require-role.ts';
 import { readJsonBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';

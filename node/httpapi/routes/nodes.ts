@@ -1,8 +1,8 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { releaseOf } from '../../../manager/store/levels.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { apiRequestMs } from '../limits.ts';
 import { readNodeSpec, writeNode } from '../shapes/node.ts';
 import { requireRole } from '../access/require-role.ts';

@@ -1,4 +1,4 @@
-import type { NodeFacts } from '../../../common/ports/node-control.ts';
+import type { NodeFacts } from '../../../proto/ports/node-control.ts';
 import type { Route, RouteHandler } from '../call.ts';
 import type { EngineProbe } from '../engine-probe.ts';
 import type { ApiParts } from '../parts.ts';

@@ -1,12 +1,12 @@
 import type { ByteStream, NodeConnection } from '../../../common/ports/streams.ts';
-import type { TaskContainer } from '../../../common/ports/task-container-api.ts';
+import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import { Channels } from '../../../common/run/streams/channels.ts';
-import { FramedStream } from '../../../common/run/streams/framed-stream.ts';
-import { closeFrame } from '../../../common/run/streams/frames.ts';
-import { joinStreams, piecesOf } from '../../../common/run/streams/join.ts';
-import { memoryConnection } from '../../../common/run/streams/memory-connection.ts';
+import { Channels } from '../../../proto/streams/channels.ts';
+import { FramedStream } from '../../../proto/streams/framed-stream.ts';
+import { closeFrame } from '../../../proto/streams/frames.ts';
+import { joinStreams, piecesOf } from '../../../proto/streams/join.ts';
+import { memoryConnection } from '../../../common/run/rpc/memory-connection.ts';
 import { encodePortRequest, newPortRequest } from '../../../proto/gen/containers.ts';
 import type { Call, Route } from '../call.ts';
 import { recordAccessText } from '../containers/access-record.ts';

@@ -1,14 +1,14 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { registryOf } from '../../../common/pure/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';
-import type { ClusterApi, ServiceView } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi, ServiceView } from '../../../proto/ports/cluster-api.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import {
   adjustForApiVersion,
   adjustWithoutApiVersion,
   legacyNetworksUntil,
 } from '../../../proto/http/api-gates.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { readServiceSpec } from '../shapes/service-spec-reader.ts';
 import { writeService } from '../shapes/service.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';

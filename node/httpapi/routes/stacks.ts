@@ -1,7 +1,7 @@
-import type { Project, ReleaseCaller, StackApi } from '../../../common/ports/stack-api.ts';
+import type { Project, ReleaseCaller, StackApi } from '../../../proto/ports/stack-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
-import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { StackSummary } from '../../../proto/http/stacks.ts';
 import { seesEnv } from '../access/hidden-env.ts';
 import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';

@@ -1,10 +1,10 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
-import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
-import type { InitRequest, JoinRequest } from '../../../common/ports/node-control.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
+import type { InitRequest, JoinRequest } from '../../../proto/ports/node-control.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { readClusterSpec, readGivenRoot, writeCluster } from '../shapes/cluster.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
-import { isJsonObject, type JsonValue } from '../../../proto/http/json.ts';
+import { JsonFields } from '../../../common/pure/json-fields.ts';
+import { isJsonObject, type JsonValue } from '../../../common/pure/json.ts';
 import { refuseUnsupportedCluster } from '../../../proto/http/unsupported.ts';
 import { availabilityNames } from '../shapes/enum-names.ts';
 import { readJsonBody } from '../body.ts';

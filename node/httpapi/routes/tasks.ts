@@ -4,7 +4,7 @@ import type {
   NetworkView,
   RequestContext,
   TaskView,
-} from '../../../common/ports/cluster-api.ts';
+} from '../../../proto/ports/cluster-api.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import type { TaskSpec } from '../../../proto/gen/specs.ts';
 import { writeTaskSpec } from '../shapes/service-spec-writer.ts';

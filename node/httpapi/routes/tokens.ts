@@ -1,8 +1,8 @@
 import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import type { TokenRequest, TokenView } from '../../../common/ports/token-api.ts';
-import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { TokenRequest, TokenView } from '../../../proto/ports/token-api.ts';
+import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { ApiToken, NewTokenRequest } from '../../../proto/http/tokens.ts';
 import type { Route } from '../call.ts';
 import type { ApiParts } from '../parts.ts';

@@ -1,4 +1,4 @@
-import type { NodeView, ServiceView, TaskView } from '../../../common/ports/cluster-api.ts';
+import type { NodeView, ServiceView, TaskView } from '../../../proto/ports/cluster-api.ts';
 import { openCanary } from '../../../manager/specs/open-canary.ts';
 import { JobRunState, NodeState, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import type {

@@ -1,9 +1,9 @@
-import type { GivenRoot } from '../../../common/ports/cluster-api.ts';
+import type { GivenRoot } from '../../../proto/ports/cluster-api.ts';
 import { type ClusterLifecycle } from '../../../proto/gen/objects.ts';
 import { type ClusterSpec, newClusterSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
-import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
+import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { readLogDriver, writeLogDriver } from './log-driver.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';

@@ -13,7 +13,7 @@ import {
   newUlimit,
   type Ulimit,
 } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import { readFileReferences } from './file-references.ts';
 import { readPrivileges } from './privileges.ts';
 import { mountTypeNames } from './enum-names.ts';

@@ -6,7 +6,7 @@ import {
   MountType,
 } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-specs.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
 import { isEmptyRecord, omit } from '../../../proto/http/omit.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { writeFileReferences } from './file-references.ts';

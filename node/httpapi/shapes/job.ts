@@ -1,5 +1,5 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
-import type { ServiceView } from '../../../common/ports/cluster-api.ts';
+import type { ServiceView } from '../../../proto/ports/cluster-api.ts';
 import { JobRunState, JobTrigger, type JobRun } from '../../../proto/gen/objects.ts';
 import type { Job, JobRunInfo } from '../../../proto/http/jobs.ts';
 

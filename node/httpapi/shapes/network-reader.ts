@@ -4,7 +4,7 @@ import {
   newNetworkAttachmentConfig,
   newNetworkSpec,
 } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import { notSupportedYet } from '../../../proto/http/unsupported.ts';
 
 /** True when a create request is for a network of the cluster, false when it is for the local engine. */

@@ -3,7 +3,7 @@ import { formatRfc3339, parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { NodeNetwork } from '../../../proto/gen/dispatcher.ts';
 import { type NetworkAllocation, newNetworkAllocation } from '../../../proto/gen/objects.ts';
 import { type NetworkSpec, newNetworkSpec } from '../../../proto/gen/specs.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
 

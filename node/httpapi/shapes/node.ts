@@ -2,7 +2,7 @@ import { encodeBase64 } from '../../../common/pure/base64.ts';
 import type { NodeDescription, NodeStatus } from '../../../proto/gen/objects.ts';
 import { newNodeSpec, type NodeSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
-import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';

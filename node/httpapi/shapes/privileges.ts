@@ -2,8 +2,8 @@ import { decodeBase64, encodeBase64 } from '../../../common/pure/base64.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { decodeUtf8 } from '../../../common/pure/utf8.ts';
 import { encodePrivileges, newPrivileges, type Privileges } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../proto/http/json-fields.ts';
-import { isJsonObject, type JsonRecord, type JsonValue } from '../../../proto/http/json.ts';
+import type { JsonFields } from '../../../common/pure/json-fields.ts';
+import { isJsonObject, type JsonRecord, type JsonValue } from '../../../common/pure/json.ts';
 import { omit } from '../../../proto/http/omit.ts';
 
 /**

@@ -1,10 +1,10 @@
-import type { Project, ProjectService } from '../../../common/ports/stack-api.ts';
+import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { plainRemote } from '../../../common/pure/git-remote.ts';
 import { newStackOrigin, type StackOrigin } from '../../../proto/gen/objects.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
-import type { JsonValue } from '../../../proto/http/json.ts';
+import { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonValue } from '../../../common/pure/json.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
 import type { PlanNote, ReleaseOptions } from '../../../proto/http/stacks.ts';
 import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';

@@ -1,8 +1,8 @@
-import type { AcmeChange, RouteSettingsChange } from '../../../common/ports/route-api.ts';
+import type { AcmeChange, RouteSettingsChange } from '../../../proto/ports/route-api.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { directoryOf } from '../../../manager/https/acme-settings.ts';
 import { newAcmeSettings, type RouteSettings } from '../../../proto/gen/specs.ts';
-import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { RouteConfig, RouteConfigChange } from '../../../proto/http/routes.ts';
 
 /** Reads the settings that a request changes. A missing field keeps its value. */

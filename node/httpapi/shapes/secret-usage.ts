@@ -1,5 +1,5 @@
-import type { ServiceView } from '../../../common/ports/cluster-api.ts';
-import type { SecretView } from '../../../common/ports/secret-api.ts';
+import type { ServiceView } from '../../../proto/ports/cluster-api.ts';
+import type { SecretView } from '../../../proto/ports/secret-api.ts';
 import { type FileKind, fileKinds, fileReferences } from '../../../common/pure/file-references.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';

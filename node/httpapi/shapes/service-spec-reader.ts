@@ -31,7 +31,7 @@ import {
 } from '../../../proto/gen/specs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { readContainerSpec } from './container-spec-reader.ts';
-import type { JsonFields } from '../../../proto/http/json-fields.ts';
+import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import { readLogDriver } from './log-driver.ts';
 import { hasLegacyNetworks, readServiceNetworks } from './network-reader.ts';
 import {

@@ -11,7 +11,7 @@ import type {
 import type { SparseFields } from '../../../proto/http/sparse.ts';
 import { writeContainerSpec } from './container-spec-writer.ts';
 import type * as Docker from '../../../proto/http/docker-specs.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
 import { writeLogDriver } from './log-driver.ts';
 import { omit, textRecord } from '../../../proto/http/omit.ts';
 import { containerRuntime } from './service-spec-reader.ts';

@@ -8,7 +8,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type * as Docker from '../../../proto/http/docker-objects.ts';
-import type { JsonRecord } from '../../../proto/http/json.ts';
+import type { JsonRecord } from '../../../common/pure/json.ts';
 import { type ShownMeta, writeMeta } from '../../../proto/http/meta.ts';
 import { omit } from '../../../proto/http/omit.ts';
 import type { SparseFields } from '../../../proto/http/sparse.ts';

@@ -1,11 +1,11 @@
 import { randomUUID } from 'node:crypto';
 
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { NodeControl } from '../../../common/ports/node-control.ts';
-import type { TaskContainer } from '../../../common/ports/task-container-api.ts';
+import type { NodeControl } from '../../../proto/ports/node-control.ts';
+import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { awaitWithin, withDeadline } from '../../../common/run/deadline.ts';
-import type { JsonObject } from '../../../proto/http/json.ts';
+import type { JsonObject } from '../../../common/pure/json.ts';
 import type { TerminalEnd, TerminalSize } from '../../../proto/http/terminal.ts';
 import { requireRole } from '../../httpapi/access/require-role.ts';
 import { joinExecId, splitExecId } from '../../httpapi/containers/exec-id.ts';

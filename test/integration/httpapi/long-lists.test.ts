@@ -4,7 +4,7 @@ import * as http from 'node:http';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 
-import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { ControlApi } from '../../../manager/controlapi/control-api.ts';
 import { createOp } from '../../../manager/store/ops.ts';

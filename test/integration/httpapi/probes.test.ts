@@ -6,7 +6,7 @@ import * as http from 'node:http';
 import { join } from 'node:path';
 import { afterAll, afterEach, beforeAll, describe, expect, test } from 'vitest';
 
-import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { EngineSocket } from '../../../node/httpapi/adapter/engine-http.ts';

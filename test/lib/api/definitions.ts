@@ -5,7 +5,7 @@ import { Ajv, type ErrorObject, type ValidateFunction } from 'ajv';
 import { parse } from 'yaml';
 
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
-import { isJsonObject, type JsonObject, type JsonValue } from '../../../proto/http/json.ts';
+import { isJsonObject, type JsonObject, type JsonValue } from '../../../common/pure/json.ts';
 import { definitionsId, mapSchemas, resolved, strictSchema } from './strict-schema.ts';
 
 /**

@@ -13,14 +13,14 @@ import type {
   ServiceUpdateOptions,
   ServiceView,
   TaskView,
-} from '../../../common/ports/cluster-api.ts';
+} from '../../../proto/ports/cluster-api.ts';
 import type {
   InitRequest,
   JoinRequest,
   NodeControl,
   NodeFacts,
   SwarmState,
-} from '../../../common/ports/node-control.ts';
+} from '../../../proto/ports/node-control.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { EventHistory } from '../../../manager/controlapi/events/event-history.ts';
 import {

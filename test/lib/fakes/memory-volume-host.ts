@@ -1,13 +1,12 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { MountBody } from '../../../common/ports/engine-api.ts';
+import type { VolumeUser, MountBody } from '../../../common/ports/engine-api.ts';
 import type {
   DeviceVolume,
   HostVolume,
   StoredRecord,
   TreeUsage,
   VolumeHost,
-  VolumeUser,
-} from '../../../common/ports/volume-host.ts';
+} from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { FakeContainer } from './engine/container.ts';
 import { engineFailure } from './engine/failure.ts';

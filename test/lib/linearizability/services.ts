@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
-import type { ClusterApi, RequestContext } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi, RequestContext } from '../../../proto/ports/cluster-api.ts';
 import { spec } from '../manager/control-rig.ts';
 import { HistoryRecorder } from './history.ts';
 import type { PendingOperation } from './history.ts';

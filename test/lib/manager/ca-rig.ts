@@ -1,6 +1,6 @@
 import { NodeEntropy } from '../../../common/platform/entropy.ts';
 import { proveKey } from '../../../common/platform/tls/key-proof.ts';
-import type { ClusterRotations } from '../../../common/ports/cluster-api.ts';
+import type { ClusterRotations } from '../../../proto/ports/cluster-api.ts';
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { createAuthority } from '../../../manager/ca/authority.ts';
 import { JoinService } from '../../../manager/ca/join-service.ts';

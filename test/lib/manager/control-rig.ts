@@ -1,5 +1,5 @@
 import { systemCalendar } from '../../../common/platform/calendar.ts';
-import type { RequestContext } from '../../../common/ports/cluster-api.ts';
+import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
 import type { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { ControlApi } from '../../../manager/controlapi/control-api.ts';

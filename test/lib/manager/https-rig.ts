@@ -3,7 +3,7 @@ import { vi } from 'vitest';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { noMetrics, type Collector } from '../../../common/ports/metrics.ts';
-import type { AcmeChange } from '../../../common/ports/route-api.ts';
+import type { AcmeChange } from '../../../proto/ports/route-api.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';

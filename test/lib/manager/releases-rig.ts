@@ -23,7 +23,7 @@ import {
   TaskState,
 } from '../../../proto/gen/objects.ts';
 import { newClusterSpec, newNetworkSpec, newPlatform } from '../../../proto/gen/specs.ts';
-import { JsonFields } from '../../../proto/http/json-fields.ts';
+import { JsonFields } from '../../../common/pure/json-fields.ts';
 import { foundIdentity, isSettled } from '../../../worker/task/image-volumes.ts';
 import { DeciderRig } from '../deciders/decider-rig.ts';
 import { noCa } from '../fakes/no-signer.ts';

@@ -1,4 +1,4 @@
-import type { LogMessage, LogOptions } from '../../../common/ports/cluster-api.ts';
+import type { LogMessage, LogOptions } from '../../../proto/ports/cluster-api.ts';
 import type { RpcChannel, RpcHandler } from '../../../common/ports/rpc.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';

@@ -1,4 +1,4 @@
-import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Disk } from '../../../common/ports/disk.ts';
 import type { Log } from '../../../common/ports/log.ts';

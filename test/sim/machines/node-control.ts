@@ -1,5 +1,5 @@
-import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
-import type { NodeControl, NodeFacts } from '../../../common/ports/node-control.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
+import type { NodeControl, NodeFacts } from '../../../proto/ports/node-control.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { Identity } from '../../../node/roles/identity.ts';
 import { notFaked } from '../../lib/fakes/not-faked.ts';

@@ -1,7 +1,7 @@
 import type { NodeConnection } from '../../../common/ports/streams.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { RpcLink } from '../../../common/run/rpc/memory-channel.ts';
-import { memoryConnection } from '../../../common/run/streams/memory-connection.ts';
+import { memoryConnection } from '../../../common/run/rpc/memory-connection.ts';
 
 /**
  * Carries a byte stream's connection over a simulated link, so that it is delayed, stalled and

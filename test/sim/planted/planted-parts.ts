@@ -1,4 +1,4 @@
-import type { ClusterApi } from '../../../common/ports/cluster-api.ts';
+import type { ClusterApi } from '../../../proto/ports/cluster-api.ts';
 import type { EngineApi } from '../../../common/ports/engine-api.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { ConsensusPort } from '../../../manager/consensus/port.ts';

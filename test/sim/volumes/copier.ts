@@ -1,5 +1,5 @@
-import type { CopyLink, VolumeCopier, VolumeSender } from '../../../common/ports/volume-copier.ts';
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { CopyLink, VolumeCopier, VolumeSender } from '../../../proto/ports/volume-copier.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { Random } from '../../../common/pure/random.ts';

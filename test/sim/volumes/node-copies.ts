@@ -1,4 +1,4 @@
-import type { HostVolume, StoredRecord } from '../../../common/ports/volume-host.ts';
+import type { HostVolume, StoredRecord } from '../../../proto/ports/volume-host.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { StagedRestore } from '../../../worker/volumes/backup/port.ts';
 import { MemoryVolumeHost } from '../../lib/fakes/memory-volume-host.ts';

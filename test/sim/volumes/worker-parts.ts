@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { VolumeHost } from '../../../common/ports/volume-host.ts';
+import type { VolumeHost } from '../../../proto/ports/volume-host.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import type { WorkerParts } from '../../../worker/worker.ts';
 import type { Incarnation } from '../machines/incarnation.ts';

@@ -1,7 +1,7 @@
 // Runs real managers on virtual time after a forced recovery. The old managers return with a
 // majority of the old cluster, and must learn of the recovery.
 import { describe, expect, test } from 'vitest';
-import type { RequestContext } from '../../../common/ports/cluster-api.ts';
+import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
 import { spec } from '../../lib/manager/control-rig.ts';
 import { ManagerGroup } from '../../lib/manager/manager-group.ts';
 import { peerFormerMs } from '../../../manager/consensus/transport/transport.ts';

@@ -1,7 +1,7 @@
 // Runs several real managers on virtual time, from cluster init to the loss of most of them. Every
 // manager serves requests and has every acknowledged write.
 import { describe, expect, test } from 'vitest';
-import type { RequestContext } from '../../../common/ports/cluster-api.ts';
+import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
 import { seededRandom } from '../../../common/pure/random.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { Table } from '../../../proto/gen/objects.ts';

@@ -1,5 +1,5 @@
 /** Tests the assembled manager role over scripted consensus. */
-import type { ClusterEvent } from '../../../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../../../proto/ports/cluster-api.ts';
 import { expect, test } from 'vitest';
 
 import { asId } from '../../../common/pure/ids.ts';

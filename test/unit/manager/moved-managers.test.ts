@@ -1,7 +1,7 @@
 // Changes the addresses of managers on a virtual network: one, the leader, a majority (in sequence
 // and at once), and all. Afterwards each manager accepts writes and knows every new address.
 import { afterEach, expect, test } from 'vitest';
-import type { RequestContext } from '../../../common/ports/cluster-api.ts';
+import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
 import { managersOf } from '../../../manager/rpc/peer-managers.ts';
 import { spec } from '../../lib/manager/control-rig.ts';
 import { ManagerGroup } from '../../lib/manager/manager-group.ts';

@@ -1,5 +1,5 @@
 // What the checks of a repository need from the host. Errors are as in `port.ts`.
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { BackupSnapshot, ReadDataJob, TreeDifference } from '../../../proto/gen/backups.ts';
 
 /** What one `restic check` has found. */

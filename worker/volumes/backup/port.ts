@@ -1,5 +1,5 @@
 // What backups need from the host. Every method throws `ShoalError`s with a message for users that holds no secret.
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { ResticRepository } from '../../../proto/gen/backups.ts';
 import type { RepositoryChecker } from './check-port.ts';
 import type { ShadowCopies } from './shadow-port.ts';

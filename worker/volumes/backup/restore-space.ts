@@ -1,4 +1,4 @@
-import type { VolumeHost } from '../../../common/ports/volume-host.ts';
+import type { VolumeHost } from '../../../proto/ports/volume-host.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';

@@ -1,5 +1,5 @@
 // A shadow copy is a local copy of a volume at one point in time. restic reads it while the service runs again.
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 
 export interface TreeSurvey {
   readonly entries: number;

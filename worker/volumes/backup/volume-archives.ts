@@ -1,11 +1,11 @@
 import type { ByteStream } from '../../../common/ports/streams.ts';
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
-import { piecesOf } from '../../../common/run/streams/join.ts';
-import { MoveChannel } from '../../../common/run/streams/move-channel.ts';
+import { piecesOf } from '../../../proto/streams/join.ts';
+import { MoveChannel } from '../../../proto/streams/move-channel.ts';
 import type { ImportVolumeJob } from '../../../proto/gen/backups.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import type { ExportNote } from '../../../proto/http/volume-archives.ts';

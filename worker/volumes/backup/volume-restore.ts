@@ -1,5 +1,5 @@
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot, RestoreVolumeJob } from '../../../proto/gen/backups.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';

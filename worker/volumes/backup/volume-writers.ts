@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineApi } from '../../../common/ports/engine-api.ts';
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Semaphore } from '../../../common/run/semaphore.ts';

@@ -1,7 +1,7 @@
 import type { StreamHandler } from '../../../common/ports/streams.ts';
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { MoveHandler } from '../../../common/run/streams/move-channel.ts';
+import { MoveHandler } from '../../../proto/streams/move-channel.ts';
 import { decodeMoveEndRequest, type MovePass } from '../../../proto/gen/moves.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { mounts } from '../users.ts';

@@ -1,9 +1,9 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { ByteStream } from '../../../common/ports/streams.ts';
-import type { CopyLink, VolumeCopier } from '../../../common/ports/volume-copier.ts';
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { CopyLink, VolumeCopier } from '../../../proto/ports/volume-copier.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { MoveChannel } from '../../../common/run/streams/move-channel.ts';
+import { MoveChannel } from '../../../proto/streams/move-channel.ts';
 import {
   decodeMovePass,
   encodeMoveReady,

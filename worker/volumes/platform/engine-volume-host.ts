@@ -9,7 +9,7 @@ import type {
 } from '../../../common/platform/engine/volume-client.ts';
 import { runProgram } from '../../../common/platform/programs.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { EngineApi, StringMap } from '../../../common/ports/engine-api.ts';
+import type { VolumeUser, EngineApi, StringMap } from '../../../common/ports/engine-api.ts';
 import type {
   DeviceVolume,
   HostVolume,
@@ -17,8 +17,7 @@ import type {
   TreeUsage,
   VolumeContents,
   VolumeHost,
-  VolumeUser,
-} from '../../../common/ports/volume-host.ts';
+} from '../../../proto/ports/volume-host.ts';
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { isAnonymousName } from '../../../common/pure/image-volumes.ts';

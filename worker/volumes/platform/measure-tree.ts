@@ -1,7 +1,7 @@
 import { hash } from 'node:crypto';
 import { constants, type BigIntStats } from 'node:fs';
 import { lstat, open, opendir, stat } from 'node:fs/promises';
-import type { TreeUsage } from '../../../common/ports/volume-host.ts';
+import type { TreeUsage } from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { unless } from './file-errors.ts';
 

@@ -2,7 +2,7 @@ import { mkdir, readFile, unlink } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { member, numberOf, textOf } from '../../../common/platform/engine/parse.ts';
 import { hostFiles, syncDirectory } from '../../../common/platform/host-files.ts';
-import type { StoredRecord } from '../../../common/ports/volume-host.ts';
+import type { StoredRecord } from '../../../proto/ports/volume-host.ts';
 import { replaceFile } from '../../../common/run/replace-file.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { unless } from './file-errors.ts';

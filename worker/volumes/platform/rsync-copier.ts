@@ -7,8 +7,8 @@ import type {
   SendPass,
   VolumeCopier,
   VolumeSender,
-} from '../../../common/ports/volume-copier.ts';
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+} from '../../../proto/ports/volume-copier.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { readBatches, writeBatched } from './batched-pipes.ts';
 import { ChangedFiles, findArguments } from './changed-files.ts';

@@ -1,7 +1,7 @@
 // Looks into a volume while containers run on it, without following links.
 import type { Dirent } from 'node:fs';
 import { lstat, open, opendir } from 'node:fs/promises';
-import type { VolumeContents } from '../../../common/ports/volume-host.ts';
+import type { VolumeContents } from '../../../proto/ports/volume-host.ts';
 import {
   hostnameInData,
   databaseOfFiles,

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { MountBody } from '../../../common/ports/engine-api.ts';
 import type { Log } from '../../../common/ports/log.ts';
-import type { HostVolume, VolumeHost } from '../../../common/ports/volume-host.ts';
+import type { HostVolume, VolumeHost } from '../../../proto/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { TreeEntry } from '../../../common/pure/file-tree.ts';
 import { cleanTarget, conflictNotice, waitingForFiles } from '../../../common/pure/tree-mounts.ts';

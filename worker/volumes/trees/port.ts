@@ -1,4 +1,4 @@
-import type { HostVolume } from '../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { TreeEntry } from '../../../common/pure/file-tree.ts';
 
 /** One variant of a tree. Its entries are loaded only if the node lacks it. */

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterAll, expect, test } from 'vitest';
 
-import type { GivenRoot } from '../../../../common/ports/cluster-api.ts';
+import type { GivenRoot } from '../../../../proto/ports/cluster-api.ts';
 import { toPem } from '../../../../manager/ca/pem.ts';
 import { CaRig } from '../../../lib/manager/ca-rig.ts';
 

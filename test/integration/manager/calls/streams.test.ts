@@ -8,9 +8,9 @@ import { ClusterServer } from '../../../../common/platform/grpc/cluster-server.t
 import { GrpcDialer } from '../../../../common/platform/grpc/dialer.ts';
 import type { ByteStream, StreamHandler, StreamOpener } from '../../../../common/ports/streams.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { FramedStream } from '../../../../common/run/streams/framed-stream.ts';
-import { frameHeader, frameOf, FrameType } from '../../../../common/run/streams/frames.ts';
-import { memoryConnection } from '../../../../common/run/streams/memory-connection.ts';
+import { FramedStream } from '../../../../proto/streams/framed-stream.ts';
+import { frameHeader, frameOf, FrameType } from '../../../../proto/streams/frames.ts';
+import { memoryConnection } from '../../../../common/run/rpc/memory-connection.ts';
 import { CallBroker, type CallBrokerParts } from '../../../../manager/calls/call-broker.ts';
 import { StreamBroker } from '../../../../manager/calls/stream-broker.ts';
 import { NodeRole } from '../../../../proto/gen/specs.ts';
@@ -21,7 +21,7 @@ import { paddedId, TestAuthority } from '../../../lib/certificates.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { freePort } from '../../../lib/sockets.ts';
 import { maxNodeWorkerStreams } from '../../../../worker/agent/stream-server.ts';
-import { streamWindowBytes } from '../../../../common/run/streams/framed-stream.ts';
+import { streamWindowBytes } from '../../../../proto/streams/framed-stream.ts';
 
 const clock = new NodeClock();
 const log = new KeptLog();

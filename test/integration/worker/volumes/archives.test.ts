@@ -7,8 +7,8 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { archiveHost } from '../../../../cli/archive-host.ts';
 import { runVolumeExport } from '../../../../cli/commands/archives/export.ts';
-import { FramedStream } from '../../../../common/run/streams/framed-stream.ts';
-import { memoryConnection } from '../../../../common/run/streams/memory-connection.ts';
+import { FramedStream } from '../../../../proto/streams/framed-stream.ts';
+import { memoryConnection } from '../../../../common/run/rpc/memory-connection.ts';
 import { NodeBackupClient } from '../../../../manager/volumes/backup/node-client.ts';
 import { newImportVolumeJob, newResticRepository } from '../../../../proto/gen/backups.ts';
 import { BackupServer } from '../../../../worker/volumes/backup/backup-server.ts';

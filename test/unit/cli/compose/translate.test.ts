@@ -5,7 +5,7 @@ import { VolumeLabel } from '../../../../common/pure/labels.ts';
 import { SpecTemplates } from '../../../../common/pure/template/spec-templates.ts';
 import { checkServiceSpec } from '../../../../manager/controlapi/validate/service-spec.ts';
 import { readServiceSpec } from '../../../../node/httpapi/shapes/service-spec-reader.ts';
-import { JsonFields } from '../../../../proto/http/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/json-fields.ts';
 
 const facts = {
   readFile: (path) => (path === '/p/key' ? Buffer.from('s3cret') : { error: `${path} is missing` }),

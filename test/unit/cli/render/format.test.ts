@@ -9,7 +9,7 @@ import { renderNodeList } from '../../../../cli/render/node-list.ts';
 import { renderServiceList } from '../../../../cli/render/service-list.ts';
 import { renderTaskList } from '../../../../cli/render/task-list.ts';
 import { readNode, readService, readTask } from '../../../../cli/render/views.ts';
-import { parseExactJson } from '../../../../proto/http/json.ts';
+import { parseExactJson } from '../../../../common/pure/json.ts';
 import { nodeJson, nowMs, serviceJson, taskJson } from '../../../lib/cli/cli-objects.ts';
 
 const services = ['web', 'db'].map((name) => readService(serviceJson({ id: name, name })));

@@ -1,6 +1,6 @@
 // Shows which changes of the cluster become events, and with which attributes.
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../../../../proto/ports/cluster-api.ts';
 import { clusterEvents } from '../../../../manager/controlapi/events/cluster-events.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import {

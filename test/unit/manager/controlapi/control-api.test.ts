@@ -3,7 +3,7 @@
 import { beforeEach, describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
 import { limits } from '../../../../common/pure/limits.ts';
-import type { Filters } from '../../../../common/ports/cluster-api.ts';
+import type { Filters } from '../../../../proto/ports/cluster-api.ts';
 import { ControlApi } from '../../../../manager/controlapi/control-api.ts';
 import type { SetRequest } from '../../../../manager/proposer/port.ts';
 import type { StoreView } from '../../../../manager/store/view.ts';

@@ -1,6 +1,6 @@
 // Tests the node's history of cluster events, and the subscribers that wait for the next event.
 import { describe, expect, test } from 'vitest';
-import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../../../../proto/ports/cluster-api.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { EventHistory } from '../../../../manager/controlapi/events/event-history.ts';
 import { maxEventMemory } from '../../../../manager/controlapi/events/event-history.ts';

@@ -2,7 +2,7 @@ import { afterEach, describe, expect, test } from 'vitest';
 
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { treeStream } from '../../../../common/pure/tree-mounts.ts';
-import { acceptedStream, connectWithHello } from '../../../../common/run/streams/connect.ts';
+import { acceptedStream, connectWithHello } from '../../../../proto/streams/connect.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
 import { TreeArchives } from '../../../../manager/controlapi/trees/tree-archives.ts';
 import {

@@ -10,7 +10,7 @@ import {
 } from '../../../../proto/gen/objects.ts';
 import { admit } from '../../../lib/manager/admission.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
-import { JsonFields } from '../../../../proto/http/json-fields.ts';
+import { JsonFields } from '../../../../common/pure/json-fields.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { formatTreeReference } from '../../../../common/pure/tree-mounts.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, onTestFinished, test } from 'vitest';
-import type { CopyLink, SendPass, VolumeCopier } from '../../../../common/ports/volume-copier.ts';
-import type { HostVolume, StoredRecord } from '../../../../common/ports/volume-host.ts';
+import type { CopyLink, SendPass, VolumeCopier } from '../../../../proto/ports/volume-copier.ts';
+import type { HostVolume, StoredRecord } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
-import { MoveChannel, MoveHandler } from '../../../../common/run/streams/move-channel.ts';
+import { MoveChannel, MoveHandler } from '../../../../proto/streams/move-channel.ts';
 import { failOperation } from '../../../../manager/homes/changes.ts';
 import {
   encodeMoveEndRequest,

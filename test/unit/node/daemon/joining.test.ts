@@ -2,7 +2,7 @@
 // some of which are unreachable.
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import type { JoinRequest } from '../../../../common/ports/node-control.ts';
+import type { JoinRequest } from '../../../../proto/ports/node-control.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { formatRfc3339 } from '../../../../common/pure/rfc3339.ts';

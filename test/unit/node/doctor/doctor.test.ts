@@ -4,8 +4,8 @@ import { Recordings } from '../../../../node/doctor/recordings.ts';
 import { TrafficProber } from '../../../../node/doctor/traffic-prober.ts';
 import { expect, test } from 'vitest';
 
-import type { ClusterApi } from '../../../../common/ports/cluster-api.ts';
-import type { NodeFacts } from '../../../../common/ports/node-control.ts';
+import type { ClusterApi } from '../../../../proto/ports/cluster-api.ts';
+import type { NodeFacts } from '../../../../proto/ports/node-control.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { Doctor } from '../../../../node/doctor/doctor.ts';
 import { Inspector, type InspectorParts } from '../../../../node/doctor/inspector.ts';

@@ -8,7 +8,7 @@ import {
   type ErrorFields,
   ShoalError,
 } from '../../../../common/pure/errors.ts';
-import type { SwarmState } from '../../../../common/ports/node-control.ts';
+import type { SwarmState } from '../../../../proto/ports/node-control.ts';
 import { errorReply } from '../../../../node/httpapi/errors.ts';
 
 interface Row {

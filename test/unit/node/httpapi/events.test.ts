@@ -1,7 +1,7 @@
 // `/events` has the engine's lines and the cluster's in one stream; each client gets what it asked for, until either side ends.
 import { beforeEach, describe, expect, test } from 'vitest';
 
-import type { ClusterEvent } from '../../../../common/ports/cluster-api.ts';
+import type { ClusterEvent } from '../../../../proto/ports/cluster-api.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { ApiFixture } from '../../../lib/api-fixture.ts';

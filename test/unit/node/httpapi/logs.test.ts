@@ -1,6 +1,6 @@
 // Asks for the logs of services and tasks over a cluster in memory, and takes the answer apart as clients do.
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { LogLineMessage, LogMessage } from '../../../../common/ports/cluster-api.ts';
+import type { LogLineMessage, LogMessage } from '../../../../proto/ports/cluster-api.ts';
 import { concatBytes } from '../../../../common/pure/bytes.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';

@@ -1,4 +1,4 @@
-import type { StoredRecord } from '../../../../common/ports/volume-host.ts';
+import type { StoredRecord } from '../../../../proto/ports/volume-host.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { newAssignedVolume, type Assignment } from '../../../../proto/gen/dispatcher.ts';
 import { CopyState, TaskState } from '../../../../proto/gen/objects.ts';

@@ -3,7 +3,7 @@ import { dirname, join } from 'node:path';
 import { member } from '../../../../common/platform/engine/parse.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
-import type { HostVolume } from '../../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { nextReplacedId } from '../../../../common/pure/replaced-content.ts';
 import { noSnapshot, type BackupFiles, type StagedRestore } from '../../backup/port.ts';

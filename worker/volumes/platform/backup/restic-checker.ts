@@ -3,7 +3,7 @@ import { mkdir, readdir, rename, rm } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { textOf } from '../../../../common/platform/engine/parse.ts';
-import type { HostVolume } from '../../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { BackupSnapshot, ReadDataJob, TreeDifference } from '../../../../proto/gen/backups.ts';
 import type { RepositoryChecker, Scan } from '../../backup/check-port.ts';

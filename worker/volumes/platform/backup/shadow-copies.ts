@@ -2,7 +2,7 @@ import { hash } from 'node:crypto';
 import { mkdir, readdir, readFile, readlink, realpath, stat, symlink } from 'node:fs/promises';
 import { basename, dirname, join } from 'node:path';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
-import type { HostVolume } from '../../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { ShadowCopies, ShadowCopy, TreeSurvey } from '../../backup/shadow-port.ts';
 import { isHostPath } from '../../users.ts';

@@ -1,7 +1,7 @@
 import { chmod, chown, mkdir, opendir, stat } from 'node:fs/promises';
 import type { Socket } from 'node:net';
 import { join } from 'node:path';
-import type { HostVolume } from '../../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { tarAttributes, tarPipe } from '../../../../common/pure/tar-options.ts';
 import type { Archives, Unpacking } from '../../backup/port.ts';

@@ -17,7 +17,7 @@ import { dirname, join } from 'node:path';
 import type { EngineVolumeClient } from '../../../../common/platform/engine/volume-client.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
-import type { HostVolume } from '../../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
 import { hostIdOf, remappedRoot, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';

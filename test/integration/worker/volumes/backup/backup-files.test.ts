@@ -3,7 +3,7 @@ import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:f
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import type { HostVolume } from '../../../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { HostBackupFiles } from '../../../../../worker/volumes/platform/backup/backup-files.ts';
 import {

@@ -9,11 +9,11 @@ import { afterAll, beforeAll, describe, expect, it, onTestFinished } from 'vites
 import { NodeClock } from '../../../../../common/platform/clock.ts';
 import { EngineClient } from '../../../../../common/platform/engine/client.ts';
 import type { StreamOpener } from '../../../../../common/ports/streams.ts';
-import type { HostVolume } from '../../../../../common/ports/volume-host.ts';
+import type { HostVolume } from '../../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { taskLabels } from '../../../../../common/pure/task-labels.ts';
-import { FramedStream } from '../../../../../common/run/streams/framed-stream.ts';
-import { memoryConnection } from '../../../../../common/run/streams/memory-connection.ts';
+import { FramedStream } from '../../../../../proto/streams/framed-stream.ts';
+import { memoryConnection } from '../../../../../common/run/rpc/memory-connection.ts';
 import { NodeBackupClient } from '../../../../../manager/volumes/backup/node-client.ts';
 import {
   BackupPass,

@@ -1,0 +1,46 @@
+import type { ImageVersion } from '../gen/objects.ts';
+import type { ListedImage, PushProgress, StoredLogin } from '../http/images.ts';
+import type { RequestContext } from '../../common/ports/api-call.ts';
+
+export interface Login {
+  readonly registry: string;
+  readonly username: string;
+  readonly password: string;
+}
+
+/** The cluster's registry logins. */
+export interface LoginApi {
+  /** Stores a login, or replaces the one of that registry. Returns the registry's canonical name. */
+  put(context: RequestContext, login: Login): Promise<string>;
+  list(context: RequestContext): Promise<readonly StoredLogin[]>;
+  remove(context: RequestContext, registry: string): Promise<void>;
+  /** The `X-Registry-Auth` value for the registry of `image`, or empty. It must never reach a client. */
+  authFor(image: string): string;
+}
+
+export interface PushRequest {
+  readonly image: string;
+  /** The image's id in the source's engine, if the tag does not name it there. */
+  readonly sourceId?: string | undefined;
+  /** The node whose engine has the image. */
+  readonly from: string;
+  /** How many nodes get a copy now, the source included; 0 for all. */
+  readonly copies: number;
+}
+
+/** A push whose tag is recorded. Iterating `progress` makes the copies. */
+export interface Push {
+  readonly tag: string;
+  readonly imageId: string;
+  readonly progress: AsyncIterable<PushProgress>;
+}
+
+/** The images that nodes fetch from each other. */
+export interface ImageApi {
+  push(context: RequestContext, request: PushRequest): Promise<Push>;
+  list(context: RequestContext): Promise<readonly ListedImage[]>;
+  /** Removes a tag with all its versions. @throws ShoalError `conflict` while a service runs it or can roll back to it */
+  remove(context: RequestContext, tag: string): Promise<void>;
+  /** The pushed version that a reference means; undefined for any other image. */
+  resolve(context: RequestContext, image: string): Promise<ImageVersion | undefined>;
+}

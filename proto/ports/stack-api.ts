@@ -1,0 +1,98 @@
+import type { StackOrigin } from '../gen/objects.ts';
+import type { NetworkSpec, Platform, ServiceSpec } from '../gen/specs.ts';
+import type { ReleaseDependency } from '../http/release-request.ts';
+import type * as http from '../http/stacks.ts';
+import type { FileKind } from '../../common/pure/file-references.ts';
+import type { RequestContext } from '../../common/ports/api-call.ts';
+import type { SecretInput } from './secret-api.ts';
+
+export interface ProjectService {
+  /** The service's name in the Compose file. */
+  readonly name: string;
+  readonly spec: ServiceSpec;
+  readonly dependsOn: readonly ReleaseDependency[];
+  readonly pull: boolean;
+  /** Absent from a rollback, and from the request of a CLI before 0.4.0. */
+  readonly volumeFacts?: VolumeFacts | undefined;
+}
+
+/** See `ReleaseVolumes`. */
+interface VolumeFacts {
+  readonly isDeclared: boolean;
+  readonly dataCopies: readonly string[];
+  readonly databases: ReadonlyMap<string, string>;
+}
+
+/** A `DeployRequest` whose specs have been read. An external network or file has only its name. */
+export interface Project {
+  readonly services: readonly ProjectService[];
+  readonly networks: readonly { readonly name: string; readonly spec?: NetworkSpec | undefined }[];
+  readonly files: readonly {
+    readonly kind: FileKind;
+    readonly name: string;
+    readonly input?: SecretInput | undefined;
+  }[];
+  readonly externalVolumes: readonly string[];
+  readonly prune: boolean;
+  readonly origin?: StackOrigin | undefined;
+  readonly isNamedByFolder?: boolean;
+  readonly pathClasses: ReadonlyMap<string, string>;
+  /** The id, or an empty text, by tag. */
+  readonly pendingImages: ReadonlyMap<string, string>;
+  readonly pendingTrees: readonly string[];
+  /** What was wrong with the parts of the request that are left out. */
+  readonly errors: readonly http.PlanNote[];
+}
+
+/** What a registry says about a tag. `unpinned` leaves it to each node to find the image, and warns unless its message is empty. */
+export type ImageAnswer =
+  | { readonly kind: 'found'; readonly digest: string; readonly platforms: readonly Platform[] }
+  | { readonly kind: 'unpinned' | 'missing'; readonly message: string };
+
+/** What a release needs of the server that received the request. */
+export interface ReleaseCaller {
+  readonly context: RequestContext;
+  lookUpImage(image: string, registryAuth: string): Promise<ImageAnswer>;
+  /** @throws ShoalError `permissionDenied` unless the caller may run the spec */
+  authorizeSpec(spec: ServiceSpec): Promise<unknown>;
+  /** @throws ShoalError `permissionDenied` unless the caller may remove the service */
+  authorizeRemoval(serviceId: string): Promise<unknown>;
+}
+
+/** Two versions of a service: a kept release's number, `previous` or `current`. The default is the latest change. */
+export interface SpecRange {
+  readonly from?: string | undefined;
+  readonly to?: string | undefined;
+}
+
+export interface SpecComparison {
+  readonly versions: readonly string[];
+  readonly from: string;
+  readonly to: string;
+  readonly before: ServiceSpec;
+  readonly after: ServiceSpec;
+  /** The difference in the words of a plan. */
+  readonly summary: readonly string[];
+}
+
+/** Stacks and their releases. The routes of `/shoal/stacks` describe each method. */
+export interface StackApi {
+  list(context: RequestContext): Promise<readonly http.StackSummary[]>;
+  get(context: RequestContext, stack: string): Promise<http.Stack>;
+  status(context: RequestContext, stack: string, number: number): Promise<http.ReleaseStatus>;
+  /** Compares two specs of a service, which need not belong to a stack. */
+  compare(context: RequestContext, service: string, range: SpecRange): Promise<SpecComparison>;
+  plan(caller: ReleaseCaller, stack: string, project: Project): Promise<http.StackPlan>;
+  deploy(
+    caller: ReleaseCaller,
+    stack: string,
+    project: Project,
+    options: http.ReleaseOptions,
+  ): Promise<http.ReleaseStart>;
+  rollBack(
+    caller: ReleaseCaller,
+    stack: string,
+    request: http.RollbackRequest,
+  ): Promise<http.ReleaseStart>;
+  remove(caller: ReleaseCaller, stack: string, withVolumes: boolean): Promise<http.StackRemoval>;
+}

@@ -1,0 +1,38 @@
+import type {
+  BackupRepositoryInfo,
+  BackupStatus,
+  RestoreRequest,
+  RestoreResponse,
+  SetRepositoryRequest,
+  SetRepositoryResponse,
+  VolumeSnapshot,
+} from '../http/volume-backups.ts';
+import type { RequestContext } from '../../common/ports/api-call.ts';
+
+/** The backups of volumes. Errors are as `ClusterApi` describes them. */
+export interface VolumeBackupApi {
+  repository(context: RequestContext): Promise<BackupRepositoryInfo>;
+  /** Stores nothing unless this manager's node can write to the location with the password. */
+  setRepository(
+    context: RequestContext,
+    request: SetRepositoryRequest,
+  ): Promise<SetRepositoryResponse>;
+  status(context: RequestContext, name: string): Promise<BackupStatus>;
+  /** Asks the leader for a backup, and returns at once. */
+  request(context: RequestContext, name: string): Promise<BackupStatus>;
+  clusterStatus(context: RequestContext): Promise<BackupStatus>;
+  /** Like `request`, for the cluster's own backup. */
+  requestCluster(context: RequestContext): Promise<BackupStatus>;
+  snapshots(context: RequestContext, name: string): Promise<readonly VolumeSnapshot[]>;
+  /** Begins the operation, and returns at once. */
+  restore(context: RequestContext, request: RestoreRequest): Promise<RestoreResponse>;
+  /**
+   * Opens the output of `shoal.backup.command` that a snapshot holds.
+   * @param reading aborts when the client stops reading, which may be long after the request's deadline
+   */
+  dump(
+    context: RequestContext,
+    snapshot: { readonly name: string; readonly ref: string },
+    reading: AbortSignal,
+  ): Promise<AsyncIterable<Uint8Array>>;
+}
