@@ -14,13 +14,13 @@ import type { NodeSigner } from './ca/port.ts';
 import type { UnlockKeyFile } from './ca/unlock-key.ts';
 import type { ConsensusPort } from './consensus/port.ts';
 import type { DaemonFacts } from './controlapi/cluster/problem-control.ts';
-import type { EventBroker } from './events/port.ts';
+import type { EventBroker } from './reports/events/port.ts';
 import type { HttpsPlatform } from './https/port.ts';
 import type { LoopOptions } from './loop/ports.ts';
-import type { SendWebhook } from './notify/port.ts';
+import type { SendWebhook } from './reports/notify/port.ts';
 import type { TrafficSource } from './orchestrator/update/traffic-judge.ts';
 import type { Decider } from './store/decider.ts';
-import type { TreeArchives } from './controlapi/trees/tree-archives.ts';
+import type { TreeArchives } from './trees/tree-archives.ts';
 
 /** The ports and settings that a manager is given. */
 export interface ManagerParts extends DaemonFacts {

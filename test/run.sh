@@ -65,7 +65,7 @@ run_on_current_nats() {
   nats_root="$PWD/node_modules/.cache/nats"
   run_part install:nats sh test/unstable-programs.sh "$nats_root" nats-server
   [ ! -x "$nats_root/bin/nats-server" ] || run_part integration:current-nats env PATH="$nats_root/bin:$PATH" \
-    vitest run --reporter=default --reporter=./test/reporter.ts test/integration/manager/events/publisher.test.ts
+    vitest run --reporter=default --reporter=./test/reporter.ts test/integration/manager/reports/events/publisher.test.ts
 }
 
 # Runs the tests of backups again, on the restic of conda-forge, together with those of `npm run test:hosts`.

@@ -3,7 +3,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import type { Sha256 } from '../../common/pure/hmac.ts';
 import type { BackupSnapshot, ResticRepository } from '../../proto/gen/backups.ts';
 import { fetchOn, platformOf, platformText } from '../controlapi/images/image-copies.ts';
-import { isReporting } from '../homes/copies.ts';
+import { isReporting } from '../volumes/rules/copies.ts';
 import {
   contentsInUse,
   holdersOfContent,

@@ -8,10 +8,15 @@ import {
   type DumpLoad,
   type RestoredVolume,
 } from '../../proto/gen/objects.ts';
-import { newerCopy, twinsOfLostHome } from '../homes/adoption.ts';
-import { backupSources } from '../homes/backups.ts';
-import { failureCode, activeOperation, beginOperation, readVolume } from '../homes/changes.ts';
-import { isReporting } from '../homes/copies.ts';
+import { newerCopy, twinsOfLostHome } from '../volumes/rules/adoption.ts';
+import { backupSources } from '../volumes/rules/backups.ts';
+import {
+  failureCode,
+  activeOperation,
+  beginOperation,
+  readVolume,
+} from '../volumes/rules/changes.ts';
+import { isReporting } from '../volumes/rules/copies.ts';
 import {
   awaitsLoad,
   dumpGap,
@@ -21,21 +26,21 @@ import {
   pendingDumpOf,
   pendingDumps,
   type PendingDump,
-} from '../homes/dumps.ts';
-import { isHostPath } from '../homes/policy.ts';
-import { isRestorable, unrestored } from '../homes/unrestored.ts';
-import { volumeRow } from '../homes/users.ts';
+} from '../volumes/rules/dumps.ts';
+import { isHostPath } from '../volumes/rules/policy.ts';
+import { isRestorable, unrestored } from '../volumes/rules/unrestored.ts';
+import { volumeRow } from '../volumes/rules/users.ts';
 import type { RestoreScope } from '../releases/restore-progress.ts';
 import { clusterRestore, isHeldByRestore } from '../store/cluster-restore.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { isUp } from '../store/task-state.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { nodeNameOf } from '../timeline/names.ts';
-import { reasonWith } from '../timeline/reasons.ts';
+import { nodeNameOf } from '../reports/timeline/names.ts';
+import { reasonWith } from '../reports/timeline/reasons.ts';
 import { failureOf } from '../volumes/backup/content-backup.ts';
 import { NodeJobs, type NodeJobParts } from '../volumes/backup/node-jobs.ts';
-import type { LeaderWriter, Write } from '../volumes/leader-writer.ts';
+import type { LeaderWriter, Write } from '../leader/leader-writer.ts';
 import { changeRestore, destinationOf } from './restore-steps.ts';
 
 /** How long a database may take to start, with the pull of its image. */

@@ -7,7 +7,7 @@ import { describeContent } from '../releases/contents.ts';
 import type { RestoreScope } from '../releases/restore-progress.ts';
 import { clusterRestore, isRestoring } from '../store/cluster-restore.ts';
 import type { NodeJobParts } from '../volumes/backup/node-jobs.ts';
-import { LeaderWriter, type LeaderWriterParts, type Write } from '../volumes/leader-writer.ts';
+import { LeaderWriter, type LeaderWriterParts, type Write } from '../leader/leader-writer.ts';
 import type { VolumeKeeperParts } from '../volumes/volume-keeper.ts';
 import type { MissingContent } from './contents.ts';
 import { DumpLoader } from './dump-loader.ts';

@@ -9,11 +9,11 @@ import {
   type ClusterRestore,
 } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
-import { clusterTarget, retentionInForce, storedBackups } from '../homes/backups.ts';
-import { failOperation, putHome } from '../homes/changes.ts';
-import { isDown, nodeName } from '../homes/copies.ts';
-import { formatRetention } from '../homes/retention.ts';
-import { volumeRow } from '../homes/users.ts';
+import { clusterTarget, retentionInForce, storedBackups } from '../volumes/rules/backups.ts';
+import { failOperation, putHome } from '../volumes/rules/changes.ts';
+import { isDown, nodeName } from '../volumes/rules/copies.ts';
+import { formatRetention } from '../volumes/rules/retention.ts';
+import { volumeRow } from '../volumes/rules/users.ts';
 import { putRestore } from '../store/cluster-restore.ts';
 import { featureLevel } from '../store/levels.ts';
 import { homeOf, putOp } from '../store/ops.ts';

@@ -11,12 +11,12 @@ import {
   type RestoredVolume,
 } from '../../proto/gen/objects.ts';
 import { removeNodeChange } from '../controlapi/nodes/node.ts';
-import { beginSeries } from '../homes/backups.ts';
-import { activeOperation, beginOperation, readVolume, setHome } from '../homes/changes.ts';
-import { homeNode, isReporting, nodeName } from '../homes/copies.ts';
-import { isBound } from '../homes/mounts.ts';
-import { attemptsMax, awaitsRestore, successorOf } from '../homes/unrestored.ts';
-import { slotsBoundTo, slotsUsing, volumeGroup, volumeRow } from '../homes/users.ts';
+import { beginSeries } from '../volumes/rules/backups.ts';
+import { activeOperation, beginOperation, readVolume, setHome } from '../volumes/rules/changes.ts';
+import { homeNode, isReporting, nodeName } from '../volumes/rules/copies.ts';
+import { isBound } from '../volumes/rules/mounts.ts';
+import { attemptsMax, awaitsRestore, successorOf } from '../volumes/rules/unrestored.ts';
+import { slotsBoundTo, slotsUsing, volumeGroup, volumeRow } from '../volumes/rules/users.ts';
 import { conditionOf } from '../releases/condition.ts';
 import { awaitedDumps } from '../releases/dump-clients.ts';
 import {
@@ -27,14 +27,14 @@ import {
   type RestoreScope,
 } from '../releases/restore-progress.ts';
 import { currentRelease, isMember, partsOf, serviceOfPart, stackOf } from '../releases/stack.ts';
-import { loadOf, whyNotDestination } from '../relocation/destination.ts';
+import { loadOf, whyNotDestination } from '../volumes/placement/destination.ts';
 import { putRestore, readRestore } from '../store/cluster-restore.ts';
 import { homeOf, putOp, readOf } from '../store/ops.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
-import { reasonWith } from '../timeline/reasons.ts';
-import type { Write } from '../volumes/leader-writer.ts';
+import { reasonWith } from '../reports/timeline/reasons.ts';
+import type { Write } from '../leader/leader-writer.ts';
 import { chooseSuccessors, inheritedSpec } from './successors.ts';
 
 const retryBackoff = { firstMs: 5000, maxMs: 60_000 };

@@ -9,13 +9,13 @@ import {
   Table,
   type RestoredVolume,
 } from '../../proto/gen/objects.ts';
-import { seriesOf } from '../homes/backups.ts';
-import { copyOn, homeNode } from '../homes/copies.ts';
-import { describeVolume, isHostPath } from '../homes/policy.ts';
+import { seriesOf } from '../volumes/rules/backups.ts';
+import { copyOn, homeNode } from '../volumes/rules/copies.ts';
+import { describeVolume, isHostPath } from '../volumes/rules/policy.ts';
 import { parseBackup } from '../store/backup.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
-import { counted } from '../timeline/names.ts';
+import { counted } from '../reports/timeline/names.ts';
 import { clusterRepository, volumeRepository } from '../volumes/backup/repositories.ts';
 import { snapshotText } from '../volumes/backup/shrunk-snapshot.ts';
 import { surveyContents, type ContentLocation, type StoredContent } from './contents.ts';

@@ -10,7 +10,7 @@ import {
 import { Table } from '../../proto/gen/objects.ts';
 import { RouteTls } from '../../proto/gen/specs.ts';
 import type { CertificateFeedServer } from '../../proto/rpc/certificates.ts';
-import { batches } from '../dispatcher/batches.ts';
+import { batches } from '../agents/dispatcher/batches.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { parseUserList } from '../specs/user-list.ts';
 import type { StoreView } from '../store/view.ts';

@@ -7,11 +7,11 @@ import {
   Table,
   type CertificateState,
 } from '../../proto/gen/objects.ts';
-import { reasonWith } from '../timeline/reasons.ts';
+import { reasonWith } from '../reports/timeline/reasons.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { createOp, deleteOp, putOp, readOf } from '../store/ops.ts';
 import type { StoreView } from '../store/view.ts';
-import { LeaderWriter, type LeaderWriterParts } from '../volumes/leader-writer.ts';
+import { LeaderWriter, type LeaderWriterParts } from '../leader/leader-writer.ts';
 
 export const accountId = 'acme-account';
 export const internalCaId = 'internal-ca';

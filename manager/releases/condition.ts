@@ -3,19 +3,19 @@ import { Freshness } from '../orchestrator/slot/freshness.ts';
 import { isOccupied, isWanted, slotsOf, type Slot } from '../orchestrator/slot/slot.ts';
 import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { isPaused } from '../orchestrator/update/update-status.ts';
-import { volumeHoldOf } from '../homes/gate.ts';
+import { volumeHoldOf } from '../volumes/rules/gate.ts';
 import { openCanary } from '../specs/open-canary.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal, taskError, isPlaced, isRestarting } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
-import { counted } from '../timeline/names.ts';
+import { counted } from '../reports/timeline/names.ts';
 import { tallyText } from '../traffic/rollout-words.ts';
 import { lastExitOf, upSinceMs } from '../specs/exits.ts';
 import { exitsSince } from '../../common/pure/restart-rules.ts';
-import { isDown } from '../homes/copies.ts';
+import { isDown } from '../volumes/rules/copies.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
-import { isParked } from '../homes/in-place.ts';
+import { isParked } from '../volumes/rules/in-place.ts';
 import { swarmErrorCode, withoutEnvDetails } from '../../common/pure/older-texts.ts';
 import {
   endedByItself,

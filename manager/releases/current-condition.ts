@@ -1,6 +1,6 @@
 // The condition of a service outside a release, as the API and the reports show it.
 import type { ServiceCondition } from '../../proto/http/conditions.ts';
-import { isParked } from '../homes/in-place.ts';
+import { isParked } from '../volumes/rules/in-place.ts';
 import { hasBackedOff, isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
 import { isWanted } from '../orchestrator/slot/slot.ts';

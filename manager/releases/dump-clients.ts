@@ -1,7 +1,7 @@
 // The services that must not start while a database lacks its dump.
 import { Table } from '../../proto/gen/objects.ts';
-import { pendingDumps, type PendingDump } from '../homes/dumps.ts';
-import { slotsUsing } from '../homes/users.ts';
+import { pendingDumps, type PendingDump } from '../volumes/rules/dumps.ts';
+import { slotsUsing } from '../volumes/rules/users.ts';
 import { dependenciesOf } from '../store/dependency-label.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';

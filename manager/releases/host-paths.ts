@@ -1,6 +1,6 @@
 // Finds data that has no home under its present name. Tasks and older homes are the evidence that the store has.
 import { Table } from '../../proto/gen/objects.ts';
-import { cleanPath, isHostPath } from '../homes/policy.ts';
+import { cleanPath, isHostPath } from '../volumes/rules/policy.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 

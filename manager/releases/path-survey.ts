@@ -2,7 +2,7 @@
 import type { CopyDetails } from '../../proto/gen/volumes.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type { PlannedPath } from '../../proto/http/stacks.ts';
-import { nodeName } from '../homes/copies.ts';
+import { nodeName } from '../volumes/rules/copies.ts';
 import type { NodeRow } from '../store/rows.ts';
 
 export interface PathSurvey {

@@ -11,19 +11,19 @@ import {
   type RestoredVolume,
 } from '../../proto/gen/objects.ts';
 import type { ClusterRestoreProgress, RestoreStep } from '../../proto/http/cluster-restore.ts';
-import { homeName, isReporting } from '../homes/copies.ts';
-import { dumpGap, pendingDumpOf } from '../homes/dumps.ts';
-import { volumeHoldOf } from '../homes/gate.ts';
-import { holdText, lostHomeHold } from '../homes/holds.ts';
-import { describeVolume } from '../homes/policy.ts';
-import { isRestorable } from '../homes/unrestored.ts';
-import { volumeRow } from '../homes/users.ts';
+import { homeName, isReporting } from '../volumes/rules/copies.ts';
+import { dumpGap, pendingDumpOf } from '../volumes/rules/dumps.ts';
+import { volumeHoldOf } from '../volumes/rules/gate.ts';
+import { holdText, lostHomeHold } from '../volumes/rules/holds.ts';
+import { describeVolume } from '../volumes/rules/policy.ts';
+import { isRestorable } from '../volumes/rules/unrestored.ts';
+import { volumeRow } from '../volumes/rules/users.ts';
 import { whyNotRehearsed } from '../specs/rehearsal-mounts.ts';
 import { isRehearsal } from '../store/cluster-restore.ts';
 import { dependenciesOf } from '../store/dependency-label.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { counted, nodeNameOf } from '../timeline/names.ts';
+import { counted, nodeNameOf } from '../reports/timeline/names.ts';
 import { conditionOf } from './condition.ts';
 import { contentsOfService, describeContent, holdersOfContent } from './contents.ts';
 import { awaitedDumps } from './dump-clients.ts';

@@ -1,13 +1,13 @@
 import { limits } from '../../common/pure/limits.ts';
 import { PartAction, type Release } from '../../proto/gen/objects.ts';
-import { adoptionOf } from '../homes/adoption.ts';
-import { readVolume, setHome } from '../homes/changes.ts';
-import { nodeName } from '../homes/copies.ts';
-import { isHostPath } from '../homes/policy.ts';
-import { volumeRow } from '../homes/users.ts';
+import { adoptionOf } from '../volumes/rules/adoption.ts';
+import { readVolume, setHome } from '../volumes/rules/changes.ts';
+import { nodeName } from '../volumes/rules/copies.ts';
+import { isHostPath } from '../volumes/rules/policy.ts';
+import { volumeRow } from '../volumes/rules/users.ts';
 import type { Draft } from '../store/decider.ts';
 import type { StoreView } from '../store/view.ts';
-import { reasonWith } from '../timeline/reasons.ts';
+import { reasonWith } from '../reports/timeline/reasons.ts';
 import { isMember, partsOf, serviceOfPart } from './stack.ts';
 import { trySchedule } from './trial.ts';
 

@@ -1,6 +1,6 @@
 import { Table } from '../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../proto/gen/specs.ts';
-import { imageVolumesOfStack } from '../homes/slots.ts';
+import { imageVolumesOfStack } from '../volumes/rules/slots.ts';
 import { compareText } from '../store/order.ts';
 import type { StoreView } from '../store/view.ts';
 import { servicesOfStack, stackOf } from './stack.ts';

@@ -1,6 +1,6 @@
 // Whether the cluster's last backup still describes what runs. Tasks, liveness and the results of backups do not count.
 import { Table, type StateMark } from '../../proto/gen/objects.ts';
-import { backupRepository } from '../homes/backups.ts';
+import { backupRepository } from '../volumes/rules/backups.ts';
 import { isRehearsal, isRestoring } from '../store/cluster-restore.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { StoreView } from '../store/view.ts';

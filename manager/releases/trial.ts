@@ -1,11 +1,17 @@
 // The scheduling trial of a plan. It packs the tasks greedily, and the scheduler may choose other nodes.
 import { asId } from '../../common/pure/ids.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
-import { adoptionOf } from '../homes/adoption.ts';
-import { isReporting, nodeName } from '../homes/copies.ts';
-import { isBound, needsHome, mainSlotOf, usesOfNextTask, usesOfSpec } from '../homes/mounts.ts';
-import { describeVolume, isHostPath } from '../homes/policy.ts';
-import { volumeRow } from '../homes/users.ts';
+import { adoptionOf } from '../volumes/rules/adoption.ts';
+import { isReporting, nodeName } from '../volumes/rules/copies.ts';
+import {
+  isBound,
+  needsHome,
+  mainSlotOf,
+  usesOfNextTask,
+  usesOfSpec,
+} from '../volumes/rules/mounts.ts';
+import { describeVolume, isHostPath } from '../volumes/rules/policy.ts';
+import { volumeRow } from '../volumes/rules/users.ts';
 import { Candidate } from '../scheduler/candidate.ts';
 import { FilterPipeline } from '../scheduler/filters/pipeline.ts';
 import { hostPortKey } from '../scheduler/host-port.ts';

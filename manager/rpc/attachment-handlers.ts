@@ -15,8 +15,8 @@ import {
   updateAttachmentChange,
 } from '../controlapi/networks/attachment.ts';
 import { findNetwork } from '../controlapi/networks/network.ts';
-import { type Change, submitAnyway, submitChange, type SubmitParts } from '../controlapi/submit.ts';
-import { nodeNetworkOf } from '../dispatcher/assignment.ts';
+import { type Change, submitAnyway, submitChange, type SubmitParts } from '../proposer/submit.ts';
+import { nodeNetworkOf } from '../agents/dispatcher/assignment.ts';
 import { activeRelease, servicesOfStack } from '../releases/stack.ts';
 import type { AttachmentRow } from '../store/tables/attachments.ts';
 import type { StoreView } from '../store/view.ts';

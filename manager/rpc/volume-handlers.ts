@@ -1,13 +1,13 @@
 import type { RpcHandler } from '../../common/ports/rpc.ts';
 import { volumeHomesHandlers } from '../../proto/rpc/volumes.ts';
-import { submitAnyway, type SubmitParts } from '../controlapi/submit.ts';
-import { activeOperation } from '../homes/changes.ts';
-import { volumeRow } from '../homes/users.ts';
-import { giveUpData } from '../homes/vanished.ts';
+import { submitAnyway, type SubmitParts } from '../proposer/submit.ts';
+import { activeOperation } from '../volumes/rules/changes.ts';
+import { volumeRow } from '../volumes/rules/users.ts';
+import { giveUpData } from '../volumes/rules/vanished.ts';
 import { hasFeature } from '../store/levels.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import type { StoreView } from '../store/view.ts';
-import { reasonWith } from '../timeline/reasons.ts';
+import { reasonWith } from '../reports/timeline/reasons.ts';
 
 /** The `VolumeHomes` RPC. A node can give up only the data of which it is the home. */
 export function volumeHandlers(parts: SubmitParts): readonly RpcHandler[] {

@@ -1,7 +1,7 @@
 import { newUnplacedTasks, type UnplacedTasks } from '../../proto/gen/objects.ts';
-import { needsHome, usesOfTask } from '../homes/mounts.ts';
-import { returnNodeOf, writesLocally } from '../homes/reboot.ts';
-import { hasImageVolumes } from '../homes/slots.ts';
+import { needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
+import { returnNodeOf, writesLocally } from '../volumes/rules/reboot.ts';
+import { hasImageVolumes } from '../volumes/rules/slots.ts';
 import type { Hold } from '../specs/dependencies.ts';
 import type { Budget } from '../store/decider.ts';
 import type { SpecRevisionRow, TaskRow } from '../store/rows.ts';

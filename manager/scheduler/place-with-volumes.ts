@@ -1,11 +1,11 @@
 import { CopyState, TaskState } from '../../proto/gen/objects.ts';
-import { copyOn, homeName, isReporting, nodeName } from '../homes/copies.ts';
-import { homeRefusal } from '../homes/extra-replicas.ts';
-import { gateOf, homedRows, type Gate } from '../homes/gate.ts';
-import { holdText } from '../homes/holds.ts';
-import { firstSlotOf, isBound, usesOfTask, type VolumeUse } from '../homes/mounts.ts';
-import { describeVolume } from '../homes/policy.ts';
-import { returnNodeOf } from '../homes/reboot.ts';
+import { copyOn, homeName, isReporting, nodeName } from '../volumes/rules/copies.ts';
+import { homeRefusal } from '../volumes/rules/extra-replicas.ts';
+import { gateOf, homedRows, type Gate } from '../volumes/rules/gate.ts';
+import { holdText } from '../volumes/rules/holds.ts';
+import { firstSlotOf, isBound, usesOfTask, type VolumeUse } from '../volumes/rules/mounts.ts';
+import { describeVolume } from '../volumes/rules/policy.ts';
+import { returnNodeOf } from '../volumes/rules/reboot.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';

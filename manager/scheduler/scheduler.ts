@@ -11,8 +11,8 @@ import {
   type UnplacedTasks,
 } from '../../proto/gen/objects.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
-import { readVolume, setHome } from '../homes/changes.ts';
-import { usesOfTask } from '../homes/mounts.ts';
+import { readVolume, setHome } from '../volumes/rules/changes.ts';
+import { usesOfTask } from '../volumes/rules/mounts.ts';
 import {
   noDecision,
   type Budget,

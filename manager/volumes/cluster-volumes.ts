@@ -1,11 +1,11 @@
 import { VolumeOperationKind } from '../../proto/gen/objects.ts';
 import { catchUp, runJobs } from '../leader/jobs.ts';
-import { moveRunner } from './move-runner.ts';
+import { moveRunner } from './moves/move-runner.ts';
 import { BackupScheduler, type BackupSchedulerParts } from './backup/backup-scheduler.ts';
 import { restoreRunner } from './backup/restore-runner.ts';
 import { followState } from './backup/state-follower.ts';
 import type { OperationRunners } from './operation.ts';
-import { afterPullingImages } from './pull-images.ts';
+import { afterPullingImages } from './moves/pull-images.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
 
 export interface ClusterVolumesParts

@@ -26,17 +26,17 @@ import {
   readVolume,
   setHome,
   stopsTasks,
-} from '../homes/changes.ts';
-import { copyOn, homeName, homeNode, isReporting } from '../homes/copies.ts';
-import { isHostPath } from '../homes/policy.ts';
-import { tasksMounting } from '../homes/users.ts';
+} from './rules/changes.ts';
+import { copyOn, homeName, homeNode, isReporting } from './rules/copies.ts';
+import { isHostPath } from './rules/policy.ts';
+import { tasksMounting } from './rules/users.ts';
 import { runJobs, watchTables, type Subscribe } from '../leader/jobs.ts';
-import { reasonWith } from '../timeline/reasons.ts';
+import { reasonWith } from '../reports/timeline/reasons.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
-import { LeaderWriter } from './leader-writer.ts';
+import { LeaderWriter } from '../leader/leader-writer.ts';
 import type { OperationRunners } from './operation.ts';
-import { hasVanished } from '../homes/vanished.ts';
+import { hasVanished } from './rules/vanished.ts';
 
 /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
 const maxVolumeOperations = 4;

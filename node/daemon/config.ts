@@ -6,7 +6,7 @@ import type { LogLevel } from '../../common/ports/log.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { isNodePlace, nodeAddress } from '../../common/pure/node-address.ts';
 import { decodeSetting } from '../../common/pure/text.ts';
-import type { NatsSettings } from '../../manager/events/nats/settings.ts';
+import type { NatsSettings } from '../../manager/reports/events/nats/settings.ts';
 import { chooseDataRoot } from '../dataroot/choose.ts';
 import { natsOptions, parseNatsSettings } from './nats-config.ts';
 

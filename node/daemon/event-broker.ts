@@ -1,5 +1,5 @@
 import { NodeClock } from '../../common/platform/clock.ts';
-import type { EventBroker } from '../../manager/events/port.ts';
+import type { EventBroker } from '../../manager/reports/events/port.ts';
 import type { DaemonConfig } from './config.ts';
 
 /**
@@ -8,7 +8,7 @@ import type { DaemonConfig } from './config.ts';
  */
 export async function loadEventBroker({ nats }: DaemonConfig): Promise<EventBroker | undefined> {
   if (nats === undefined) return undefined;
-  const { NatsBroker } = await import('../../manager/events/nats/broker.ts');
+  const { NatsBroker } = await import('../../manager/reports/events/nats/broker.ts');
   const broker = new NatsBroker(nats, new NodeClock());
   await broker.checkFiles();
   return broker;

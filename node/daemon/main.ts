@@ -14,7 +14,7 @@ import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { seededRandom, type Random } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
-import type { EventBroker } from '../../manager/events/port.ts';
+import type { EventBroker } from '../../manager/reports/events/port.ts';
 import { ProxyClient, type ClientDependencies } from '../../worker/proxy/client.ts';
 import { proxyConnections } from '../../worker/proxy/connection-metrics.ts';
 import { dnsMetrics } from '../../worker/proxy/metrics.ts';

@@ -12,10 +12,10 @@ import { ThreadSigner } from '../../manager/ca/signer/thread-signer.ts';
 import { driverOptions } from '../../manager/consensus/options.ts';
 import { ThreadConsensusPort } from '../../manager/consensus/thread/thread-port.ts';
 import type { TransportConfig } from '../../manager/consensus/transport/config.ts';
-import type { EventBroker } from '../../manager/events/port.ts';
+import type { EventBroker } from '../../manager/reports/events/port.ts';
 import { nodeHttpsPlatform } from '../../manager/https/platform/node-https-platform.ts';
 import { Manager } from '../../manager/manager.ts';
-import { sendWebhook } from '../../manager/notify/platform/send-webhook.ts';
+import { sendWebhook } from '../../manager/reports/notify/platform/send-webhook.ts';
 import type { Identity } from '../roles/identity.ts';
 import { issuingRoot } from '../identity/certificate.ts';
 import type { LocalManager, ManagerLaunch } from '../roles/port.ts';
@@ -24,7 +24,7 @@ import type { ClusterNet } from './cluster-net.ts';
 import type { DiskWatch } from './disk-watch.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import { NodeLogCipher } from '../../manager/consensus/thread/node-cipher.ts';
-import { TreeArchives } from '../../manager/controlapi/trees/tree-archives.ts';
+import { TreeArchives } from '../../manager/trees/tree-archives.ts';
 
 /** How long a leader that shuts down waits for the leadership transfer. */
 export const leaderHandOverMs = 2000;

@@ -8,7 +8,7 @@ import type {
   NatsServer,
   NatsSettings,
   OptionFile,
-} from '../../manager/events/nats/settings.ts';
+} from '../../manager/reports/events/nats/settings.ts';
 
 type Suffix =
   | 'url'

@@ -18,7 +18,7 @@ import type { StreamHandler } from '../../common/ports/streams.ts';
 import { invariant } from '../../common/pure/invariant.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
-import type { EventBroker } from '../../manager/events/port.ts';
+import type { EventBroker } from '../../manager/reports/events/port.ts';
 import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';

@@ -5304,7 +5304,7 @@ export interface VolumeOperation {
   readonly replacedId: string;
   /** The stack that a restore creates the volume for, before any service mounts it. */
   readonly stack: string;
-  /** The `FailureCode` of `error` (manager/homes/changes.ts). Empty below level 4. */
+  /** The `FailureCode` of `error` (manager/volumes/rules/changes.ts). Empty below level 4. */
   readonly errorCode: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -25,7 +25,7 @@ describe('the tree', () => {
   });
 
   test('the ports hold no classes: what implements them stands elsewhere', () => {
-    const ports = files.filter((file) => file.path.startsWith('common/ports/'));
+    const ports = files.filter((file) => /^(common|proto)\/ports\//.test(file.path));
     const withClass = ports.filter((file) => /^(?:export )?(?:abstract )?class\b/m.test(file.text));
     expect(withClass.map((file) => file.path)).toEqual([]);
   });
@@ -70,10 +70,10 @@ const breaches: readonly (readonly [file: string, specifier: string, complaint: 
   ['common/ports/a.ts', '../../proto/gen/specs.ts', /common\/ports may not import/],
   ['manager/raft/a.ts', '../../common/pure/invariant.ts', /manager\/raft may not import/],
   ['manager/scheduler/a.ts', '../orchestrator/slot.ts', /may not import manager\/orchestrator/],
-  ['manager/store/a.ts', '../explain/a.ts', /may not import manager\/explain/],
+  ['manager/store/a.ts', '../reports/explain/a.ts', /may not import manager\/reports/],
   ['manager/loop/a.ts', '../proposer/proposer.ts', /may not import manager\/proposer/],
   ['worker/agent/a.ts', '../../manager/store/rows.ts', /may not import manager\/store/],
-  ['manager/dispatcher/a.ts', '../../worker/task/step.ts', /may not import worker\/task/],
+  ['manager/agents/dispatcher/a.ts', '../../../worker/task/step.ts', /may not import worker\/task/],
   ['cli/main-verb.ts', '../node/httpapi/handle.ts', /may not import node\/httpapi/],
   ['cli/commands/a.ts', '../../manager/store/rows.ts', /may not import manager\/store/],
   ['common/run/a.ts', '../../test/lib/fake.ts', /production never imports test/],

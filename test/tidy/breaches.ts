@@ -24,7 +24,7 @@ export const compilerBreaches: readonly Breach[] = [
     rule: 'TS2591',
   },
   {
-    path: 'manager/explain/imports-shell.ts',
+    path: 'manager/reports/explain/imports-shell.ts',
     text: "import type { Port } from '../../common/ports/clean.ts';\nexport type A = Port;\n",
     rule: 'TS6307',
   },

@@ -43,36 +43,44 @@ const shapes = ['common/pure', 'proto/gen', 'proto/http'];
 const common = ['common/pure', 'common/ports', 'common/run'];
 const shared = [...common, 'proto/gen', 'proto/http', 'proto/rpc', 'proto/ports', 'proto/streams'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
-const model = ['manager/store', 'manager/specs', 'manager/homes', 'manager/traffic'];
-const reports = ['manager/explain', 'manager/timeline', 'manager/releases'];
-const aboveReports = ['manager/relocation', 'manager/problems'];
+const model = ['manager/store', 'manager/specs', 'manager/volumes/rules', 'manager/traffic'];
+const reports = ['manager/reports/explain', 'manager/reports/timeline', 'manager/releases'];
+const aboveReports = ['manager/volumes/placement', 'manager/reports/problems'];
 const managerPure = [
   ...model,
-  'manager/liveness',
+  'manager/agents/liveness',
   ...deciders,
   ...reports,
   ...aboveReports,
-  'manager/risks',
+  'manager/reports/risks',
 ];
-const aboveApi = ['manager/backup', 'manager/bootstrap', 'manager/rpc', 'manager/metrics'];
+const aboveApi = [
+  'manager/releases/driver',
+  'manager/backup',
+  'manager/bootstrap',
+  'manager/rpc',
+  'manager/reports/metrics',
+];
 const managerRow = [
   'manager/loop',
   'manager/consensus',
   'manager/proposer',
-  'manager/observed',
-  'manager/dispatcher',
+  'manager/agents/observed',
+  'manager/agents/dispatcher',
   'manager/membership',
   'manager/ca',
-  'manager/logbroker',
-  'manager/calls',
-  'manager/events',
+  'manager/agents/logbroker',
+  'manager/agents/calls',
+  'manager/reports/events',
 ];
 const managerShell = [
+  'manager/trees',
+  'manager/agents/usage',
   ...managerRow,
   'manager/leader',
   'manager/https',
   'manager/volumes',
-  'manager/notify',
+  'manager/reports/notify',
   'manager/controlapi',
   ...aboveApi,
   'manager',
@@ -82,9 +90,9 @@ const managerEdge = [
   'manager/consensus/transport',
   'manager/consensus/thread',
   'manager/ca/signer',
-  'manager/events/nats',
+  'manager/reports/events/nats',
   'manager/https/platform',
-  'manager/notify/platform',
+  'manager/reports/notify/platform',
 ];
 const workerPure = ['worker/task', 'worker/dataplane'];
 const workerRow = [
@@ -148,47 +156,49 @@ function manager(): Folder[] {
   return [
     folder('pure', 'manager/raft', []),
     folder('pure', 'manager/store', shapes),
-    folder('pure', 'manager/liveness', shapes),
+    folder('pure', 'manager/agents/liveness', shapes),
     folder('pure', 'manager/specs', [...shapes, 'manager/store']),
-    folder('pure', 'manager/homes', [...shapes, 'manager/store', 'manager/specs']),
+    folder('pure', 'manager/volumes/rules', [...shapes, 'manager/store', 'manager/specs']),
     folder('pure', 'manager/traffic', [...shapes, 'manager/store']),
     folder('pure', 'manager/scheduler', [...shapes, ...model]),
     folder('pure', 'manager/allocator', [...shapes, ...model]),
     folder('pure', 'manager/orchestrator', [...shapes, ...model, 'manager/allocator']),
-    folder('pure', 'manager/explain', [
+    folder('pure', 'manager/reports/explain', [
       ...shapes,
       ...model,
       ...deciders,
-      'manager/timeline',
+      'manager/reports/timeline',
       'manager/releases',
     ]),
-    folder('pure', 'manager/releases', [...shapes, ...model, ...deciders, 'manager/timeline']),
-    folder('pure', 'manager/timeline', [...shapes, ...model]),
+    folder('pure', 'manager/releases', [
+      ...shapes,
+      ...model,
+      ...deciders,
+      'manager/reports/timeline',
+    ]),
+    folder('pure', 'manager/reports/timeline', [...shapes, ...model]),
     ...aboveReports.map((path) =>
       folder('pure', path, [...shapes, ...model, ...deciders, ...reports]),
     ),
-    folder('pure', 'manager/risks', [...shapes, ...model, 'manager/problems']),
+    folder('pure', 'manager/reports/risks', [...shapes, ...model, 'manager/reports/problems']),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
     folder('shell', 'manager/leader', [...shared, ...managerPure, ...managerRow]),
-    folder('shell', 'manager/volumes', [
+    ...['manager/volumes', 'manager/https', 'manager/reports/notify', 'manager/agents/usage'].map(
+      (path) => folder('shell', path, [...shared, ...managerPure, ...managerRow, 'manager/leader']),
+    ),
+    folder('shell', 'manager/trees', [
       ...shared,
       ...managerPure,
       ...managerRow,
       'manager/leader',
+      'manager/volumes',
     ]),
-    ...['manager/https', 'manager/notify'].map((path) =>
-      folder('shell', path, [
-        ...shared,
-        ...managerPure,
-        ...managerRow,
-        'manager/leader',
-        'manager/volumes',
-      ]),
-    ),
     folder('shell', 'manager/controlapi', [
+      'manager/trees',
+      'manager/agents/usage',
       'manager/leader',
-      'manager/notify',
+      'manager/reports/notify',
       'manager/https',
       'manager/volumes',
       ...shared,
@@ -232,7 +242,7 @@ const composed: Readonly<Record<string, readonly string[]>> = {
 const edgePackages: Readonly<Record<string, readonly string[]>> = {
   'manager/consensus/transport': ['@grpc/grpc-js'],
   'manager/ca/signer': ['@peculiar/x509', 'reflect-metadata'],
-  'manager/events/nats': ['nats'],
+  'manager/reports/events/nats': ['nats'],
   'node/metrics': ['prom-client'],
   'node/remoteapi': ['ws'],
   'worker/proxy/process': ['apache-md5', 'bcryptjs', 'dns-packet'],

@@ -10,7 +10,7 @@ import type { NextRoot, NodeSigner } from '../../ca/port.ts';
 import { caWrite, requireRotatable, startRotation, type CaState } from '../../ca/rotation.ts';
 import { newUnlockKey } from '../../ca/unlock-key.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 
 /** Dependencies for rotating the root CA, join tokens and unlock key. */
 export interface CaParts {

@@ -4,7 +4,7 @@ import type { ClusterSpec } from '../../../proto/gen/specs.ts';
 import { putOp, readOf } from '../../store/ops.ts';
 import type { ClusterRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 import { checkClusterSpec } from '../validate/cluster-spec.ts';
 
 /**

@@ -17,12 +17,12 @@ import {
   type NotifierInfo,
   type NotifierRequest,
 } from '../../../proto/http/notifiers.ts';
-import { currentRow, stateWrite } from '../../notify/state.ts';
+import { currentRow, stateWrite } from '../../reports/notify/state.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { createOp, deleteOp, readOf } from '../../store/ops.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import type { StoreView } from '../../store/view.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
+import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import type { CaParts } from './ca-update.ts';
 
 const notifiersMax = 10;

@@ -2,7 +2,7 @@ import type { TimelineQuery } from '../../../proto/ports/cluster-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { TimelineLine } from '../../../proto/gen/changeset.ts';
 import type { TimelineReport } from '../../../proto/http/timeline.ts';
-import { readTimeline } from '../../timeline/read-timeline.ts';
+import { readTimeline } from '../../reports/timeline/read-timeline.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findService } from '../services/service.ts';
 

@@ -26,7 +26,7 @@ import {
 import { newImageVersion, Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import type { ListedImage } from '../../../proto/http/images.ts';
 import { nodeImagesClient, type ImageDirectoryServer } from '../../../proto/rpc/images.ts';
-import { isReporting } from '../../homes/copies.ts';
+import { isReporting } from '../../volumes/rules/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
@@ -50,7 +50,7 @@ import { imageUsers } from '../../releases/image-users.ts';
 import { versionsWithId } from '../../releases/contents.ts';
 import { pushedVersion } from '../services/image.ts';
 import { nodesWithImage } from '../stacks/local-images.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
+import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { isImageReference } from '../validate/image-reference.ts';
 
 /** How long the result of a search for a tag is reused, and how many searches may start in that time. */

@@ -19,7 +19,12 @@ import {
 import type { StoredLogin } from '../../../proto/http/images.ts';
 import { createOp, deleteOp, giveBack, putOp, readOf, take } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
-import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
+import {
+  submitAnyway,
+  submitChange,
+  type Change,
+  type SubmitParts,
+} from '../../proposer/submit.ts';
 import { isImageReference } from '../validate/image-reference.ts';
 
 /** Registry logins of a cluster. */

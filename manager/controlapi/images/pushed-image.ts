@@ -13,10 +13,10 @@ import { createOp, deleteOp, giveBack, putOp, readOf, take } from '../../store/o
 import type { NodeRow } from '../../store/rows.ts';
 import { imageIdKey, tagKey, type PushedImageRow } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
-import { reasonWith, unchanged } from '../../timeline/reasons.ts';
+import { reasonWith, unchanged } from '../../reports/timeline/reasons.ts';
 import { imageUsers } from '../../releases/image-users.ts';
 import { versionsWithId } from '../../releases/contents.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 
 /** Pushed tags of a cluster. */
 const maxPushedTags = 1000;

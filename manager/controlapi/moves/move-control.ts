@@ -5,15 +5,15 @@ import type { Steps } from '../../../common/pure/steps.ts';
 import { Slicer } from '../../../common/run/slicer.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../proto/http/moves.ts';
 import { putPlan, readRebalance } from '../../orchestrator/rebalance/rebalance-ops.ts';
-import { PinnedView } from '../../relocation/pinned-view.ts';
-import { planRebalance } from '../../relocation/rebalance-plan.ts';
+import { PinnedView } from '../../volumes/placement/pinned-view.ts';
+import { planRebalance } from '../../volumes/placement/rebalance-plan.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { drainedTasks, moveViews, rebalanceReport } from './move-views.ts';
 import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
-import { submitChange, type Change, type SubmitParts } from '../submit.ts';
+import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 
 interface MoveParts extends SubmitParts {
   readonly ca: Pick<CaParts, 'clock'>;

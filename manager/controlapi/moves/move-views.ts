@@ -6,15 +6,15 @@ import {
   type PlannedMove,
 } from '../../../proto/gen/objects.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../proto/http/moves.ts';
-import { isDown } from '../../homes/copies.ts';
+import { isDown } from '../../volumes/rules/copies.ts';
 import { whyStopsFirst } from '../../orchestrator/move/drain-order.ts';
 import { isWanted, slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
-import type { RebalancePlan } from '../../relocation/rebalance-plan.ts';
+import type { RebalancePlan } from '../../volumes/placement/rebalance-plan.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal, taskError, shownState } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { taskName } from '../../timeline/names.ts';
+import { taskName } from '../../reports/timeline/names.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
 
 const stateNames: Readonly<Record<MoveState, RebalanceMove['State']>> = {

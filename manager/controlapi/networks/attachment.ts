@@ -15,7 +15,7 @@ import { createOp, deleteOp, giveBack, homeOf, putOp, readOf, take } from '../..
 import type { NetworkRow, NodeRow } from '../../store/rows.ts';
 import type { AttachmentRow } from '../../store/tables/attachments.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 
 /** Encoded size of an attachment's spec. A node's attachments must fit one RPC message. */
 const maxAttachmentSpecBytes = 2048;

@@ -8,14 +8,14 @@ import { ingressNetwork, publishesIngress } from '../../allocator/attachments.ts
 import { planSubnet, shadowError, subnetClaims } from '../../allocator/plan-subnet.ts';
 import { tunnelPoolReads } from '../../allocator/plan-tunnels.ts';
 import { networkWithId, predefinedNetworks } from '../../allocator/predefined-networks.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { networkBucket, networksBucket, servicesBucket } from '../../store/buckets.ts';
 import { createOp, deleteOp, giveBack, readBucket, readOf, take } from '../../store/ops.ts';
 import type { NetworkRow, TaskRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { lookUp } from '../lookup.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 import { checkNetworkSpec } from '../validate/network-spec.ts';
 
 /** Claim space for network names, which are unique ignoring case. */

@@ -7,9 +7,9 @@ import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, NodeState, Table } from '../../../proto/gen/objects.ts';
 import { encodeNodeSpec, NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import type { NodeSpec } from '../../../proto/gen/specs.ts';
-import { asksForReboot } from '../../homes/reboot.ts';
-import { nodeName } from '../../timeline/names.ts';
-import { nodeUpdateReason, reasonWith } from '../../timeline/reasons.ts';
+import { asksForReboot } from '../../volumes/rules/reboot.ts';
+import { nodeName } from '../../reports/timeline/names.ts';
+import { nodeUpdateReason, reasonWith } from '../../reports/timeline/reasons.ts';
 import { nodeBucket } from '../../store/buckets.ts';
 import { canManage, hasFeature, tooOldToManage } from '../../store/levels.ts';
 import { deleteOp, giveBack, homeOf, putOp, readBucket, readOf } from '../../store/ops.ts';
@@ -20,7 +20,7 @@ import { anyOf, checkFilters, labelsMatch } from '../filters.ts';
 import { lookUp } from '../lookup.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import { checkSuperseded, rejoinedOf } from './old-entries.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 import { checkSpecSize } from '../validate/spec-size.ts';
 
 /**

@@ -23,7 +23,7 @@ import { recentTraffic } from './recent-traffic.ts';
 import { guardRouteSettings } from './route-ports.ts';
 import { routeSummary, routeUrls, sumTraffic } from './route-views.ts';
 import { findService } from '../services/service.ts';
-import { submitChange, type Change, type SubmitParts } from '../submit.ts';
+import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { checkRouteSettings } from '../validate/route-settings.ts';
 
 /** Time that `shoal route inspect` waits for each node's report. */

@@ -15,7 +15,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { touchNetwork } from '../services/networks.ts';
 import type { SpecChange } from '../services/ports.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 
 /** The parts of a change set that protect it against concurrent changes. */
 export type Guard = Pick<Change<unknown>, 'reads' | 'claims' | 'ops'>;

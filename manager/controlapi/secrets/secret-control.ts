@@ -10,7 +10,7 @@ import {
   removeSecretChange,
   updateSecretChange,
 } from './secret.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
+import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 
 /** Implements the API for secrets, or for configs, on a manager. */
 export class SecretControl implements SecretApi {

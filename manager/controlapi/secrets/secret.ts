@@ -6,14 +6,14 @@ import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { Facet, newSecret, newSecretContent, Table } from '../../../proto/gen/objects.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { labelsUpdateReason, reasonWith } from '../../timeline/reasons.ts';
+import { labelsUpdateReason, reasonWith } from '../../reports/timeline/reasons.ts';
 import { configBucket, secretBucket } from '../../store/buckets.ts';
 import { createOp, deleteOp, giveBack, putOp, readBucket, readOf, take } from '../../store/ops.ts';
 import type { SecretRow } from '../../store/tables/secrets.ts';
 import type { StoreView } from '../../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from '../filters.ts';
 import { lookUp } from '../lookup.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 import { referenceField } from '../validate/file-references.ts';
 import { checkSecret, checkSecretSize } from '../validate/secret.ts';
 

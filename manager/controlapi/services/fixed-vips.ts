@@ -15,7 +15,7 @@ import { behaviourEntries } from '../../specs/behaviours.ts';
 import { take } from '../../store/ops.ts';
 import type { NetworkRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { taskName } from '../../timeline/names.ts';
+import { taskName } from '../../reports/timeline/names.ts';
 import type { ErrorFields } from '../../../common/pure/errors.ts';
 
 const label = ComposeLabel.vip;

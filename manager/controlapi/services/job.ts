@@ -7,7 +7,7 @@ import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 import { cronOf, isScheduled } from '../../specs/cron-labels.ts';
 import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 
 /**
  * The job state that is stored with a new spec, or undefined for a service that is not a job. As in

@@ -6,7 +6,7 @@ import { portProtocolName, type PortConfig, type ServiceSpec } from '../../../pr
 import { hasAddress } from '../../scheduler/filters/port-addresses.ts';
 import { behaviourEntries } from '../../specs/behaviours.ts';
 import type { StoreView } from '../../store/view.ts';
-import { nodeNameOf } from '../../timeline/names.ts';
+import { nodeNameOf } from '../../reports/timeline/names.ts';
 
 const label = ComposeLabel.portAddresses;
 /** Each address takes a socket on every node. */

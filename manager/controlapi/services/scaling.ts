@@ -6,9 +6,9 @@ import {
   VolumeLabel,
 } from '../../../common/pure/labels.ts';
 import type { ScaleSettings, ServiceSpec } from '../../../proto/gen/specs.ts';
-import { backupSettingsOf } from '../../homes/backup-labels.ts';
-import { isExclusive, localMountsOf } from '../../homes/mounts.ts';
-import { describeVolume } from '../../homes/policy.ts';
+import { backupSettingsOf } from '../../volumes/rules/backup-labels.ts';
+import { isExclusive, localMountsOf } from '../../volumes/rules/mounts.ts';
+import { describeVolume } from '../../volumes/rules/policy.ts';
 import { parseScaleLabels } from '../../specs/scale-labels.ts';
 import { replicasOf, withReplicas } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';

@@ -4,14 +4,14 @@ import type { ServiceId } from '../../../common/pure/ids.ts';
 import type { Filters } from '../../../proto/ports/cluster-api.ts';
 import { Facet, newService, Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { createOp, deleteOp, giveBack, readOf, take, type FacetKey } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { anyOf, checkFilters, labelsMatch } from '../filters.ts';
 import { jobAfterDeploy } from './job.ts';
 import { lookUp } from '../lookup.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 
 /** Claim space for service names, which are unique ignoring case. */
 const nameSpace = 'service-name';

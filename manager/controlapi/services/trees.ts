@@ -7,7 +7,7 @@ import {
 } from '../../../common/pure/tree-mounts.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, newTreeMount, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { hashesOf } from '../../homes/file-trees.ts';
+import { hashesOf } from '../../volumes/rules/file-trees.ts';
 import type { StoreView } from '../../store/view.ts';
 import { labelsInEffect, type LabelSet } from '../validate/dormant-labels.ts';
 import { checkLabelLevel } from '../validate/labels.ts';

@@ -1,17 +1,17 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { ScaleLabel } from '../../../common/pure/labels.ts';
 import { newVolumeSettings, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { homeName } from '../../homes/copies.ts';
+import { homeName } from '../../volumes/rules/copies.ts';
 import {
   firstSlotOf,
   localMountsOf,
   needsHome,
   usesOfTask,
   usesUnder,
-} from '../../homes/mounts.ts';
-import { describeVolume, pathsLabel, policyLabel } from '../../homes/policy.ts';
-import { volumeRow } from '../../homes/users.ts';
-import { nodeNameOf } from '../../timeline/names.ts';
+} from '../../volumes/rules/mounts.ts';
+import { describeVolume, pathsLabel, policyLabel } from '../../volumes/rules/policy.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { nodeNameOf } from '../../reports/timeline/names.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';

@@ -1,11 +1,11 @@
 // Keeps a second task off the database of a deployed service.
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { newMount, UpdateOrder, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { databaseHold } from '../../homes/extra-replicas.ts';
-import { holdText } from '../../homes/holds.ts';
-import { firstSlotOf, isExclusive } from '../../homes/mounts.ts';
-import { describeVolume, labelledPolicy } from '../../homes/policy.ts';
-import { imageVolumesOf } from '../../homes/slots.ts';
+import { databaseHold } from '../../volumes/rules/extra-replicas.ts';
+import { holdText } from '../../volumes/rules/holds.ts';
+import { firstSlotOf, isExclusive } from '../../volumes/rules/mounts.ts';
+import { describeVolume, labelledPolicy } from '../../volumes/rules/policy.ts';
+import { imageVolumesOf } from '../../volumes/rules/slots.ts';
 import {
   allowsCopies,
   allowsWriters,
@@ -14,7 +14,7 @@ import {
   isTranslated,
   mayBeDefault,
   replicasAtMost,
-} from '../../homes/writers.ts';
+} from '../../volumes/rules/writers.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 

@@ -4,7 +4,7 @@ import { fileKinds, fileReferences } from '../../../common/pure/file-references.
 import { limits } from '../../../common/pure/limits.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { NetworkSpec } from '../../../proto/gen/specs.ts';
-import { imageVolumesOfStack } from '../../homes/slots.ts';
+import { imageVolumesOfStack } from '../../volumes/rules/slots.ts';
 import {
   keptReleases,
   latestRelease,
@@ -21,7 +21,7 @@ import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeNetworkChange } from '../networks/network.ts';
 import { removeSecretChange } from '../secrets/secret.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 import { attempt } from './draft.ts';
 import { fileTables } from './plan-objects.ts';
 

@@ -4,7 +4,7 @@ import { withoutEnvDetails } from '../../../common/pure/older-texts.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 
 /** A plan while it is computed: its notes, and a private view on which its changes are tried. */
 export class PlanDraft {

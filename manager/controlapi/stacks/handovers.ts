@@ -2,7 +2,7 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isLive } from '../../store/task-state.ts';
 import { asId } from '../../../common/pure/ids.ts';
-import { withImageMounts } from '../../homes/slots.ts';
+import { withImageMounts } from '../../volumes/rules/slots.ts';
 import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import { attempt } from './draft.ts';

@@ -5,7 +5,7 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { newDescribeImageRequest } from '../../../proto/gen/images.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
-import { isReporting, nodeName } from '../../homes/copies.ts';
+import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 

@@ -1,7 +1,7 @@
 // What a plan does to the data that a stack's services mount.
 import { VolumeLabel } from '../../../common/pure/labels.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { databaseIn } from '../../homes/writers.ts';
+import { databaseIn } from '../../volumes/rules/writers.ts';
 import { overlaps } from '../../releases/host-paths.ts';
 import { otherOwnerOf } from '../../releases/stack-volumes.ts';
 import { stackOf } from '../../releases/stack.ts';

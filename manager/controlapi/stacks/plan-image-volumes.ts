@@ -1,6 +1,6 @@
 // What a plan says about the volumes that only an image declares.
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
-import { imageVolumesOf, unkeptPathsOf } from '../../homes/slots.ts';
+import { imageVolumesOf, unkeptPathsOf } from '../../volumes/rules/slots.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';

@@ -3,10 +3,10 @@ import { databaseAtPath, hostnameInData } from '../../../common/pure/databases.t
 import { splitImageReference } from '../../../common/pure/image-reference.ts';
 import { volumeNameAt } from '../../../common/pure/image-volumes.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { copiesOf } from '../../homes/copies.ts';
-import { mainSlotOf } from '../../homes/mounts.ts';
-import { withImageMounts, imageVolumesOf, slotHostname } from '../../homes/slots.ts';
-import { commonMounts, volumeOf } from '../../homes/writers.ts';
+import { copiesOf } from '../../volumes/rules/copies.ts';
+import { mainSlotOf } from '../../volumes/rules/mounts.ts';
+import { withImageMounts, imageVolumesOf, slotHostname } from '../../volumes/rules/slots.ts';
+import { commonMounts, volumeOf } from '../../volumes/rules/writers.ts';
 import { replicasUnder } from '../../store/replicas.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { PlanDraft } from './draft.ts';

@@ -12,8 +12,8 @@ import {
   type NetworkSpec,
 } from '../../../proto/gen/specs.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import { copiesOf } from '../../homes/copies.ts';
-import { mayMount, volumeRow } from '../../homes/users.ts';
+import { copiesOf } from '../../volumes/rules/copies.ts';
+import { mayMount, volumeRow } from '../../volumes/rules/users.ts';
 import { managedLabel, servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { allNetworks, createNetworkChange } from '../networks/network.ts';
 import { createSecretChange } from '../secrets/secret.ts';

@@ -3,11 +3,11 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { PlannedPath, StackPlan } from '../../../proto/http/stacks.ts';
-import { readVolume, setHome } from '../../homes/changes.ts';
-import { nodeName } from '../../homes/copies.ts';
-import { needsHome, usesOfSpec } from '../../homes/mounts.ts';
-import { cleanPath, isHostPath } from '../../homes/policy.ts';
-import { volumeRow } from '../../homes/users.ts';
+import { readVolume, setHome } from '../../volumes/rules/changes.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { needsHome, usesOfSpec } from '../../volumes/rules/mounts.ts';
+import { cleanPath, isHostPath } from '../../volumes/rules/policy.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import { overlaps } from '../../releases/host-paths.ts';
 import {
   nodesWithData,
@@ -19,8 +19,8 @@ import type { TrialOutcome } from '../../releases/trial.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
-import type { Change } from '../submit.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import type { Change } from '../../proposer/submit.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 

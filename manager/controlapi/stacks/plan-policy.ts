@@ -1,11 +1,11 @@
 // The volume policy that a release gives a service.
 import type { ProjectService } from '../../../proto/ports/stack-api.ts';
 import { VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { copiesOf } from '../../homes/copies.ts';
-import { localMountsOf } from '../../homes/mounts.ts';
-import { labelledPolicy, policyLabel } from '../../homes/policy.ts';
-import { volumeRow } from '../../homes/users.ts';
-import { allowsWriters, isShipped, replicasAtMost } from '../../homes/writers.ts';
+import { copiesOf } from '../../volumes/rules/copies.ts';
+import { localMountsOf } from '../../volumes/rules/mounts.ts';
+import { labelledPolicy, policyLabel } from '../../volumes/rules/policy.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { allowsWriters, isShipped, replicasAtMost } from '../../volumes/rules/writers.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../services/service.ts';
 

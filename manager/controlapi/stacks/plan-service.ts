@@ -15,7 +15,7 @@ import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { isSameSpec, serviceChanges, serviceOutline } from '../../timeline/spec-changes.ts';
+import { isSameSpec, serviceChanges, serviceOutline } from '../../reports/timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../services/admission.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';

@@ -1,9 +1,9 @@
 // What a plan says and refuses when several tasks write to the same directory, or to copies of it.
 import type { Mount } from '../../../proto/gen/specs.ts';
-import { localMountsOf } from '../../homes/mounts.ts';
-import { describeVolume, homedPaths, isHostPath } from '../../homes/policy.ts';
-import { withImageMounts } from '../../homes/slots.ts';
-import { servicesWithMounts } from '../../homes/users.ts';
+import { localMountsOf } from '../../volumes/rules/mounts.ts';
+import { describeVolume, homedPaths, isHostPath } from '../../volumes/rules/policy.ts';
+import { withImageMounts } from '../../volumes/rules/slots.ts';
+import { servicesWithMounts } from '../../volumes/rules/users.ts';
 import {
   allowsWriters,
   commonMounts,
@@ -12,7 +12,7 @@ import {
   rivalryOf,
   serversOf,
   volumeOf,
-} from '../../homes/writers.ts';
+} from '../../volumes/rules/writers.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { addsRisk, databaseRisk, hasSeparateCopies, replicasText } from '../services/writers.ts';
 import type { PlanDraft } from './draft.ts';

@@ -22,7 +22,7 @@ import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { findService } from '../services/service.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
+import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { askNodes } from '../volumes/survey.ts';
 import { authorizePlan, authorizeStop } from './authorize.ts';
 import { compareSpecs } from './compare.ts';

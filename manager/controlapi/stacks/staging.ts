@@ -37,7 +37,12 @@ import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
-import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
+import {
+  submitAnyway,
+  submitChange,
+  type Change,
+  type SubmitParts,
+} from '../../proposer/submit.ts';
 import { nextOrigin } from './origin.ts';
 import type { Naming } from './plan-objects.ts';
 import { isRestorable, type ServicePlan } from './plan-service.ts';

@@ -7,7 +7,7 @@ import { createOp, deleteOp, giveBack, readOf, take } from '../../store/ops.ts';
 import type { ApiTokenRow } from '../../store/tables/api-tokens.ts';
 import type { StoreView } from '../../store/view.ts';
 import { lookUp } from '../lookup.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 
 /** API tokens in a cluster. */
 const maxApiTokens = 1000;

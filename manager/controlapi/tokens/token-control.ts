@@ -18,7 +18,7 @@ import { apiTemplate } from '../../ca/templates.ts';
 import { digestKey } from '../../store/tables/api-tokens.ts';
 import { createTokenChange, removeTokenChange, tokenView } from './api-token.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
-import { submitAnyway, submitChange, type SubmitParts } from '../submit.ts';
+import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 
 /** Lets secret scanners recognise a bearer token. */
 const secretPrefix = 'shoal_';

@@ -23,12 +23,12 @@ import {
   pendingSeed,
   seedRefusal,
   volumesToSeed,
-} from '../../homes/file-trees.ts';
+} from '../../volumes/rules/file-trees.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
-import { submitChange, type SubmitParts } from '../submit.ts';
-import { endSeedChange, seedChange, uploadChange, wantChange } from './tree-changes.ts';
-import type { TreeKeeper } from './tree-keeper.ts';
+import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { endSeedChange, seedChange, uploadChange, wantChange } from '../../trees/tree-changes.ts';
+import type { TreeKeeper } from '../../trees/tree-keeper.ts';
 
 /** How long an upload waits for the other managers' copies; less than `clientAnswerMs`. */
 const majorityMs = 45_000;

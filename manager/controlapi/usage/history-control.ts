@@ -20,7 +20,7 @@ import { type HistoryReportsClient, historyReportsClient } from '../../../proto/
 import type { NodeRow } from '../../store/rows.ts';
 import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
-import type { SubmitParts } from '../submit.ts';
+import type { SubmitParts } from '../../proposer/submit.ts';
 import { marksOf } from './history-marks.ts';
 import { measured, mergeHistory } from './merge-history.ts';
 

@@ -1,3 +1,4 @@
+import { usageReportMs } from '../../agents/usage/cpu-watch.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { UsageApi, UsageScope } from '../../../proto/ports/usage-api.ts';
@@ -15,10 +16,7 @@ import { isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
-import type { SubmitParts } from '../submit.ts';
-
-/** Time that `shoal top` waits for each node's report. */
-export const usageReportMs = 5_000;
+import type { SubmitParts } from '../../proposer/submit.ts';
 
 /** A node's figures, or the reason why it has none. */
 type NodeAnswer = readonly ServiceUsageReport[] | Required<Pick<MissingNode, 'Code' | 'Reason'>>;

@@ -1,7 +1,11 @@
 import { BackupLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { backupLabel, backupSettingsOf, parseBackupMode } from '../../homes/backup-labels.ts';
-import { parseRetention } from '../../homes/retention.ts';
+import {
+  backupLabel,
+  backupSettingsOf,
+  parseBackupMode,
+} from '../../volumes/rules/backup-labels.ts';
+import { parseRetention } from '../../volumes/rules/retention.ts';
 import { patternProblem, refuse, type CronContext } from './cron.ts';
 
 const commandLengthMax = 8192;

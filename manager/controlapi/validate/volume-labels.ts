@@ -1,6 +1,11 @@
 import { labelError, labelRule } from '../../../common/pure/labels.ts';
 import { UpdateOrder, VolumePolicy, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { firstSlotOf, isExclusive, localMountsOf, type LocalMount } from '../../homes/mounts.ts';
+import {
+  firstSlotOf,
+  isExclusive,
+  localMountsOf,
+  type LocalMount,
+} from '../../volumes/rules/mounts.ts';
 import {
   describeVolume,
   homedPaths,
@@ -9,8 +14,8 @@ import {
   pathsLabel,
   policyLabel,
   policyOf,
-} from '../../homes/policy.ts';
-import { isTranslated } from '../../homes/writers.ts';
+} from '../../volumes/rules/policy.ts';
+import { isTranslated } from '../../volumes/rules/writers.ts';
 import { dormantLabels, dormantLabelWarning, type LabelSet } from './dormant-labels.ts';
 
 export const volumeLabels: LabelSet = {

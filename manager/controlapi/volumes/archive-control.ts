@@ -12,17 +12,17 @@ import type {
   ImportQuery,
   VolumeImport,
 } from '../../../proto/http/volume-archives.ts';
-import { putOperation, readVolume, setHome } from '../../homes/changes.ts';
-import { nodeName } from '../../homes/copies.ts';
-import { tasksMounting, volumeRow } from '../../homes/users.ts';
+import { putOperation, readVolume, setHome } from '../../volumes/rules/changes.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { jobNodeOf, NodeJobs } from '../../volumes/backup/node-jobs.ts';
 import { volumeLabels } from '../../volumes/backup/restore-runner.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
-import { submitChange, type Change, type SubmitParts } from '../submit.ts';
+import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { earlierImport, exportNode, importNode, perNodeWarnings } from './archive-plan.ts';
 
 /** How long an export waits for tasks that are stopping, and how often it checks. */

@@ -4,8 +4,8 @@ import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import type { ExportQuery, ImportQuery } from '../../../proto/http/volume-archives.ts';
-import { adoptionOf } from '../../homes/adoption.ts';
-import { activeOperation } from '../../homes/changes.ts';
+import { adoptionOf } from '../../volumes/rules/adoption.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
 import {
   copiesOf,
   copyOn,
@@ -14,15 +14,15 @@ import {
   isDown,
   isReporting,
   nodeName,
-} from '../../homes/copies.ts';
-import { seedRefusal } from '../../homes/file-trees.ts';
-import { adoptionHold, holdText, lostHomeHold, vanishedHold } from '../../homes/holds.ts';
-import { isBound } from '../../homes/mounts.ts';
-import { isHostPath } from '../../homes/policy.ts';
-import { imageVolumesOfSlot } from '../../homes/slots.ts';
-import { slotsUsing, volumeRow } from '../../homes/users.ts';
-import { commonMounts } from '../../homes/writers.ts';
-import { firstRefusal, loadOf } from '../../relocation/destination.ts';
+} from '../../volumes/rules/copies.ts';
+import { seedRefusal } from '../../volumes/rules/file-trees.ts';
+import { adoptionHold, holdText, lostHomeHold, vanishedHold } from '../../volumes/rules/holds.ts';
+import { isBound } from '../../volumes/rules/mounts.ts';
+import { isHostPath } from '../../volumes/rules/policy.ts';
+import { imageVolumesOfSlot } from '../../volumes/rules/slots.ts';
+import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
+import { commonMounts } from '../../volumes/rules/writers.ts';
+import { firstRefusal, loadOf } from '../../volumes/placement/destination.ts';
 import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';

@@ -17,15 +17,15 @@ import type {
   SetRepositoryResponse,
   VolumeSnapshot,
 } from '../../../proto/http/volume-backups.ts';
-import { isSnapshotDamaged } from '../../homes/backup-checks.ts';
-import { backupRepository, retentionInForce, storedBackups } from '../../homes/backups.ts';
-import { homeNode, isReporting } from '../../homes/copies.ts';
-import { whyReadOnly } from '../../homes/location-owner.ts';
-import { cleanPath, describeVolume } from '../../homes/policy.ts';
-import { formatRetention } from '../../homes/retention.ts';
-import { volumeRow } from '../../homes/users.ts';
+import { isSnapshotDamaged } from '../../volumes/rules/backup-checks.ts';
+import { backupRepository, retentionInForce, storedBackups } from '../../volumes/rules/backups.ts';
+import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
+import { whyReadOnly } from '../../volumes/rules/location-owner.ts';
+import { cleanPath, describeVolume } from '../../volumes/rules/policy.ts';
+import { formatRetention } from '../../volumes/rules/retention.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import { isStateBehind } from '../../releases/stored-state.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -43,7 +43,7 @@ import { clusterRepository } from '../../volumes/backup/repositories.ts';
 import { shrinkWarning } from '../../volumes/backup/shrunk-snapshot.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { findNode } from '../nodes/node.ts';
-import { submitChange, type SubmitParts } from '../submit.ts';
+import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { backupStatus, snapshotView } from './backup-views.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
 import { defaultScheduleView, lowerToDefault } from './default-schedule.ts';

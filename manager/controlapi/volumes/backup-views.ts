@@ -6,9 +6,9 @@ import type {
   BackupVerification,
   VolumeSnapshot,
 } from '../../../proto/http/volume-backups.ts';
-import { describePause } from '../../homes/backup-pause.ts';
-import { isLatestDamaged } from '../../homes/backup-checks.ts';
-import { describeDamage } from '../../homes/backup-damage.ts';
+import { describePause } from '../../volumes/rules/backup-pause.ts';
+import { isLatestDamaged } from '../../volumes/rules/backup-checks.ts';
+import { describeDamage } from '../../volumes/rules/backup-damage.ts';
 
 export function backupStatus(state: BackupState = newBackupState({})): BackupStatus {
   const { success } = state;

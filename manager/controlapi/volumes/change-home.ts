@@ -2,17 +2,22 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
-import { beginSeries } from '../../homes/backups.ts';
-import { activeOperation, failOperation, readVolume, setHome } from '../../homes/changes.ts';
-import { nodeName } from '../../homes/copies.ts';
-import { isBound } from '../../homes/mounts.ts';
-import { describeVolume, isHostPath } from '../../homes/policy.ts';
-import { slotsBoundTo, volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { beginSeries } from '../../volumes/rules/backups.ts';
+import {
+  activeOperation,
+  failOperation,
+  readVolume,
+  setHome,
+} from '../../volumes/rules/changes.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { isBound } from '../../volumes/rules/mounts.ts';
+import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
+import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
-import { submitChange, type Change } from '../submit.ts';
+import { submitChange, type Change } from '../../proposer/submit.ts';
 import { checkAnswered, checkToken, checkUnchanged, refused } from './checks.ts';
 import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
 

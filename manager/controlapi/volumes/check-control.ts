@@ -11,16 +11,20 @@ import type {
   RepairResult,
   VerifyResult,
 } from '../../../proto/http/backup-checks.ts';
-import { damagedSnapshots, isLatestDamaged, needsProof } from '../../homes/backup-checks.ts';
-import { damageRemedy, describeDamage } from '../../homes/backup-damage.ts';
-import { clusterTarget, storedBackups } from '../../homes/backups.ts';
-import { nodeName } from '../../homes/copies.ts';
-import { cleanPath } from '../../homes/policy.ts';
-import { volumeRow } from '../../homes/users.ts';
+import {
+  damagedSnapshots,
+  isLatestDamaged,
+  needsProof,
+} from '../../volumes/rules/backup-checks.ts';
+import { damageRemedy, describeDamage } from '../../volumes/rules/backup-damage.ts';
+import { clusterTarget, storedBackups } from '../../volumes/rules/backups.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { cleanPath } from '../../volumes/rules/policy.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import { isRehearsal, isRestoring } from '../../store/cluster-restore.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { requireStorage } from '../../volumes/backup/node-jobs.ts';
 import {
   canCheck,
@@ -29,7 +33,7 @@ import {
   type RepositoryChecksParts,
 } from '../../volumes/backup/repository-checks.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
-import { submitChange, type SubmitParts } from '../submit.ts';
+import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { snapshotView } from './backup-views.ts';
 import { findSnapshot } from './restore-plan.ts';
 

@@ -1,8 +1,8 @@
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { ClusterVolume, ListedCopy, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
-import { describeVolume } from '../../homes/policy.ts';
-import { volumeRow } from '../../homes/users.ts';
+import { describeVolume } from '../../volumes/rules/policy.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Survey } from './survey.ts';

@@ -1,13 +1,13 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
 import type { BackupStatus } from '../../../proto/http/volume-backups.ts';
-import { clusterTarget, storedBackups } from '../../homes/backups.ts';
+import { clusterTarget, storedBackups } from '../../volumes/rules/backups.ts';
 import { isStateBehind } from '../../releases/stored-state.ts';
 import { isRehearsal, isRestoring } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { requireStorage } from '../../volumes/backup/node-jobs.ts';
-import type { Change } from '../submit.ts';
+import type { Change } from '../../proposer/submit.ts';
 import { backupStatus } from './backup-views.ts';
 
 export function clusterBackupStatus(view: StoreView): BackupStatus {

@@ -6,9 +6,9 @@ import type {
   ClusterRestoreProgress,
   ResumeRestoreRequest,
 } from '../../../proto/http/cluster-restore.ts';
-import { backupRepository } from '../../homes/backups.ts';
-import { awaitsLoad } from '../../homes/dumps.ts';
-import { unrestored } from '../../homes/unrestored.ts';
+import { backupRepository } from '../../volumes/rules/backups.ts';
+import { awaitsLoad } from '../../volumes/rules/dumps.ts';
+import { unrestored } from '../../volumes/rules/unrestored.ts';
 import { contentsInUse, holdersOfContent } from '../../releases/contents.ts';
 import { restoreProgress, volumeVerdict } from '../../releases/restore-progress.ts';
 import {
@@ -18,7 +18,7 @@ import {
   readRestore,
 } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
-import { submitChange, type SubmitParts } from '../submit.ts';
+import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { checkedLocation } from './repository-spec.ts';
 
 /** Later than this after a complete restore, the same command more likely asks for another one. */

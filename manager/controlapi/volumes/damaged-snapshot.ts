@@ -1,7 +1,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
-import { isSnapshotDamaged } from '../../homes/backup-checks.ts';
-import { volumeRow } from '../../homes/users.ts';
+import { isSnapshotDamaged } from '../../volumes/rules/backup-checks.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import type { StoreView } from '../../store/view.ts';
 
 /** Refuses a newest snapshot that a check has found damaged. One that the user names is tried, because the storage may have recovered. */

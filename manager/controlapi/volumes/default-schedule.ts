@@ -3,7 +3,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import type { DefaultSchedule } from '../../../proto/http/volume-backups.ts';
-import { backupCoverage, exclusions } from '../../homes/backup-coverage.ts';
+import { backupCoverage, exclusions } from '../../volumes/rules/backup-coverage.ts';
 import {
   backupRepository,
   backupSources,
@@ -11,8 +11,8 @@ import {
   hasOwnRetention,
   promisedRetention,
   storedBackups,
-} from '../../homes/backups.ts';
-import { formatRetention, lowersRetention, parseRetention } from '../../homes/retention.ts';
+} from '../../volumes/rules/backups.ts';
+import { formatRetention, lowersRetention, parseRetention } from '../../volumes/rules/retention.ts';
 import { compareText } from '../../store/order.ts';
 import type { StoreView } from '../../store/view.ts';
 

@@ -1,22 +1,22 @@
 // What a new spec means for volumes whose data has vanished. Only one that no service used then may start empty.
 import { lacksData } from '../../../common/pure/vanished-data.ts';
-import { homeNode, isReporting } from '../../homes/copies.ts';
+import { homeNode, isReporting } from '../../volumes/rules/copies.ts';
 import { askNodes, type VolumeParts } from './survey.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import { activeOperation } from '../../homes/changes.ts';
-import { isBound, mainSlotOf, usesOfNextTask } from '../../homes/mounts.ts';
-import { slotsBoundTo, volumeRow, slotUsesOf } from '../../homes/users.ts';
-import { giveUpData, vanishedText } from '../../homes/vanished.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { isBound, mainSlotOf, usesOfNextTask } from '../../volumes/rules/mounts.ts';
+import { slotsBoundTo, volumeRow, slotUsesOf } from '../../volumes/rules/users.ts';
+import { giveUpData, vanishedText } from '../../volumes/rules/vanished.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from '../stacks/draft.ts';
-import type { Change } from '../submit.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
-import { holdText, vanishedHold } from '../../homes/holds.ts';
-import { homedRows } from '../../homes/gate.ts';
+import type { Change } from '../../proposer/submit.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { holdText, vanishedHold } from '../../volumes/rules/holds.ts';
+import { homedRows } from '../../volumes/rules/gate.ts';
 import { replicasOf } from '../../store/replicas.ts';
 
 /** The volumes of further slots wait for `volume recover`. */

@@ -2,8 +2,8 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { BackupRepositorySpec } from '../../../proto/gen/objects.ts';
 import type { SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
-import { backupRepository } from '../../homes/backups.ts';
-import { otherOwner, ownClaim } from '../../homes/location-owner.ts';
+import { backupRepository } from '../../volumes/rules/backups.ts';
+import { otherOwner, ownClaim } from '../../volumes/rules/location-owner.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';

@@ -2,13 +2,13 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
 import { replacedBytes, type CopyRemoval, type ListedCopy } from '../../../proto/http/volumes.ts';
-import { activeOperation, putHome, readVolume } from '../../homes/changes.ts';
-import { copiesOf, standingOf } from '../../homes/copies.ts';
-import { volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { activeOperation, putHome, readVolume } from '../../volumes/rules/changes.ts';
+import { copiesOf, standingOf } from '../../volumes/rules/copies.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { submitAnyway, type Change } from '../submit.ts';
+import { submitAnyway, type Change } from '../../proposer/submit.ts';
 import { checkUnchanged } from './checks.ts';
 import { isLeftover, listedCopies, removeLeftovers } from './remove-copies.ts';
 import {

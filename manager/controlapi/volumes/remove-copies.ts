@@ -3,7 +3,7 @@ import { newCopyRecord, type VolumeHome } from '../../../proto/gen/objects.ts';
 import { newRemoveVolumeRequest, type RemoveVolumeRequest } from '../../../proto/gen/volumes.ts';
 import type { ClusterVolume, CopyRemoval, ListedCopy } from '../../../proto/http/volumes.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
-import { describeVolume } from '../../homes/policy.ts';
+import { describeVolume } from '../../volumes/rules/policy.ts';
 import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
 
 /** How long a manager waits for a node to remove a volume. With `volumeInspectMs` it is less than `clientAnswerMs`. */

@@ -8,7 +8,7 @@ import {
   type BackupRepositorySpec,
 } from '../../../proto/gen/objects.ts';
 import type { SetRepositoryRequest } from '../../../proto/http/volume-backups.ts';
-import { formatRetention, parseRetention } from '../../homes/retention.ts';
+import { formatRetention, parseRetention } from '../../volumes/rules/retention.ts';
 import { cleanPattern } from '../../specs/cron-labels.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { patternProblem } from '../validate/cron.ts';

@@ -10,7 +10,7 @@ import {
   VolumeOperationState,
   type VolumeOperation,
 } from '../../../proto/gen/objects.ts';
-import { activeOperation, putOperation, setHome } from '../../homes/changes.ts';
+import { activeOperation, putOperation, setHome } from '../../volumes/rules/changes.ts';
 import {
   copiesOf,
   copyOn,
@@ -19,10 +19,10 @@ import {
   isReporting,
   nodeName,
   standingOf,
-} from '../../homes/copies.ts';
-import { isBound } from '../../homes/mounts.ts';
-import { cleanPath, isHostPath } from '../../homes/policy.ts';
-import { slotsUsing, volumeGroup, volumeRow } from '../../homes/users.ts';
+} from '../../volumes/rules/copies.ts';
+import { isBound } from '../../volumes/rules/mounts.ts';
+import { cleanPath, isHostPath } from '../../volumes/rules/policy.ts';
+import { slotsUsing, volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
 import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import { createOp } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -30,7 +30,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { snapshotText } from '../../volumes/backup/shrunk-snapshot.ts';
 import { findNode } from '../nodes/node.ts';
-import { hasVanished } from '../../homes/vanished.ts';
+import { hasVanished } from '../../volumes/rules/vanished.ts';
 
 const keptText = 'The node keeps it until "shoal volume prune".';
 

@@ -6,14 +6,14 @@ import { NodeState, type VolumeCopy } from '../../../proto/gen/objects.ts';
 import { newInspectVolumesRequest } from '../../../proto/gen/volumes.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
-import { activeOperation } from '../../homes/changes.ts';
-import { copyOn } from '../../homes/copies.ts';
-import { describeVolume, isHostPath } from '../../homes/policy.ts';
-import { slotsUsing, volumeRow } from '../../homes/users.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { copyOn } from '../../volumes/rules/copies.ts';
+import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
+import { slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { SubmitParts } from '../submit.ts';
+import type { SubmitParts } from '../../proposer/submit.ts';
 import { volumeViews, type NodeAnswer } from './volume-views.ts';
 
 /** How long a manager waits for a node to list and measure its volumes. */

@@ -8,11 +8,16 @@ import type {
   UndoResponse,
 } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume } from '../../../proto/http/volumes.ts';
-import { activeOperation, failOperation, readVolume, stopsTasks } from '../../homes/changes.ts';
-import { homeNode, nodeName } from '../../homes/copies.ts';
-import { volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
-import { submitAnyway, submitChange } from '../submit.ts';
+import {
+  activeOperation,
+  failOperation,
+  readVolume,
+  stopsTasks,
+} from '../../volumes/rules/changes.ts';
+import { homeNode, nodeName } from '../../volumes/rules/copies.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { submitAnyway, submitChange } from '../../proposer/submit.ts';
 import { checkAnswered, checkUnchanged, refused } from './checks.ts';
 import { canUndo, checkVolumeName, planRestore, restoreOps } from './restore-plan.ts';
 import { surveyVolume, type VolumeParts } from './survey.ts';

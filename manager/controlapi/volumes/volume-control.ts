@@ -13,10 +13,10 @@ import type {
   UndoRequest,
   UndoResponse,
 } from '../../../proto/http/volume-restores.ts';
-import { activeOperation } from '../../homes/changes.ts';
-import { cleanPath } from '../../homes/policy.ts';
-import { slotUsesOf, volumeRow } from '../../homes/users.ts';
-import { volumeProblems } from '../../problems/volume-problems.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { cleanPath } from '../../volumes/rules/policy.ts';
+import { slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
+import { volumeProblems } from '../../reports/problems/volume-problems.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';

@@ -4,18 +4,35 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { Table, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import type { VolumeMove } from '../../../proto/http/volume-moves.ts';
-import { activeOperation, beginOperation, failOperation, readVolume } from '../../homes/changes.ts';
-import { copiesOf, copyOn, homeName, homeNode, isReporting, nodeName } from '../../homes/copies.ts';
-import { cleanPath, describeVolume, isHostPath } from '../../homes/policy.ts';
-import { volumeGroup, volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
-import { whyNotDestination } from '../../relocation/destination.ts';
+import {
+  activeOperation,
+  beginOperation,
+  failOperation,
+  readVolume,
+} from '../../volumes/rules/changes.ts';
+import {
+  copiesOf,
+  copyOn,
+  homeName,
+  homeNode,
+  isReporting,
+  nodeName,
+} from '../../volumes/rules/copies.ts';
+import { cleanPath, describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
+import { volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { whyNotDestination } from '../../volumes/placement/destination.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
-import { submitAnyway, submitChange, type Change, type SubmitParts } from '../submit.ts';
-import { whichVanished } from '../../homes/vanished.ts';
+import {
+  submitAnyway,
+  submitChange,
+  type Change,
+  type SubmitParts,
+} from '../../proposer/submit.ts';
+import { whichVanished } from '../../volumes/rules/vanished.ts';
 
 /** The use cases of `shoal volume move`. */
 export class VolumeMoveControl implements VolumeMoveApi {

@@ -18,10 +18,10 @@ import type {
   VolumeHomeInfo,
   VolumeOperationInfo,
 } from '../../../proto/http/volumes.ts';
-import { homeName, homeNode, nodeName, standingOf } from '../../homes/copies.ts';
-import { isMovedAway } from '../../homes/holds.ts';
-import { usesOfTask, type VolumeUse } from '../../homes/mounts.ts';
-import { servicesWithMounts, slotUsesOf, volumeRow } from '../../homes/users.ts';
+import { homeName, homeNode, nodeName, standingOf } from '../../volumes/rules/copies.ts';
+import { isMovedAway } from '../../volumes/rules/holds.ts';
+import { usesOfTask, type VolumeUse } from '../../volumes/rules/mounts.ts';
+import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';

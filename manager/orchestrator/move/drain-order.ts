@@ -6,9 +6,9 @@ import {
   type Mount,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
-import { isExclusive } from '../../homes/mounts.ts';
-import { hasImageVolumes } from '../../homes/slots.ts';
-import { tieOf } from '../../homes/tie.ts';
+import { isExclusive } from '../../volumes/rules/mounts.ts';
+import { hasImageVolumes } from '../../volumes/rules/slots.ts';
+import { tieOf } from '../../volumes/rules/tie.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';

@@ -1,6 +1,6 @@
 import { Facet, Table, TaskState } from '../../../proto/gen/objects.ts';
-import { firstSlotOf } from '../../homes/mounts.ts';
-import { firstKeptSlot } from '../../homes/slots.ts';
+import { firstSlotOf } from '../../volumes/rules/mounts.ts';
+import { firstKeptSlot } from '../../volumes/rules/slots.ts';
 import {
   noDecision,
   placeholderId,

@@ -1,16 +1,16 @@
 import type { Read } from '../../../proto/gen/changeset.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { isDown } from '../../homes/copies.ts';
-import { isRebooting, writesLocally } from '../../homes/reboot.ts';
-import { tieOf } from '../../homes/tie.ts';
+import { isDown } from '../../volumes/rules/copies.ts';
+import { isRebooting, writesLocally } from '../../volumes/rules/reboot.ts';
+import { tieOf } from '../../volumes/rules/tie.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readNode } from '../slot/drafts.ts';
 import { isExcludedBy, isUnfit } from './fitness.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
-import { hasOtherNode, isSuspended, restartsInPlace } from '../../homes/in-place.ts';
-import { hasUnrecordedVolumes } from '../../homes/slots.ts';
+import { hasOtherNode, isSuspended, restartsInPlace } from '../../volumes/rules/in-place.ts';
+import { hasUnrecordedVolumes } from '../../volumes/rules/slots.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer

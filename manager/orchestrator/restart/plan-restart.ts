@@ -1,7 +1,7 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
-import { isDown } from '../../homes/copies.ts';
-import { isRebooting } from '../../homes/reboot.ts';
+import { isDown } from '../../volumes/rules/copies.ts';
+import { isRebooting } from '../../volumes/rules/reboot.ts';
 import { isFormerNode } from '../../store/cluster-restore.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { isJobSpec } from '../../store/job.ts';

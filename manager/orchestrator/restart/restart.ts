@@ -1,9 +1,9 @@
 import { Facet, newTaskMove, Table, TaskState } from '../../../proto/gen/objects.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
-import { readVolume } from '../../homes/changes.ts';
-import { mayHaveHomes, usesOfTask } from '../../homes/mounts.ts';
-import { tasksOfSlotRow } from '../../homes/slots.ts';
-import { slotsBoundTo, tasksMounting } from '../../homes/users.ts';
+import { readVolume } from '../../volumes/rules/changes.ts';
+import { mayHaveHomes, usesOfTask } from '../../volumes/rules/mounts.ts';
+import { tasksOfSlotRow } from '../../volumes/rules/slots.ts';
+import { slotsBoundTo, tasksMounting } from '../../volumes/rules/users.ts';
 import {
   noDecision,
   placeholderId,
@@ -37,8 +37,8 @@ import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { nodeLoss, readSilence } from './node-health.ts';
 import { isPlannedStop, needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
-import { isDown } from '../../homes/copies.ts';
-import { restartsInPlace } from '../../homes/in-place.ts';
+import { isDown } from '../../volumes/rules/copies.ts';
+import { restartsInPlace } from '../../volumes/rules/in-place.ts';
 
 /**
  * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or

@@ -7,7 +7,7 @@ import {
   type ServiceSpec,
   type TaskSpec,
 } from '../../../proto/gen/specs.ts';
-import { tieOf } from '../../homes/tie.ts';
+import { tieOf } from '../../volumes/rules/tie.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
 import type { NodeRow, ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';

@@ -1,6 +1,6 @@
 import { TaskState } from '../../../proto/gen/objects.ts';
-import { volumeHoldOf } from '../../homes/gate.ts';
-import { holdText } from '../../homes/holds.ts';
+import { volumeHoldOf } from '../../volumes/rules/gate.ts';
+import { holdText } from '../../volumes/rules/holds.ts';
 import { placementHold } from '../../specs/dependencies.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced, taskError } from '../../store/task-state.ts';

@@ -3,7 +3,7 @@ import { Table, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { allocationHold } from '../../allocator/allocation-hold.ts';
 import { attachmentsOf } from '../../allocator/attachments.ts';
-import { firstSlotOf, isBound, usesOfSlot, usesOfSpec } from '../../homes/mounts.ts';
+import { firstSlotOf, isBound, usesOfSlot, usesOfSpec } from '../../volumes/rules/mounts.ts';
 import { hasRun, isInRollback, updateHold } from '../../specs/dependencies.ts';
 import { openCanary } from '../../specs/open-canary.ts';
 import { isSameVersion } from '../../specs/same-container.ts';

@@ -5,7 +5,7 @@ import {
   type ServiceSpec,
   type UpdateConfig,
 } from '../../../proto/gen/specs.ts';
-import { stopsFirst } from '../../homes/mounts.ts';
+import { stopsFirst } from '../../volumes/rules/mounts.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isRollback } from './update-status.ts';
 

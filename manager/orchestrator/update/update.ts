@@ -1,7 +1,7 @@
 import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Facet, Table, TaskState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
-import { tasksOfSlotRow } from '../../homes/slots.ts';
+import { tasksOfSlotRow } from '../../volumes/rules/slots.ts';
 import {
   noDecision,
   placeholderId,

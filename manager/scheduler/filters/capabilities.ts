@@ -9,7 +9,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
-import { hashesOf, pendingSeed } from '../../homes/file-trees.ts';
+import { hashesOf, pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { hasContainerOptions, hasTmpfsOptions } from '../../store/container-options.ts';
 
 const features: Readonly<Record<Capability, string>> = {

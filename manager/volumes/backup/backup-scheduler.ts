@@ -10,7 +10,7 @@ import {
   rescheduled,
   volumeSchedule,
   type WantedSchedule,
-} from '../../homes/backup-coverage.ts';
+} from '../rules/backup-coverage.ts';
 import {
   afterAttempt,
   backupRepository,
@@ -19,13 +19,13 @@ import {
   retentionInForce,
   storedBackups,
   type Attempt,
-} from '../../homes/backups.ts';
-import { activeOperation } from '../../homes/changes.ts';
-import { formatRetention } from '../../homes/retention.ts';
-import { volumeRow } from '../../homes/users.ts';
+} from '../rules/backups.ts';
+import { activeOperation } from '../rules/changes.ts';
+import { formatRetention } from '../rules/retention.ts';
+import { volumeRow } from '../rules/users.ts';
 import { runJobs, watchTables } from '../../leader/jobs.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -33,7 +33,7 @@ import type { OperationRunner } from '../operation.ts';
 import type { VolumeKeeperParts } from '../volume-keeper.ts';
 import { CheckScheduler } from './check-scheduler.ts';
 import { backUpCluster, type ClusterBackupParts } from './cluster-backup.ts';
-import { LeaderWriter, type Write } from '../leader-writer.ts';
+import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
 import { VolumeBackups } from './volume-backups.ts';
 
 /** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */

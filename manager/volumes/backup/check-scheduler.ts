@@ -13,13 +13,13 @@ import {
   nextCheckMs,
   nextReadMs,
   withFailure,
-} from '../../homes/backup-checks.ts';
-import { successAtLocation } from '../../homes/backup-coverage.ts';
-import { damageRemedy, describeDamage } from '../../homes/backup-damage.ts';
-import { backupRepository, storedBackups, type Taken } from '../../homes/backups.ts';
-import { activeOperation } from '../../homes/changes.ts';
-import { whyReadOnly } from '../../homes/location-owner.ts';
-import { volumeRow } from '../../homes/users.ts';
+} from '../rules/backup-checks.ts';
+import { successAtLocation } from '../rules/backup-coverage.ts';
+import { damageRemedy, describeDamage } from '../rules/backup-damage.ts';
+import { backupRepository, storedBackups, type Taken } from '../rules/backups.ts';
+import { activeOperation } from '../rules/changes.ts';
+import { whyReadOnly } from '../rules/location-owner.ts';
+import { volumeRow } from '../rules/users.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
 import {

@@ -1,8 +1,8 @@
 import type { Log } from '../../../common/ports/log.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
-import { clusterTarget, type Taken } from '../../homes/backups.ts';
-import { reportedHost } from '../../homes/own-storage.ts';
-import { damagedContents } from '../../homes/backup-damage.ts';
+import { clusterTarget, type Taken } from '../rules/backups.ts';
+import { reportedHost } from '../rules/own-storage.ts';
+import { damagedContents } from '../rules/backup-damage.ts';
 import { contentsInUse } from '../../releases/contents.ts';
 import { stateMark } from '../../releases/stored-state.ts';
 import { ownNodeRetryMs, storeContents, type ContentParts } from './content-backup.ts';

@@ -1,6 +1,6 @@
 // Removes the file trees and images that no stored state refers to.
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
-import { backupRepository, clusterTarget } from '../../homes/backups.ts';
+import { backupRepository, clusterTarget } from '../rules/backups.ts';
 import type { Content } from '../../releases/contents.ts';
 import { contentFileName, contentJobs, failureOf, type ContentParts } from './content-backup.ts';
 import { runHousekeeping, type HousekeepingOutcome } from './housekeeping.ts';

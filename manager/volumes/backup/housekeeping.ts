@@ -1,7 +1,7 @@
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { newKeepPolicy, type KeepPolicy } from '../../../proto/gen/backups.ts';
-import { clusterTarget, storedBackups, type Taken } from '../../homes/backups.ts';
+import { clusterTarget, storedBackups, type Taken } from '../rules/backups.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeJobParts, NodeJobs } from './node-jobs.ts';
 

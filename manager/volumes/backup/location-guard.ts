@@ -13,7 +13,7 @@ import {
   type BackupJob,
 } from '../../../proto/gen/backups.ts';
 import type { BackupRepositorySpec } from '../../../proto/gen/objects.ts';
-import { backupRepository } from '../../homes/backups.ts';
+import { backupRepository } from '../rules/backups.ts';
 import {
   claimFileName,
   highestClaim,
@@ -24,12 +24,12 @@ import {
   rehearsalReadsOnly,
   whyReadOnly,
   type LocationClaim,
-} from '../../homes/location-owner.ts';
+} from '../rules/location-owner.ts';
 import { clusterRestore, isRehearsal } from '../../store/cluster-restore.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { StoreView } from '../../store/view.ts';
-import { LeaderWriter, type LeaderWriterParts, type Write } from '../leader-writer.ts';
+import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
 import { NodeBackupClient } from './node-client.ts';
 import { ownerRepository } from './repositories.ts';
 

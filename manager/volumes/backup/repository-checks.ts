@@ -22,16 +22,16 @@ import {
   holdsContents,
   judgeInspection,
   type RepositoryKind,
-} from '../../homes/backup-checks.ts';
-import { successAtLocation } from '../../homes/backup-coverage.ts';
-import { clusterTarget, storedBackups } from '../../homes/backups.ts';
-import { homeNode, isReporting } from '../../homes/copies.ts';
-import { volumeRow } from '../../homes/users.ts';
+} from '../rules/backup-checks.ts';
+import { successAtLocation } from '../rules/backup-coverage.ts';
+import { clusterTarget, storedBackups } from '../rules/backups.ts';
+import { homeNode, isReporting } from '../rules/copies.ts';
+import { volumeRow } from '../rules/users.ts';
 import { hasFeature, nodeHasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
-import type { Write } from '../leader-writer.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import type { Write } from '../../leader/leader-writer.ts';
 import { jobNodeOf, NodeJobs, requireStorage, type NodeJobParts } from './node-jobs.ts';
 import {
   clusterRepository,

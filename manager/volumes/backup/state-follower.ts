@@ -1,11 +1,11 @@
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { clusterTarget, storedBackups } from '../../homes/backups.ts';
+import { clusterTarget, storedBackups } from '../rules/backups.ts';
 import { watchTables } from '../../leader/jobs.ts';
 import { followsChanges, isStateBehind } from '../../releases/stored-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
-import { LeaderWriter, type LeaderWriterParts, type Write } from '../leader-writer.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { LeaderWriter, type LeaderWriterParts, type Write } from '../../leader/leader-writer.ts';
 import type { VolumeKeeperParts } from '../volume-keeper.ts';
 
 /** Changes within this time share a backup. */

@@ -7,28 +7,28 @@ import {
   VolumeOperationKind,
   VolumeOperationState,
 } from '../../../proto/gen/objects.ts';
-import { distrustsParent } from '../../homes/backup-checks.ts';
+import { distrustsParent } from '../rules/backup-checks.ts';
 import {
   backupSources,
   retentionInForce,
   seriesOf,
   type BackupSource,
   type Taken,
-} from '../../homes/backups.ts';
-import { awaitsLoad } from '../../homes/dumps.ts';
-import { activeOperation, beginOperation, readVolume } from '../../homes/changes.ts';
-import { reportedHost } from '../../homes/own-storage.ts';
-import { tasksMounting, volumeRow } from '../../homes/users.ts';
-import { reasonWith } from '../../timeline/reasons.ts';
+} from '../rules/backups.ts';
+import { awaitsLoad } from '../rules/dumps.ts';
+import { activeOperation, beginOperation, readVolume } from '../rules/changes.ts';
+import { reportedHost } from '../rules/own-storage.ts';
+import { tasksMounting, volumeRow } from '../rules/users.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { OperationRun } from '../operation.ts';
-import type { LeaderWriter, Write } from '../leader-writer.ts';
+import type { LeaderWriter, Write } from '../../leader/leader-writer.ts';
 import { runHousekeeping, type HousekeepingOutcome } from './housekeeping.ts';
 import type { CheckScheduler } from './check-scheduler.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 import { isUp } from '../../store/task-state.ts';
-import { whichVanished } from '../../homes/vanished.ts';
+import { whichVanished } from '../rules/vanished.ts';
 import { pauseOf } from './pauses.ts';
 
 /** How long the tasks may be stopped for a backup. */

@@ -6,7 +6,7 @@ import { expect, it } from 'vitest';
 
 import { Allocator } from '../../../manager/allocator/allocator.ts';
 import { ReplicatedDecider } from '../../../manager/orchestrator/replicated/replicated.ts';
-import { explainService } from '../../../manager/explain/explain-service.ts';
+import { explainService } from '../../../manager/reports/explain/explain-service.ts';
 import { Scheduler } from '../../../manager/scheduler/scheduler.ts';
 import { DeciderRig } from '../../lib/deciders/decider-rig.ts';
 import { parseServiceSpec } from '../../lib/deciders/decider-words.ts';

@@ -8,7 +8,7 @@ import { setImmediate as turn } from 'node:timers/promises';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { ProblemControl } from '../../../manager/controlapi/cluster/problem-control.ts';
 import { MoveControl } from '../../../manager/controlapi/moves/move-control.ts';
-import { ManagerMetrics } from '../../../manager/metrics/manager-metrics.ts';
+import { ManagerMetrics } from '../../../manager/reports/metrics/manager-metrics.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { Store } from '../../../manager/store/store.ts';
 import { PrometheusMetrics } from '../../../node/metrics/prometheus.ts';

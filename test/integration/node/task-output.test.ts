@@ -6,10 +6,10 @@ import { healthNote } from '../../../common/pure/health-note.ts';
 import { runSteps } from '../../../common/pure/steps.ts';
 import { clusterEvents } from '../../../manager/controlapi/events/cluster-events.ts';
 import { taskView } from '../../../manager/controlapi/tasks/task-view.ts';
-import { planReports } from '../../../manager/dispatcher/status-reports.ts';
-import { beginOperation } from '../../../manager/homes/changes.ts';
-import { problemSamples } from '../../../manager/metrics/problem-samples.ts';
-import { ProblemList } from '../../../manager/problems/problem-list.ts';
+import { planReports } from '../../../manager/agents/dispatcher/status-reports.ts';
+import { beginOperation } from '../../../manager/volumes/rules/changes.ts';
+import { problemSamples } from '../../../manager/reports/metrics/problem-samples.ts';
+import { ProblemList } from '../../../manager/reports/problems/problem-list.ts';
 import { responseFor } from '../../../node/httpapi/access/hidden-env.ts';
 import {
   newReleaseFault,

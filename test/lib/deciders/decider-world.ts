@@ -1,6 +1,6 @@
 import { systemCalendar } from '../../../common/platform/calendar.ts';
 import { renderExplanation } from '../../../cli/render/explanation.ts';
-import { explainService } from '../../../manager/explain/explain-service.ts';
+import { explainService } from '../../../manager/reports/explain/explain-service.ts';
 import { Allocator } from '../../../manager/allocator/allocator.ts';
 import { GlobalDecider } from '../../../manager/orchestrator/global/global.ts';
 import { CronDecider } from '../../../manager/orchestrator/job/cron.ts';
@@ -53,7 +53,7 @@ import {
 } from './decider-words.ts';
 import { MoveDecider } from '../../../manager/orchestrator/move/move.ts';
 import { RebalanceDecider } from '../../../manager/orchestrator/rebalance/rebalance.ts';
-import { spreadPlanner } from '../../../manager/relocation/rebalance-plan.ts';
+import { spreadPlanner } from '../../../manager/volumes/placement/rebalance-plan.ts';
 
 type Handler = (command: Command) => readonly string[];
 

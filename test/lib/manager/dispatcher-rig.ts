@@ -2,9 +2,9 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { MemoryRpcServer } from '../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
-import { Dispatcher } from '../../../manager/dispatcher/dispatcher.ts';
-import { EndpointAcks } from '../../../manager/observed/endpoint-acks.ts';
-import { LivenessTable } from '../../../manager/observed/liveness.ts';
+import { Dispatcher } from '../../../manager/agents/dispatcher/dispatcher.ts';
+import { EndpointAcks } from '../../../manager/agents/observed/endpoint-acks.ts';
+import { LivenessTable } from '../../../manager/agents/observed/liveness.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import {
   newAcknowledgeEndpointsRequest,

@@ -21,7 +21,7 @@ import { DeciderRig } from '../deciders/decider-rig.ts';
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 import { MoveDecider } from '../../../manager/orchestrator/move/move.ts';
 import { RebalanceDecider } from '../../../manager/orchestrator/rebalance/rebalance.ts';
-import { spreadPlanner } from '../../../manager/relocation/rebalance-plan.ts';
+import { spreadPlanner } from '../../../manager/volumes/placement/rebalance-plan.ts';
 
 /**
  * The outcome of a proposed change set. `lose answer` applies it and `lose set` does not; neither

@@ -4,8 +4,8 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { sha256 } from '../../../manager/ca/signer/public-key.ts';
 import { NotifierControl } from '../../../manager/controlapi/cluster/notifier-control.ts';
-import { Notifications } from '../../../manager/notify/notifications.ts';
-import { notifierFindings } from '../../../manager/problems/notifiers.ts';
+import { Notifications } from '../../../manager/reports/notify/notifications.ts';
+import { notifierFindings } from '../../../manager/reports/problems/notifiers.ts';
 import { createOp, homeOf, putOp } from '../../../manager/store/ops.ts';
 import {
   newRelease,

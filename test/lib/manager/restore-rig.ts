@@ -9,14 +9,14 @@ import { takeOver } from '../../../manager/backup/restore.ts';
 import { chooseState, surveyLocation } from '../../../manager/backup/survey.ts';
 import { takeBackup } from '../../../manager/backup/take.ts';
 import { sha256 } from '../../../manager/ca/signer/public-key.ts';
-import { seriesOf } from '../../../manager/homes/backups.ts';
+import { seriesOf } from '../../../manager/volumes/rules/backups.ts';
 import {
   activeOperation,
   failOperation,
   putOperation,
   setHome,
-} from '../../../manager/homes/changes.ts';
-import { volumeRow } from '../../../manager/homes/users.ts';
+} from '../../../manager/volumes/rules/changes.ts';
+import { volumeRow } from '../../../manager/volumes/rules/users.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { decodeBackupJob, newBackupSnapshot } from '../../../proto/gen/backups.ts';
 import {

@@ -10,7 +10,7 @@ import { acceptedStream } from '../../../proto/streams/connect.ts';
 import { FramedStream } from '../../../proto/streams/framed-stream.ts';
 import { memoryConnection } from '../../../common/run/rpc/memory-connection.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
-import { activeOperation, beginOperation } from '../../../manager/homes/changes.ts';
+import { activeOperation, beginOperation } from '../../../manager/volumes/rules/changes.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import type { VolumeRow } from '../../../manager/store/tables/volumes.ts';
 import { ClusterVolumes } from '../../../manager/volumes/cluster-volumes.ts';

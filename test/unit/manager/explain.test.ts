@@ -6,7 +6,7 @@ import { GlobalDecider } from '../../../manager/orchestrator/global/global.ts';
 import { ReplicatedDecider } from '../../../manager/orchestrator/replicated/replicated.ts';
 import { RestartDecider } from '../../../manager/orchestrator/restart/restart.ts';
 import { UpdateDecider } from '../../../manager/orchestrator/update/update.ts';
-import { explainService } from '../../../manager/explain/explain-service.ts';
+import { explainService } from '../../../manager/reports/explain/explain-service.ts';
 import { hasRoom } from '../../../manager/scheduler/has-room.ts';
 import { Scheduler } from '../../../manager/scheduler/scheduler.ts';
 import { isLive, isPlaced, isTerminal } from '../../../manager/store/task-state.ts';

@@ -31,7 +31,7 @@ import { deleteOp } from '../../../manager/store/ops.ts';
 import { stateHash } from '../../../manager/store/snapshot.ts';
 import { ManagerGroup } from '../../lib/manager/manager-group.ts';
 import { joinTokens } from '../../sim/machines/bootstrap.ts';
-import { maxNodeDescriptionBytes } from '../../../manager/dispatcher/status-writer.ts';
+import { maxNodeDescriptionBytes } from '../../../manager/agents/dispatcher/status-writer.ts';
 
 type AnyMethod = RpcMethod<unknown, unknown>;
 

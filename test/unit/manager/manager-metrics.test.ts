@@ -1,7 +1,7 @@
 // What a manager exports as it gains and loses the leadership, and how job runs become series.
 import { expect, test } from 'vitest';
 
-import { ManagerMetrics } from '../../../manager/metrics/manager-metrics.ts';
+import { ManagerMetrics } from '../../../manager/reports/metrics/manager-metrics.ts';
 import { PrometheusMetrics } from '../../../node/metrics/prometheus.ts';
 import { JobRunState, newJobRun, newServiceJob } from '../../../proto/gen/objects.ts';
 import { newServiceSpec } from '../../../proto/gen/specs.ts';

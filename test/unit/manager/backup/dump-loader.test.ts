@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { beginSeries } from '../../../../manager/homes/backups.ts';
-import { awaitsLoad } from '../../../../manager/homes/dumps.ts';
-import { restoreFindings } from '../../../../manager/problems/cluster-restore.ts';
+import { beginSeries } from '../../../../manager/volumes/rules/backups.ts';
+import { awaitsLoad } from '../../../../manager/volumes/rules/dumps.ts';
+import { restoreFindings } from '../../../../manager/reports/problems/cluster-restore.ts';
 import { RestoreRig } from '../../../lib/manager/restore-rig.ts';
 
 async function backedUp(load, volumes = ['data']) {

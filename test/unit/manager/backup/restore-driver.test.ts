@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 
 import { chooseSuccessors } from '../../../../manager/backup/successors.ts';
-import { backupRepository } from '../../../../manager/homes/backups.ts';
-import { beginOperation } from '../../../../manager/homes/changes.ts';
-import { ProblemList } from '../../../../manager/problems/problem-list.ts';
+import { backupRepository } from '../../../../manager/volumes/rules/backups.ts';
+import { beginOperation } from '../../../../manager/volumes/rules/changes.ts';
+import { ProblemList } from '../../../../manager/reports/problems/problem-list.ts';
 import { NodeState, VolumeOperationKind } from '../../../../proto/gen/objects.ts';
 import {
   newRestartPolicy,

@@ -1,7 +1,7 @@
 // Shows what the labels that `shoal deploy` sets do on the managers.
 import { describe, expect, test } from 'vitest';
-import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
-import { overlaySetOf } from '../../../../manager/dispatcher/overlay-set.ts';
+import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
+import { overlaySetOf } from '../../../../manager/agents/dispatcher/overlay-set.ts';
 import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
 import {
   newEndpointSpec,

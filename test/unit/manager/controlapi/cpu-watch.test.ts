@@ -1,7 +1,7 @@
 import { expect, onTestFinished, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { CpuWatch } from '../../../../manager/controlapi/usage/cpu-watch.ts';
+import { CpuWatch } from '../../../../manager/agents/usage/cpu-watch.ts';
 import { NodeState, Table, TaskState } from '../../../../proto/gen/objects.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 

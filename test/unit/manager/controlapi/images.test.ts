@@ -2,8 +2,8 @@ import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { ImageControl } from '../../../../manager/controlapi/images/image-control.ts';
-import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
-import { taskFeed } from '../../../../manager/dispatcher/feed.ts';
+import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
+import { taskFeed } from '../../../../manager/agents/dispatcher/feed.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import {
   newNodeDescription,

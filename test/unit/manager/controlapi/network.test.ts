@@ -10,7 +10,7 @@ import {
   createNetworkChange,
   removeNetworkChange,
 } from '../../../../manager/controlapi/networks/network.ts';
-import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { ReaperDecider } from '../../../../manager/orchestrator/reaper/reaper.ts';
 import type { Decider } from '../../../../manager/store/decider.ts';
 import { evaluateSet } from '../../../../manager/store/evaluate.ts';

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
-import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
 
 test("a task names the volumes that an operator chose, also after an admin's update", () => {

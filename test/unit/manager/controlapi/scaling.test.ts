@@ -2,8 +2,8 @@
 import { withRollout } from '../../../../manager/controlapi/services/rollout.ts';
 import { withRoute } from '../../../../manager/controlapi/services/route.ts';
 import { withScaling } from '../../../../manager/controlapi/services/scaling.ts';
-import { isExclusive } from '../../../../manager/homes/mounts.ts';
-import { clusterSamples } from '../../../../manager/metrics/cluster-samples.ts';
+import { isExclusive } from '../../../../manager/volumes/rules/mounts.ts';
+import { clusterSamples } from '../../../../manager/reports/metrics/cluster-samples.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
 import { captureSnapshot } from '../../../../manager/store/snapshot.ts';
 import { Store } from '../../../../manager/store/store.ts';

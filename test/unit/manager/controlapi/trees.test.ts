@@ -4,7 +4,7 @@ import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { treeStream } from '../../../../common/pure/tree-mounts.ts';
 import { acceptedStream, connectWithHello } from '../../../../proto/streams/connect.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
-import { TreeArchives } from '../../../../manager/controlapi/trees/tree-archives.ts';
+import { TreeArchives } from '../../../../manager/trees/tree-archives.ts';
 import {
   endSeedChange,
   expiryChange,
@@ -12,8 +12,8 @@ import {
   treeGraceMs,
   uploadChange,
   wantChange,
-} from '../../../../manager/controlapi/trees/tree-changes.ts';
-import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+} from '../../../../manager/trees/tree-changes.ts';
+import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
 import { privilegedSetting } from '../../../../node/httpapi/access/operator-spec.ts';
 import { newSeed, Table } from '../../../../proto/gen/objects.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { Capability } from '../../../../common/pure/capabilities.ts';
-import { volumeRow } from '../../../../manager/homes/users.ts';
+import { volumeRow } from '../../../../manager/volumes/rules/users.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
 import * as specs from '../../../../proto/gen/specs.ts';

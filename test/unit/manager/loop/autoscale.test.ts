@@ -1,12 +1,12 @@
 // Autoscaling through the whole control loop on virtual time, from the nodes' traffic reports to the tasks.
 import { Capability } from '../../../../common/pure/capabilities.ts';
-import { routeFindings } from '../../../../manager/problems/routes.ts';
+import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { conditionOf } from '../../../../manager/releases/condition.ts';
 import { FailingRoutes } from '../../../../manager/traffic/failing-routes.ts';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { ScaleDecider } from '../../../../manager/orchestrator/scale/scale.ts';
-import { serviceFindings } from '../../../../manager/problems/services.ts';
+import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { parseScaleLabels } from '../../../../manager/specs/scale-labels.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import { createOp } from '../../../../manager/store/ops.ts';

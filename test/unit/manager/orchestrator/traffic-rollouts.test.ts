@@ -1,11 +1,11 @@
 // Updates and releases that are judged by their traffic, and canaries, with the real API, deciders, traffic table and balancing.
-import { clusterSamples } from '../../../../manager/metrics/cluster-samples.ts';
+import { clusterSamples } from '../../../../manager/reports/metrics/cluster-samples.ts';
 import { conditionOf } from '../../../../manager/releases/condition.ts';
 import { withReplicas } from '../../../../manager/store/replicas.ts';
 import { volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { describe, expect, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
-import { endpointSetOf } from '../../../../manager/dispatcher/endpoint-set.ts';
+import { endpointSetOf } from '../../../../manager/agents/dispatcher/endpoint-set.ts';
 import { TrafficTable } from '../../../../manager/traffic/traffic-table.ts';
 import { TaskState, UpdateState } from '../../../../proto/gen/objects.ts';
 import {

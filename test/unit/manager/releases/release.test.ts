@@ -1,6 +1,6 @@
 import { systemCalendar } from '../../../../common/platform/calendar.ts';
 import { takeBackup } from '../../../../manager/backup/take.ts';
-import { ReleaseDecider } from '../../../../manager/controlapi/stacks/release-decider.ts';
+import { ReleaseDecider } from '../../../../manager/releases/driver/release-decider.ts';
 import { parseBackup } from '../../../../manager/store/backup.ts';
 import { PendingView } from '../../../../manager/store/pending-view.ts';
 import { SnapshotInstaller } from '../../../../manager/store/snapshot-installer.ts';
@@ -8,8 +8,8 @@ import { Store } from '../../../../manager/store/store.ts';
 import { describe, expect, it } from 'vitest';
 import { imageUsers } from '../../../../manager/releases/image-users.ts';
 import { lockMs } from '../../../../manager/controlapi/stacks/staging.ts';
-import { clusterSamples } from '../../../../manager/metrics/cluster-samples.ts';
-import { releaseFindings } from '../../../../manager/problems/releases.ts';
+import { clusterSamples } from '../../../../manager/reports/metrics/cluster-samples.ts';
+import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
 import { steadyMs } from '../../../../manager/releases/condition.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
@@ -24,8 +24,8 @@ import {
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { putValue } from '../../../lib/manager/store-fixture.ts';
-import { seedChange, uploadChange } from '../../../../manager/controlapi/trees/tree-changes.ts';
-import { pendingSeed } from '../../../../manager/homes/file-trees.ts';
+import { seedChange, uploadChange } from '../../../../manager/trees/tree-changes.ts';
+import { pendingSeed } from '../../../../manager/volumes/rules/file-trees.ts';
 
 const healthcheck = { test: ['CMD', 'true'] };
 const on = (condition, more = {}) => ({ condition: `service_${condition}`, ...more });

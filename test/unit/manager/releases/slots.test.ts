@@ -1,14 +1,14 @@
 // The host names of a stack's slots, and the volumes that only an image declares.
 import { describe, expect, it, vi } from 'vitest';
-import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
-import { anonymousVolumeFindings } from '../../../../manager/problems/anonymous-volumes.ts';
-import { tasksOfSlotRow } from '../../../../manager/homes/slots.ts';
-import { slotsUsing } from '../../../../manager/homes/users.ts';
-import { whyNotDestination } from '../../../../manager/relocation/destination.ts';
-import { identityChange } from '../../../../manager/dispatcher/slot-identity.ts';
-import { activeOperation } from '../../../../manager/homes/changes.ts';
-import { volumeHoldOf } from '../../../../manager/homes/gate.ts';
-import { volumeProblems } from '../../../../manager/problems/volume-problems.ts';
+import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
+import { anonymousVolumeFindings } from '../../../../manager/reports/problems/anonymous-volumes.ts';
+import { tasksOfSlotRow } from '../../../../manager/volumes/rules/slots.ts';
+import { slotsUsing } from '../../../../manager/volumes/rules/users.ts';
+import { whyNotDestination } from '../../../../manager/volumes/placement/destination.ts';
+import { identityChange } from '../../../../manager/agents/dispatcher/slot-identity.ts';
+import { activeOperation } from '../../../../manager/volumes/rules/changes.ts';
+import { volumeHoldOf } from '../../../../manager/volumes/rules/gate.ts';
+import { volumeProblems } from '../../../../manager/reports/problems/volume-problems.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import {
   newTaskStatus,

@@ -1,6 +1,6 @@
 // Stacks whose data vanishes while they run no task.
 import { describe, expect, it } from 'vitest';
-import { volumeProblems } from '../../../../manager/problems/volume-problems.ts';
+import { volumeProblems } from '../../../../manager/reports/problems/volume-problems.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import {
   newCopyRecord,

@@ -1,6 +1,6 @@
 // Releases in which several tasks write to one directory, or to copies of it.
 import { describe, expect, it } from 'vitest';
-import { volumeProblems } from '../../../../manager/problems/volume-problems.ts';
+import { volumeProblems } from '../../../../manager/reports/problems/volume-problems.ts';
 import { withReplicas } from '../../../../manager/store/replicas.ts';
 import {
   newFileTree,

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
-import { explainService } from '../../../../manager/explain/explain-service.ts';
+import { explainService } from '../../../../manager/reports/explain/explain-service.ts';
 import { GlobalDecider } from '../../../../manager/orchestrator/global/global.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
 import { Scheduler } from '../../../../manager/scheduler/scheduler.ts';

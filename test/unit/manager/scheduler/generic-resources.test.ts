@@ -1,7 +1,7 @@
 // The scheduler hands each generic resource of a node to one task at a time.
 import { expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
-import { assignmentOf } from '../../../../manager/dispatcher/assignment.ts';
+import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { Allocator } from '../../../../manager/allocator/allocator.ts';
 import { ReplicatedDecider } from '../../../../manager/orchestrator/replicated/replicated.ts';
 import { RestartDecider } from '../../../../manager/orchestrator/restart/restart.ts';

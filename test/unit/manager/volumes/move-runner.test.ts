@@ -4,7 +4,7 @@ import type { HostVolume, StoredRecord } from '../../../../proto/ports/volume-ho
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { MoveChannel, MoveHandler } from '../../../../proto/streams/move-channel.ts';
-import { failOperation } from '../../../../manager/homes/changes.ts';
+import { failOperation } from '../../../../manager/volumes/rules/changes.ts';
 import {
   encodeMoveEndRequest,
   encodeMovePass,

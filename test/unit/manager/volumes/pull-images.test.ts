@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { afterPullingImages } from '../../../../manager/volumes/pull-images.ts';
+import { afterPullingImages } from '../../../../manager/volumes/moves/pull-images.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { HomesRig } from '../../../lib/manager/homes-rig.ts';
 

@@ -4,7 +4,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { nodeNetworkOf } from '../../../../manager/dispatcher/assignment.ts';
+import { nodeNetworkOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import type { EngineHttp } from '../../../../node/httpapi/engine-port.ts';
 import { remoteContainerView } from '../../../../node/httpapi/routes/container-views.ts';
 import { newNodeNetwork, type NodeNetwork } from '../../../../proto/gen/dispatcher.ts';

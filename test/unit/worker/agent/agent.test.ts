@@ -6,9 +6,9 @@ import { seededRandom } from '../../../../common/pure/random.ts';
 import { MemoryRpcServer } from '../../../../common/run/rpc/memory-channel.ts';
 import type { MemoryRpcChannel } from '../../../../common/run/rpc/memory-channel.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
-import { Dispatcher } from '../../../../manager/dispatcher/dispatcher.ts';
-import { EndpointAcks } from '../../../../manager/observed/endpoint-acks.ts';
-import { LivenessTable } from '../../../../manager/observed/liveness.ts';
+import { Dispatcher } from '../../../../manager/agents/dispatcher/dispatcher.ts';
+import { EndpointAcks } from '../../../../manager/agents/observed/endpoint-acks.ts';
+import { LivenessTable } from '../../../../manager/agents/observed/liveness.ts';
 import { createOp, deleteOp } from '../../../../manager/store/ops.ts';
 import { newHeartbeatResponse, type EndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import {

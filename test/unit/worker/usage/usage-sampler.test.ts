@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 
+import { usageReportMs } from '../../../../manager/agents/usage/cpu-watch.ts';
 import { readContainerStats } from '../../../../common/platform/engine/stats.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { taskLabels } from '../../../../common/pure/task-labels.ts';
 import { UsageSampler } from '../../../../worker/usage/usage-sampler.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
-import { usageReportMs } from '../../../../manager/controlapi/usage/usage-control.ts';
 
 /** An engine with four cores, on which each container uses half a core and 100 bytes. */
 function start(ids, odd = {}) {

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { parseRetention } from '../../../../manager/homes/retention.ts';
+import { parseRetention } from '../../../../manager/volumes/rules/retention.ts';
 import { expiredSnapshots } from '../../../../worker/volumes/backup/expiry.ts';
 import { manualTags, timeTags } from '../../../../worker/volumes/backup/snapshot-tags.ts';
 import { validOnly } from '../../../../worker/volumes/backup/snapshots.ts';

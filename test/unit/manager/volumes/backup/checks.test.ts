@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { volumeSamples } from '../../../../../manager/metrics/volume-samples.ts';
-import { backupProblems } from '../../../../../manager/problems/backup-problems.ts';
+import { volumeSamples } from '../../../../../manager/reports/metrics/volume-samples.ts';
+import { backupProblems } from '../../../../../manager/reports/problems/backup-problems.ts';
 import { admin, BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 
 const hourMs = 3_600_000;

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { clusterTarget, storedBackups } from '../../../../../manager/homes/backups.ts';
+import { clusterTarget, storedBackups } from '../../../../../manager/volumes/rules/backups.ts';
 import { newBackupSnapshot } from '../../../../../proto/gen/backups.ts';
 import { newBackupSuccess } from '../../../../../proto/gen/objects.ts';
 import { ContentsRig } from '../../../../lib/manager/contents-rig.ts';

@@ -5,7 +5,7 @@ import { backupStream } from '../../../../../common/ports/backup-stream.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { sha256 } from '../../../../../manager/ca/signer/public-key.ts';
 import { ControlApi } from '../../../../../manager/controlapi/control-api.ts';
-import { backupProblems } from '../../../../../manager/problems/backup-problems.ts';
+import { backupProblems } from '../../../../../manager/reports/problems/backup-problems.ts';
 import { newestLevel } from '../../../../../manager/store/levels.ts';
 import { createOp } from '../../../../../manager/store/ops.ts';
 import { LocationGuard } from '../../../../../manager/volumes/backup/location-guard.ts';

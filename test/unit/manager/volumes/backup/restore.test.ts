@@ -2,7 +2,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { backupRepository } from '../../../../../manager/homes/backups.ts';
+import { backupRepository } from '../../../../../manager/volumes/rules/backups.ts';
 import { CopyState, NodeState, VolumeOperationState } from '../../../../../proto/gen/objects.ts';
 import { admin, BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 

@@ -1,9 +1,9 @@
 // The leader's scheduled and requested backups, their retention and their problems.
-import { volumeFindings } from '../../../../../manager/problems/volumes.ts';
+import { volumeFindings } from '../../../../../manager/reports/problems/volumes.ts';
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { volumeSamples } from '../../../../../manager/metrics/volume-samples.ts';
+import { volumeSamples } from '../../../../../manager/reports/metrics/volume-samples.ts';
 import { NodeState } from '../../../../../proto/gen/objects.ts';
 import { admit } from '../../../../lib/manager/admission.ts';
 import { admin, BackupsRig, operator } from '../../../../lib/manager/backups-rig.ts';

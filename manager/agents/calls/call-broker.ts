@@ -1,0 +1,165 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
+import { isErrorCode, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import { awaitSignal } from '../../../common/run/await-signal.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import {
+  newAnswerCallResponse,
+  newCallResult,
+  newForwardCallRequest,
+  newNodeCall,
+  type AnswerCallRequest,
+  type AnswerCallResponse,
+  type CallResult,
+  type ForwardCallRequest,
+  type ListenCallsRequest,
+  type NodeCall,
+} from '../../../proto/gen/calls.ts';
+import { NodeRole } from '../../../proto/gen/specs.ts';
+import { nodeCallsClient, type NodeCallsServer } from '../../../proto/rpc/calls.ts';
+import type { StoreView } from '../../store/view.ts';
+
+/** Calls in flight from one manager to one node. */
+export const maxNodeCalls = 32;
+
+export interface CallBrokerParts {
+  /** Id of this manager's node. */
+  readonly nodeId: NodeId;
+  readonly view: () => Pick<StoreView, 'node' | 'clusterId'>;
+  readonly clock: Clock;
+  /** The channel to the other manager that has the node's session, if there is one. */
+  readonly managerOf: (nodeId: NodeId) => RpcChannel | undefined;
+  /**
+   * Returns a signal that aborts when the dispatcher session ends.
+   *
+   * @throws ShoalError `notFound` if it is not the node's current session
+   */
+  readonly sessionSignal: (sessionId: string, call: ServerCall) => AbortSignal;
+}
+
+/** One `ListenCalls` stream. */
+interface Listener {
+  /** Calls that the node has not received yet. */
+  readonly unsent: Set<NodeCall>;
+  readonly unanswered: Map<string, PromiseWithResolvers<CallResult>>;
+  readonly wakeup: Wakeup;
+}
+
+/** Carries unary calls from this manager to any node: over the node's session, or through the manager that has the session. */
+export class CallBroker implements NodeCallsServer {
+  readonly #parts: CallBrokerParts;
+  readonly #listeners = new Map<NodeId, Listener>();
+  #callCount = 0;
+
+  constructor(parts: CallBrokerParts) {
+    this.#parts = parts;
+  }
+
+  /** See `ClusterApi.channelTo`. */
+  channelTo(nodeId: NodeId): RpcChannel {
+    return {
+      unary: async (method, value, { signal, deadlineMs = limits.rpcUnaryMs }) => {
+        const request = method.encodeRequest(value);
+        if (request.length > limits.nodeCallBytes)
+          throw new ShoalError('limitExceeded', 'the request to the node is too large');
+        const managerId = this.#parts.nodeId;
+        const clusterId = this.#parts.view().clusterId() ?? '';
+        const call = newNodeCall({
+          method: method.name,
+          request,
+          deadlineMs,
+          managerId,
+          clusterId,
+        });
+        const { response, errorCode, errorMessage } = await this.#route(nodeId, call, signal);
+        if (errorCode === '') return method.decodeResponse(response);
+        throw new ShoalError(isErrorCode(errorCode) ? errorCode : 'internal', errorMessage);
+      },
+      serverStream: () => {
+        throw new ShoalError('notImplemented', 'nodes serve only unary calls');
+      },
+    };
+  }
+
+  /** The channel to the manager that has the node's session, unless this one has it. */
+  otherManagerOf(nodeId: NodeId): RpcChannel | undefined {
+    return this.#listeners.has(nodeId) ? undefined : this.#parts.managerOf(nodeId);
+  }
+
+  async *listenCalls(request: ListenCallsRequest, call: ServerCall): AsyncIterable<NodeCall> {
+    const { nodeId } = call.peer;
+    const session = this.#parts.sessionSignal(request.sessionId, call);
+    const signal = AbortSignal.any([call.signal, session]);
+    const listener: Listener = { unsent: new Set(), unanswered: new Map(), wakeup: new Wakeup() };
+    this.#listeners.set(nodeId, listener);
+    try {
+      while (!signal.aborted) {
+        for (const next of listener.unsent) {
+          listener.unsent.delete(next);
+          yield next;
+        }
+        await listener.wakeup.wait(signal);
+      }
+      session.throwIfAborted();
+    } finally {
+      if (this.#listeners.get(nodeId) === listener) this.#listeners.delete(nodeId);
+      for (const { reject } of listener.unanswered.values())
+        reject(new ShoalError('unavailable', 'the session of the node ended'));
+    }
+  }
+
+  async answerCall(request: AnswerCallRequest, call: ServerCall): Promise<AnswerCallResponse> {
+    this.#parts.sessionSignal(request.sessionId, call);
+    const pending = this.#listeners.get(call.peer.nodeId)?.unanswered.get(request.callId);
+    pending?.resolve(request.result ?? newCallResult());
+    return await Promise.resolve(newAnswerCallResponse());
+  }
+
+  async forwardCall(request: ForwardCallRequest, call: ServerCall): Promise<CallResult> {
+    const managerId = call.peer.nodeId;
+    // A certificate may outlive its node's manager role.
+    if (this.#parts.view().node(managerId)?.lifecycle.role !== NodeRole.manager)
+      throw new ShoalError('permissionDenied', 'the caller is not a manager of this cluster');
+    const forwarded = newNodeCall({ ...request.call, managerId });
+    return await this.#deliver(asId(request.nodeId), forwarded, call.signal);
+  }
+
+  async #route(nodeId: NodeId, call: NodeCall, signal: AbortSignal): Promise<CallResult> {
+    const manager = this.otherManagerOf(nodeId);
+    if (manager === undefined) return await this.#deliver(nodeId, call, signal);
+    try {
+      const request = newForwardCallRequest({ nodeId, call });
+      const { deadlineMs } = call;
+      return await nodeCallsClient(manager).forwardCall(request, { signal, deadlineMs });
+    } catch (cause) {
+      if (!isShoalError(cause, 'notImplemented')) throw cause;
+      const message = 'its session is with a manager of an older release';
+      throw new ShoalError('notImplemented', message, { cause });
+    }
+  }
+
+  async #deliver(nodeId: NodeId, unnamed: NodeCall, signal: AbortSignal): Promise<CallResult> {
+    const listener = this.#listeners.get(nodeId);
+    if (listener === undefined)
+      throw new ShoalError('unavailable', 'the node has no session that takes calls');
+    if (listener.unanswered.size >= maxNodeCalls)
+      throw new ShoalError('tooBusy', 'too many calls to the node are pending');
+    signal.throwIfAborted();
+    this.#callCount += 1;
+    const call = { ...unnamed, callId: String(this.#callCount) };
+    const pending = Promise.withResolvers<CallResult>();
+    listener.unanswered.set(call.callId, pending);
+    listener.unsent.add(call);
+    listener.wakeup.notify();
+    try {
+      const deadline = { clock: this.#parts.clock, durationMs: call.deadlineMs, signal };
+      return await withDeadline(deadline, (inner) => awaitSignal(pending.promise, inner));
+    } finally {
+      listener.unsent.delete(call);
+      listener.unanswered.delete(call.callId);
+    }
+  }
+}

@@ -1,0 +1,116 @@
+import { newAssignedVolume, newAssignment, newNodeNetwork } from '../../../proto/gen/dispatcher.ts';
+import type { AssignedVolume, Assignment, NodeNetwork } from '../../../proto/gen/dispatcher.ts';
+import { type LogDriver, PublishMode, type TaskSpec } from '../../../proto/gen/specs.ts';
+import { ComposeLabel, rotateLogsLabel } from '../../../common/pure/labels.ts';
+import { isOverlay, isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
+import { nodeLocalNetworks } from '../../allocator/attachments.ts';
+import { networkWithId } from '../../allocator/predefined-networks.ts';
+import { boundUses } from '../../volumes/rules/mounts.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { hasBehaviour } from '../../specs/behaviours.ts';
+import { shownSlot } from '../../specs/job.ts';
+import type { NetworkRow, TaskRow } from '../../store/rows.ts';
+import { isLive, isPlaced } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { withLogin } from './task-login.ts';
+import { volumesToSeed } from '../../volumes/rules/file-trees.ts';
+import { withIdentity } from './slot-identity.ts';
+import { inPlaceOf } from './in-place.ts';
+import { isDeployed } from '../../specs/deployed.ts';
+
+/**
+ * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
+ */
+export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
+  const { spec, serviceId } = task.revision;
+  const ports = (spec.endpoint?.ports ?? []).filter(
+    (port) => port.publishMode === PublishMode.host,
+  );
+  const rotation = view.cluster()?.spec.labels.get(rotateLogsLabel);
+  const assignment = newAssignment({
+    taskId: task.id,
+    serviceId,
+    serviceName: spec.name,
+    slot: shownSlot(task),
+    desiredState: task.desiredState,
+    spec:
+      spec.task &&
+      withLogDriver(withLogin(view, task, spec.task), view.cluster()?.spec.taskLogDriver),
+    serviceLabels: spec.labels,
+    addresses: task.addresses,
+    genericResources: task.genericResources,
+    networks: networksOf(view, task),
+    hostPorts: ports.filter(({ addresses }) => addresses.length === 0),
+    addressedHostPorts: ports.filter(({ addresses }) => addresses.length > 0),
+    reportsImageVolumes: isDeployed(view, spec),
+    rotatesLogs: rotation === 'all' || (isDeployed(view, spec) && rotation !== 'none'),
+    waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
+    checksEarly: spec.scaling?.min === 0,
+    inPlace: inPlaceOf(view, task),
+    specVersion: task.revision.version,
+    volumes: isLive(task) ? volumesOf(view, task) : [],
+    operatorVolumes: spec.operatorVolumes,
+    volumesToSeed: volumesToSeed(view, task),
+  });
+  return withIdentity(view, task, assignment);
+}
+
+function volumesOf(view: StoreView, task: TaskRow): AssignedVolume[] {
+  return boundUses(view, task).flatMap(({ name, bond }) => {
+    const home = volumeRow(view, name)?.home;
+    if (home?.nodeId !== task.nodeId) return [];
+    const { lineage, generation, hadData } = home;
+    return [
+      newAssignedVolume({ name, lineage, generation, hadData, exclusive: bond === 'exclusive' }),
+    ];
+  });
+}
+
+/** Applies the cluster's default log driver to a task spec that sets none. */
+function withLogDriver(spec: TaskSpec, byDefault: LogDriver | undefined): TaskSpec {
+  if (spec.logDriver !== undefined || byDefault === undefined) return spec;
+  return { ...spec, logDriver: byDefault };
+}
+
+/** The overlay networks of the task's addresses, then its node-local networks. A network that was removed while the task stops is left out. */
+function networksOf(view: StoreView, task: TaskRow): NodeNetwork[] {
+  const overlays = task.addresses.flatMap(({ networkId }) => networkWithId(view, networkId) ?? []);
+  const locals = nodeLocalNetworks(view, task.revision.spec);
+  return [...overlays.filter(({ allocation }) => allocation !== undefined), ...locals].map(
+    nodeNetworkOf,
+  );
+}
+
+/** Converts a network row to the form that is sent to agents. */
+export function nodeNetworkOf({ id, spec, allocation }: NetworkRow): NodeNetwork {
+  return newNodeNetwork({
+    id,
+    name: spec.name,
+    subnet: allocation?.subnet ?? spec.subnet,
+    gateway: allocation?.gateway ?? spec.gateway,
+    vni: allocation?.vni ?? 0,
+    guarded: allocation?.guarded ?? false,
+    ingress: spec.ingress,
+    internal: spec.internal,
+    attachable: spec.attachable,
+    localDriver: isOverlay(spec) ? '' : spec.driver,
+    driverOptions: spec.driverOptions,
+    labels: spec.labels,
+    predefined: isPredefinedNetwork(id),
+  });
+}
+
+/**
+ * True if a task change must be sent to the task's node. Status changes are not: the node reported
+ * them. An exit is the exception, for `inPlaceOf`.
+ */
+export function concernsNode(before: TaskRow, after: TaskRow): boolean {
+  return (
+    before.desiredState !== after.desiredState ||
+    before.nodeId !== after.nodeId ||
+    isPlaced(before) !== isPlaced(after) ||
+    before.restart?.exits !== after.restart?.exits ||
+    before.addresses !== after.addresses ||
+    before.revision !== after.revision
+  );
+}

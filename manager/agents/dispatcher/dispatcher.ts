@@ -1,0 +1,405 @@
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import type { NodeId, SetId, TaskId } from '../../../common/pure/ids.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { Log } from '../../../common/ports/log.ts';
+import type { ServerCall } from '../../../common/ports/rpc.ts';
+import {
+  newAcknowledgeEndpointsResponse,
+  newDescribeResponse,
+  newHeartbeatResponse,
+  newReadyResponse,
+  newReportStatusResponse,
+  newSessionMessage,
+} from '../../../proto/gen/dispatcher.ts';
+import type {
+  AcknowledgeEndpointsRequest,
+  AcknowledgeEndpointsResponse,
+  AssignmentsMessage,
+  AssignmentsRequest,
+  DescribeRequest,
+  DescribeResponse,
+  EndpointsMessage,
+  EndpointsRequest,
+  HeartbeatRequest,
+  HeartbeatResponse,
+  ReadyRequest,
+  ReadyResponse,
+  ReportStatusRequest,
+  ReportStatusResponse,
+  SessionMessage,
+  SessionRequest,
+} from '../../../proto/gen/dispatcher.ts';
+import type { Observation } from '../../../proto/gen/managers.ts';
+import { NodeState, Table } from '../../../proto/gen/objects.ts';
+import type { DispatcherServer } from '../../../proto/rpc/dispatcher.ts';
+import type { EndpointAcksPort, LivenessPort } from '../observed/port.ts';
+import type { ProposerPort } from '../../proposer/port.ts';
+import type { NodeEvent, StoreEvent } from '../../store/events.ts';
+import type { StoreView } from '../../store/view.ts';
+import { streamAssignments } from './assignment-stream.ts';
+import { DrainBarrier } from './drain-barrier.ts';
+import { endpointFeed } from './endpoint-feed.ts';
+import { streamEndpoints } from './endpoint-stream.ts';
+import type { EndpointProgress } from './endpoint-stream.ts';
+import { FailureDetector } from './failure-detector.ts';
+import { taskFeed } from './feed.ts';
+import { retryHello, writeHello } from './hello.ts';
+import { LivenessExchange } from './liveness-exchange.ts';
+import { RemoteSessions } from './remote-sessions.ts';
+import { sessionState } from './session-state.ts';
+import { Sessions, streamInSession, type NodeSession } from './sessions.ts';
+import { StatusWriter } from './status-writer.ts';
+
+/** Version of the worker protocol that this build serves. */
+const protocol = 1;
+/**
+ * Delay of the response to a heartbeat that announces a restart or a leave, in milliseconds. The peer
+ * managers must receive the notice first, because this manager may stop together with the agent.
+ */
+const returnNoticeMs = 100;
+
+export interface DispatcherParts {
+  readonly proposer: ProposerPort;
+  /** Calls `handler` with the events of each applied entry, in order. Returns an unsubscribe function. */
+  readonly subscribe: (handler: (events: readonly StoreEvent[]) => void) => () => void;
+  readonly liveness: LivenessPort;
+  readonly acks: EndpointAcksPort;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly newSessionId: () => string;
+  readonly newSetId: () => SetId;
+}
+
+/**
+ * The RPC service that agents call: sessions, heartbeats, assignments, endpoints and status reports.
+ * It runs on every manager, not only on the leader.
+ *
+ * The dispatcher reads the applied store. It writes an agent's report as a change set with the
+ * actor `node:<id>`, and responds after the commit.
+ */
+export class Dispatcher implements DispatcherServer {
+  /** The sessions that agents have with other managers. */
+  readonly remoteSessions: RemoteSessions = new RemoteSessions();
+  readonly #parts: DispatcherParts;
+  readonly #writer: StatusWriter;
+  readonly #sessions: Sessions;
+  readonly #detector: FailureDetector;
+  readonly #exchange: LivenessExchange;
+  /** The drain barrier of the current `run` call; undefined while the dispatcher is not running. */
+  #drains: DrainBarrier | undefined;
+
+  constructor(parts: DispatcherParts) {
+    this.#parts = parts;
+    this.#writer = new StatusWriter(parts);
+    this.#sessions = new Sessions(parts);
+    const shared = { ...parts, sessions: this.#sessions, remoteSessions: this.remoteSessions };
+    this.#detector = new FailureDetector({
+      ...shared,
+      writer: this.#writer,
+      nodeRemoved: (nodeId) => {
+        this.#forget(nodeId);
+      },
+    });
+    this.#exchange = new LivenessExchange({
+      ...shared,
+      detector: this.#detector,
+      endpointsRevision: (nodeId) => this.#endpointsRevision(nodeId),
+      acknowledged: (nodeId) => this.#drains?.followed(nodeId),
+    });
+  }
+
+  /** Serves agent sessions until `signal` aborts. Sessions are refused outside this call. */
+  async run(signal: AbortSignal): Promise<void> {
+    const stop = this.#parts.subscribe((events) => {
+      for (const event of events) this.#note(event);
+    });
+    const drains = this.#newBarrier();
+    this.#drains = drains;
+    try {
+      await drains.run(signal);
+    } finally {
+      stop();
+      if (this.#drains === drains) this.#stopServing();
+    }
+  }
+
+  /** False while this manager has no leader, so that agents should use another manager. */
+  get servesNodes(): boolean {
+    return !this.#sessions.isSuspended;
+  }
+
+  /** Ends all sessions and refuses new ones. Called when this manager has no leader. */
+  suspend(): void {
+    this.#sessions.suspend();
+  }
+
+  /** Accepts sessions again. Called when this manager has a leader. */
+  resume(): void {
+    this.#sessions.resume();
+  }
+
+  /**
+   * Ends all sessions after a snapshot replaced the store. The store emitted no events for the
+   * skipped entries, so the agents must reconnect and receive the complete state.
+   */
+  stateReplaced(): void {
+    this.#sessions.endAll('this manager has caught up from a snapshot');
+  }
+
+  /** Runs the failure detector as the leader of `term`, until `signal` aborts. */
+  lead(term: number, signal: AbortSignal): Promise<void> {
+    return this.#detector.lead(term, signal);
+  }
+
+  /** Streams the state of this manager's sessions to a peer manager. */
+  observe(call: ServerCall): AsyncIterable<Observation> {
+    return this.#exchange.send(call.signal);
+  }
+
+  /** Consumes a peer manager's reports on its sessions, until the stream ends. */
+  follow(managerId: string, observations: AsyncIterable<Observation>): Promise<void> {
+    return this.#exchange.receive(managerId, observations);
+  }
+
+  async ready(_request: ReadyRequest, call: ServerCall): Promise<ReadyResponse> {
+    await this.#awaitReady(call);
+    return newReadyResponse({ clusterIncarnation: this.#clusterIncarnation });
+  }
+
+  async *session(request: SessionRequest, call: ServerCall): AsyncIterable<SessionMessage> {
+    const { nodeId } = call.peer;
+    await this.#awaitReady(call);
+    checkProtocol(request);
+    const session = this.#open(nodeId, request);
+    const signal = AbortSignal.any([call.signal, session.ended.signal]);
+    const feed = session.stateFeed;
+    try {
+      const ready = { state: NodeState.nodeReady, message: '' };
+      await writeHello(this.#writer, session, request.description, signal);
+      this.#parts.log.at('info', 'node has a session', { nodeId });
+      while (!signal.aborted) {
+        feed.take();
+        yield this.#sessionMessage(session);
+        await feed.wait(signal);
+        this.#detector.endIfExpired(session);
+        // A `down` status for an earlier session may commit late. Restore `ready` while this session lives.
+        if (!signal.aborted) {
+          await this.#writer.setStatus(nodeId, { ...ready, description: undefined }, signal);
+        }
+      }
+      session.ended.signal.throwIfAborted();
+    } finally {
+      this.#close(session);
+    }
+  }
+
+  async heartbeat(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse> {
+    const session = this.#sessions.current(request.sessionId, call);
+    const periodMs = this.#detector.heartbeatPeriodMs;
+    if (request.ping) return newHeartbeatResponse({ periodMs });
+    this.#detector.recordLocal(session, request);
+    this.#exchange.publish(call.peer.nodeId);
+    if (request.returning || request.leaving)
+      await this.#parts.clock.sleep(returnNoticeMs, call.signal);
+    else if (session.unwritten !== undefined) await retryHello(this.#writer, session, call.signal);
+    return newHeartbeatResponse({ periodMs });
+  }
+
+  pulse(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse> {
+    return this.heartbeat(request, call);
+  }
+
+  async *assignments(
+    request: AssignmentsRequest,
+    call: ServerCall,
+  ): AsyncIterable<AssignmentsMessage> {
+    const session = this.#sessions.current(request.sessionId, call);
+    const { nodeId } = session;
+    const view = (): StoreView => this.#view;
+    const feed = taskFeed(nodeId, view);
+    const isHeld = (taskId: TaskId): boolean => this.#drains?.isHeld(taskId) === true;
+    session.taskFeeds.add(feed);
+    try {
+      yield* streamInSession(session, feed, call, (signal) =>
+        streamAssignments({ view, nodeId, feed, isHeld }, signal),
+      );
+    } finally {
+      session.taskFeeds.delete(feed);
+    }
+  }
+
+  async *endpoints(request: EndpointsRequest, call: ServerCall): AsyncIterable<EndpointsMessage> {
+    const session = this.#sessions.current(request.sessionId, call);
+    const feed = endpointFeed();
+    const view = (): StoreView => this.#view;
+    const told = (progress: EndpointProgress): void => {
+      session.endpoints = progress;
+      this.#drains?.followed(session.nodeId);
+      // The node gets no message to acknowledge, so report its progress to the peers' drain barriers here.
+      if (progress.revision > progress.version) this.#exchange.publish(session.nodeId);
+    };
+    const stream = { view, feed, told, readsNetworks: session.readsNetworks };
+    yield* streamInSession(session, feed, call, (signal) => streamEndpoints(stream, signal));
+  }
+
+  async reportStatus(
+    request: ReportStatusRequest,
+    call: ServerCall,
+  ): Promise<ReportStatusResponse> {
+    const { nodeId } = this.#sessions.current(request.sessionId, call);
+    const unknownTasks = await this.#writer.report(nodeId, request.reports, call.signal);
+    return newReportStatusResponse({ unknownTasks });
+  }
+
+  async acknowledgeEndpoints(
+    request: AcknowledgeEndpointsRequest,
+    call: ServerCall,
+  ): Promise<AcknowledgeEndpointsResponse> {
+    const { nodeId } = this.#sessions.current(request.sessionId, call);
+    this.#acknowledge(nodeId, request.version);
+    this.#exchange.publish(nodeId);
+    return newAcknowledgeEndpointsResponse();
+  }
+
+  async describe(request: DescribeRequest, call: ServerCall): Promise<DescribeResponse> {
+    const session = this.#sessions.current(request.sessionId, call);
+    session.unwritten = undefined;
+    const { description } = request;
+    const ready = { state: NodeState.nodeReady, message: '', description };
+    await this.#writer.setStatus(session.nodeId, ready, call.signal);
+    return newDescribeResponse();
+  }
+
+  /**
+   * Returns a signal that aborts when the calling node's session ends.
+   * @throws ShoalError `notFound` if `sessionId` is not that node's current session
+   */
+  sessionSignal(sessionId: string, call: ServerCall): AbortSignal {
+    return this.#sessions.current(sessionId, call).ended.signal;
+  }
+
+  get #view(): StoreView {
+    return this.#parts.proposer.view;
+  }
+
+  #stopServing(): void {
+    this.#drains = undefined;
+    this.#sessions.endAll('the manager is shutting down');
+  }
+
+  #newBarrier(): DrainBarrier {
+    const { clock, log } = this.#parts;
+    return new DrainBarrier({
+      view: () => this.#view,
+      clock,
+      log,
+      hasSession: (nodeId) =>
+        this.#sessions.get(nodeId)?.ended.signal.aborted === false ||
+        this.remoteSessions.has(nodeId),
+      followed: (nodeId) => this.#endpointsRevision(nodeId),
+      released: ({ taskId, nodeId }) => {
+        for (const feed of this.#sessions.get(nodeId)?.taskFeeds ?? []) feed.add(taskId);
+      },
+    });
+  }
+
+  /**
+   * The store revision up to which a node has applied all endpoint changes: the version that it
+   * acknowledged, extended over later revisions that changed no endpoint.
+   */
+  #endpointsRevision(nodeId: NodeId): number {
+    const acknowledged = this.#parts.acks.version(nodeId);
+    const sent = this.#sessions.get(nodeId)?.endpoints;
+    if (sent === undefined || acknowledged < sent.version) return acknowledged;
+    return Math.max(acknowledged, sent.revision);
+  }
+
+  #acknowledge(nodeId: NodeId, version: number): void {
+    this.#parts.acks.acknowledge(nodeId, Math.min(version, this.#view.revision));
+    this.#drains?.followed(nodeId);
+  }
+
+  #note(event: StoreEvent): void {
+    this.#drains?.note(event);
+    if (event.table === Table.nodes) this.#noteNode(event);
+    this.#sessions.note(event);
+  }
+
+  #noteNode({ key, before, after }: NodeEvent): void {
+    if (after === undefined) this.#forget(asId<'node'>(key));
+    else this.#detector.noteNode(before, after);
+  }
+
+  /** Drops all state of a node that was removed from the cluster, and ends its session. */
+  #forget(nodeId: NodeId): void {
+    this.#detector.forget(nodeId);
+    this.#parts.acks.forget(nodeId);
+    this.#sessions.get(nodeId)?.ended.abort(nodeNotFound(nodeId));
+  }
+
+  /**
+   * Waits for a read barrier before a session opens. A lagging manager would send stale assignments,
+   * and the agent would stop running tasks and restart finished ones.
+   */
+  async #awaitReady({ peer: { nodeId }, signal }: ServerCall): Promise<void> {
+    this.#checkServes();
+    await this.#parts.proposer.barrier(signal);
+    this.#checkServes();
+    if (this.#view.node(nodeId) === undefined) throw nodeNotFound(nodeId);
+  }
+
+  #checkServes(): void {
+    if (this.#drains === undefined || this.#sessions.isSuspended)
+      throw new ShoalError('unavailable', 'the manager is not accepting sessions');
+  }
+
+  #open(nodeId: NodeId, hello: SessionRequest): NodeSession {
+    const readsNetworks = hello.description?.capabilities.includes(Capability.networks) === true;
+    const session = this.#sessions.open(nodeId, readsNetworks);
+    this.#detector.recordLocal(session, session.heartbeat);
+    this.#parts.acks.forget(nodeId);
+    // An endpoint version from before a forced recovery or a restore is not comparable with ours.
+    if (hello.clusterIncarnation === this.#clusterIncarnation) {
+      this.#acknowledge(nodeId, hello.endpointsVersion);
+    }
+    this.#exchange.publish(nodeId);
+    return session;
+  }
+
+  #close(session: NodeSession): void {
+    if (this.#sessions.close(session)) this.#exchange.publish(session.nodeId);
+  }
+
+  #sessionMessage({ id, nodeId, isSuspected }: NodeSession): SessionMessage {
+    const row = this.#view.node(nodeId);
+    if (row === undefined) throw nodeNotFound(nodeId);
+    return newSessionMessage({
+      sessionId: id,
+      protocol,
+      clusterIncarnation: this.#clusterIncarnation,
+      heartbeatPeriodMs: this.#detector.heartbeatPeriodMs,
+      suspected: isSuspected,
+      servesPulse: true,
+      ...sessionState(this.#view, row),
+    });
+  }
+
+  get #clusterIncarnation(): number {
+    return this.#view.cluster()?.lifecycle.incarnation ?? 0;
+  }
+}
+
+function checkProtocol({ protocolMin, protocolMax }: SessionRequest): void {
+  if (protocolMin <= protocol && protocolMax >= protocol) return;
+  throw new ShoalError(
+    'failedPrecondition',
+    'no common version of the worker protocol; upgrade the older side',
+    { fields: { protocol, protocolMin, protocolMax } },
+  );
+}
+
+function nodeNotFound(nodeId: NodeId): ShoalError {
+  return new ShoalError('notFound', 'node not found', { fields: { kind: 'node', ref: nodeId } });
+}

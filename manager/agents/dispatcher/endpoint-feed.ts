@@ -1,0 +1,61 @@
+import { Table } from '../../../proto/gen/objects.ts';
+import { isSameBalancing } from '../../specs/balancing-labels.ts';
+import { openCanary } from '../../specs/open-canary.ts';
+import type { StoreEvent } from '../../store/events.ts';
+import type { ClusterRow, ServiceRow, TaskRow } from '../../store/rows.ts';
+import { Feed } from './feed.ts';
+import { isMember, namesNetworks } from './overlay-set.ts';
+import { isSamePeer, isSameRouteSettings } from './topology.ts';
+import { servesTraffic } from '../../specs/serving.ts';
+
+/**
+ * The key for the topology in an endpoint feed. Every other key is a service id or an attachment
+ * id.
+ */
+export const topologyKey = 'topology';
+
+/** Creates a feed of changes to the endpoint sets and the topology. */
+export function endpointFeed(): Feed<string> {
+  return new Feed(keyOf);
+}
+
+function keyOf({ table, key, before, after }: StoreEvent): string | undefined {
+  if (table === Table.tasks) return changedService(before, after);
+  if (table === Table.services) return isSameService(before, after) ? undefined : key;
+  if (table === Table.nodes) return isSamePeer(before, after) ? undefined : topologyKey;
+  if (table === Table.networks) return topologyKey;
+  if (table === Table.clusters) return isSameCluster(before, after) ? undefined : topologyKey;
+  return table === Table.attachments ? key : undefined;
+}
+
+function isSameCluster(before: ClusterRow | undefined, after: ClusterRow | undefined): boolean {
+  return (
+    before?.lifecycle.level === after?.lifecycle.level &&
+    isSameRouteSettings(before?.spec.routes, after?.spec.routes)
+  );
+}
+
+function isSameService(before: ServiceRow | undefined, after: ServiceRow | undefined): boolean {
+  if (before?.endpoint !== after?.endpoint) return false;
+  if (openCanary(before?.lifecycle)?.share !== openCanary(after?.lifecycle)?.share) return false;
+  if (before?.current === after?.current) return true;
+  if (namesNetworks(before?.current) || namesNetworks(after?.current)) return false;
+  if ((before?.current.spec.route ?? after?.current.spec.route) !== undefined) return false;
+  if (before === undefined || after === undefined) return true;
+  return isSameBalancing(before.current.spec.labels, after.current.spec.labels);
+}
+
+function changedService(
+  before: TaskRow | undefined,
+  after: TaskRow | undefined,
+): string | undefined {
+  const was = before !== undefined && isMember(before) ? before : undefined;
+  const is = after !== undefined && isMember(after) ? after : undefined;
+  if (was === undefined || is === undefined) return (was ?? is)?.serviceId;
+  const isSame =
+    was.addresses === is.addresses &&
+    was.nodeId === is.nodeId &&
+    (was.containerId === is.containerId || !servesTraffic(is)) &&
+    servesTraffic(was) === servesTraffic(is);
+  return isSame ? undefined : is.serviceId;
+}

@@ -1,0 +1,101 @@
+import { newEndpoint, newEndpointSet } from '../../../proto/gen/dispatcher.ts';
+import type { Endpoint, EndpointSet } from '../../../proto/gen/dispatcher.ts';
+import { PublishMode, type PortConfig } from '../../../proto/gen/specs.ts';
+import type { NetworkId, ServiceId } from '../../../common/pure/ids.ts';
+import { balancingOf } from '../../specs/balancing-labels.ts';
+import { openCanary } from '../../specs/open-canary.ts';
+import { servedRoute } from '../../specs/routes.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { servesTraffic } from '../../specs/serving.ts';
+
+/** Endpoints of one service that are sent to a node. */
+const maxEndpointSetTasks = 8192;
+
+/**
+ * Returns the endpoints behind a service's published ports and HTTP route; undefined if it has no
+ * route and publishes no port in ingress mode.
+ *
+ * An endpoint is a task that is running (and hence healthy), is desired to run, and has an address
+ * on the ingress network. Only the first `maxEndpointSetTasks` are included.
+ */
+export function endpointSetOf(
+  view: StoreView,
+  serviceId: ServiceId,
+  version: number,
+): EndpointSet | undefined {
+  const service = view.service(serviceId);
+  const ports = service === undefined ? [] : ingressPorts(service);
+  const route = service && servedRoute(view, service);
+  if (service === undefined || (ports.length === 0 && route === undefined)) return undefined;
+  const ingress = ingressId(view);
+  const set = newEndpointSet({
+    serviceId,
+    serviceName: service.current.spec.name,
+    version,
+    ports: ports.filter(({ addresses }) => addresses.length === 0),
+    addressedPorts: ports.filter(({ addresses }) => addresses.length > 0),
+    route,
+    endpoints: ingress === undefined ? [] : endpointsOf(view, service, ingress),
+    holdsRequests: service.current.spec.scaling?.min === 0,
+    balancing: balancingOf(service.current.spec.labels),
+  });
+  return withCanary(set, service);
+}
+
+/** Marks the new tasks of an update that waits for its canary, unless no old task is left to take the other requests. */
+function withCanary(set: EndpointSet, { lifecycle }: ServiceRow): EndpointSet {
+  const canary = openCanary(lifecycle);
+  const isOld = ({ specVersion }: Endpoint): boolean => specVersion < (lifecycle?.specVersion ?? 0);
+  if (canary === undefined || !set.endpoints.some(isOld)) return set;
+  const endpoints = set.endpoints.map((one) =>
+    isOld(one)
+      ? one
+      : {
+          ...one,
+          routePort: 0,
+          guardedRoutePort: 0,
+          canaryPort: one.routePort || one.guardedRoutePort,
+        },
+  );
+  return { ...set, endpoints, canaryShare: canary.share };
+}
+
+/** True if the service publishes a port in ingress mode, that is, on every node. */
+export function hasPublishedEndpoint({ endpoint }: ServiceRow): boolean {
+  return endpoint?.ports.some(isIngress) === true;
+}
+
+function ingressPorts({ endpoint }: ServiceRow): readonly PortConfig[] {
+  return endpoint?.ports.filter(isIngress) ?? [];
+}
+
+function isIngress({ publishMode }: PortConfig): boolean {
+  return publishMode === PublishMode.ingress;
+}
+
+function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): Endpoint[] {
+  const endpoints: Endpoint[] = [];
+  const { route } = service.current.spec;
+  for (const task of view.tasksOfService(service.id)) {
+    const address = servesTraffic(task) ? addressOn(task, ingress) : undefined;
+    if (endpoints.length === maxEndpointSetTasks) break;
+    if (address === undefined) continue;
+    const specVersion = route === undefined ? 0 : task.revision.version;
+    const { id: taskId, nodeId } = task;
+    const port = route === undefined ? 0 : (task.revision.spec.route ?? route).port;
+    const ports = route?.guards === undefined ? { routePort: port } : { guardedRoutePort: port };
+    endpoints.push(newEndpoint({ taskId, nodeId, address, specVersion, ...ports }));
+  }
+  return endpoints;
+}
+
+function addressOn(task: TaskRow, network: NetworkId): string | undefined {
+  const found = task.addresses.find((address) => address.networkId === network);
+  return found?.address.split('/')[0];
+}
+
+/** Returns the id of the cluster's ingress network, if it has one. */
+function ingressId(view: StoreView): NetworkId | undefined {
+  return view.networks().find((network) => network.spec.ingress)?.id;
+}

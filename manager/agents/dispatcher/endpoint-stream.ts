@@ -1,0 +1,98 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
+import type {
+  EndpointSet,
+  EndpointsMessage,
+  NetworkUpdate,
+} from '../../../proto/gen/dispatcher.ts';
+import type { StoreView } from '../../store/view.ts';
+import { topologyKey } from './endpoint-feed.ts';
+import { endpointMessages } from './endpoint-messages.ts';
+import { endpointSetOf } from './endpoint-set.ts';
+import type { Feed } from './feed.ts';
+import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
+import { topologyOf } from './topology.ts';
+
+export interface EndpointStream {
+  /** Returns the current state of the store. */
+  readonly view: () => StoreView;
+  /** Changed endpoint sets and topology. It must be subscribed before the stream is first read. */
+  readonly feed: Feed<string>;
+  /** False for a node without the `networks` capability: it gets the sets of published ports only, without members and topology. */
+  readonly readsNetworks: boolean;
+  /** Called with the stream's progress before the messages of that version are sent. */
+  readonly told: (progress: EndpointProgress) => void;
+}
+
+/** How far the endpoint stream to one node has progressed. */
+export interface EndpointProgress {
+  /** Version of the newest endpoints message sent to the node. */
+  readonly version: number;
+  /**
+   * The latest store revision that the stream has examined. No endpoint changed after `version`, so
+   * a node that has applied `version` is up to date as of this revision.
+   */
+  readonly revision: number;
+}
+
+/**
+ * Streams all endpoint sets and the topology, then incremental updates, until `signal` aborts.
+ *
+ * Every node gets every set, so a task's first network needs no round trip. Services without ports
+ * and networks cause no messages.
+ */
+export async function* streamEndpoints(
+  stream: EndpointStream,
+  signal: AbortSignal,
+): AsyncIterable<EndpointsMessage> {
+  const { view, feed, told } = stream;
+  const known = new Set<string>();
+  feed.take();
+  let version = view().revision;
+  const ids = stream.readsNetworks
+    ? overlaySetIds(view())
+    : view()
+        .servicesWithPorts()
+        .map(({ id }) => id);
+  const all = { ...updateOf(stream, [topologyKey, ...ids], known), complete: true };
+  told({ version, revision: version });
+  yield* endpointMessages(all, { appliesTo: 0, version });
+  while (!signal.aborted) {
+    await feed.wait(signal);
+    const { revision } = view();
+    const update = updateOf(stream, feed.take(), known);
+    const isEmpty = update.topology === undefined && update.put.length + update.remove.length === 0;
+    const appliesTo = version;
+    if (!isEmpty) version = revision;
+    told({ version, revision });
+    if (!isEmpty) yield* endpointMessages(update, { appliesTo, version });
+  }
+}
+
+/**
+ * Builds the update for the changed `keys` from one store revision. Also updates `known`, the ids
+ * of the endpoint sets that the node has.
+ */
+function updateOf(
+  { view, readsNetworks }: EndpointStream,
+  keys: readonly string[],
+  known: Set<string>,
+): NetworkUpdate {
+  const put: EndpointSet[] = [];
+  const remove: string[] = [];
+  for (const id of keys.filter((key) => key !== topologyKey)) {
+    const set = readsNetworks ? overlaySetOf(view(), id) : publishedSetOf(view(), id);
+    if (set !== undefined) {
+      known.add(id);
+      put.push(set);
+    } else if (known.delete(id)) remove.push(id);
+  }
+  const topology = readsNetworks && keys.includes(topologyKey) ? topologyOf(view()) : undefined;
+  return newNetworkUpdate({ topology, put, remove });
+}
+
+/** A node without the `networks` capability serves no HTTP routes either. */
+function publishedSetOf(view: StoreView, id: string): EndpointSet | undefined {
+  const set = endpointSetOf(view, asId<'service'>(id), view.revision);
+  return set?.ports.length === 0 ? undefined : set;
+}

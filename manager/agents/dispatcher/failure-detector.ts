@@ -1,0 +1,224 @@
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import type { NodeId } from '../../../common/pure/ids.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { Log } from '../../../common/ports/log.ts';
+import { newProbeReport } from '../../../proto/gen/dispatcher.ts';
+import type { HeartbeatRequest, ProbeReport } from '../../../proto/gen/dispatcher.ts';
+import type { ObservedNode } from '../../../proto/gen/managers.ts';
+import { NodeState } from '../../../proto/gen/objects.ts';
+import { NodeRole } from '../../../proto/gen/specs.ts';
+import type { Rule } from '../liveness/verdict.ts';
+import type { LivenessPort, NodeTraits } from '../observed/port.ts';
+import type { ProposerPort } from '../../proposer/port.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { EngineOutages } from './engine-outages.ts';
+import { endSession, type NodeSession, type Sessions } from './sessions.ts';
+import type { StatusWriter } from './status-writer.ts';
+
+/** Interval at which the leader checks for expired heartbeats, in milliseconds. */
+const checkPeriodMs = 500;
+/** A node id in a probe report that is longer than this is ignored. */
+const nodeIdLengthMax = 64;
+const heartbeatTimeout = 'no heartbeat came in time';
+
+type Reason = Rule | 'engine';
+
+export interface FailureDetectorParts {
+  readonly proposer: ProposerPort;
+  readonly liveness: LivenessPort;
+  readonly sessions: Sessions;
+  readonly writer: StatusWriter;
+  readonly clock: Clock;
+  readonly log: Log;
+  /** Called when an expired node turns out to have been removed from the cluster. */
+  readonly nodeRemoved: (nodeId: NodeId) => void;
+}
+
+/**
+ * Marks a node down when its grace period without heartbeats has ended (see `judgeNodes`), or when
+ * its Docker Engine has been unavailable for `engineAwayMs`.
+ *
+ * Every manager tracks the heartbeats and probe reports of all nodes, so that a new leader starts
+ * with current data, and asks the suspected nodes among its own sessions for extra heartbeats. Only
+ * the leader marks nodes down.
+ */
+export class FailureDetector {
+  readonly #parts: FailureDetectorParts;
+  readonly #engineOutages = new EngineOutages();
+
+  constructor(parts: FailureDetectorParts) {
+    this.#parts = parts;
+  }
+
+  /** The cluster's `--dispatcher-heartbeat`. */
+  get heartbeatPeriodMs(): number {
+    const periodNs = this.#parts.proposer.view.cluster()?.spec.heartbeatPeriodNs ?? 0;
+    return periodNs > 0 ? Math.ceil(periodNs / 1e6) : limits.heartbeatPeriodMs;
+  }
+
+  /** Records a heartbeat, or the opening of a session, on this manager. */
+  recordLocal(session: NodeSession, request: HeartbeatRequest): void {
+    const { clock, liveness } = this.#parts;
+    const probes = request.probes && bounded(request.probes);
+    session.heartbeat = { ...request, probes };
+    session.heardAtMs = clock.nowMs();
+    liveness.seen(session.nodeId, session.heardAtMs, {
+      ageMs: 0,
+      periodMs: this.heartbeatPeriodMs,
+      canBeAsked: probes !== undefined,
+      isLeaving: request.leaving,
+    });
+    this.#recordProbes(session.nodeId, probes);
+    this.#askIfSuspected(session.nodeId);
+  }
+
+  /** Records a peer manager's report on one of its sessions. */
+  recordRemote(nodeId: NodeId, { heartbeatAgeMs, periodMs, probes, leaving }: ObservedNode): void {
+    const { clock, liveness } = this.#parts;
+    const canBeAsked = probes !== undefined;
+    const heartbeat = { ageMs: heartbeatAgeMs, periodMs, canBeAsked, isLeaving: leaving };
+    // The node may have a newer session elsewhere, and only its latest report counts.
+    if (liveness.seen(nodeId, clock.nowMs(), heartbeat)) this.#recordProbes(nodeId, probes);
+  }
+
+  /** Handles a changed node row. A ready node gets a deadline even if its manager is unreachable. */
+  noteNode(before: NodeRow | undefined, after: NodeRow): void {
+    const { clock, liveness } = this.#parts;
+    this.#engineOutages.note(after, clock.nowMs());
+    if (isReady(after) && !isReady(before))
+      liveness.grant(after.id, clock.nowMs(), this.heartbeatPeriodMs);
+    if (isReady(before) && !isReady(after)) this.#recordProbes(after.id, newProbeReport());
+  }
+
+  /** Stops tracking a node that was removed from the cluster. */
+  forget(nodeId: NodeId): void {
+    this.#parts.liveness.forget(nodeId);
+    this.#engineOutages.forget(nodeId);
+  }
+
+  /** Ends a local session if the leader marked its node down and its heartbeat is overdue here too. */
+  endIfExpired(session: NodeSession): void {
+    const { clock, liveness, proposer } = this.#parts;
+    const state = proposer.view.node(session.nodeId)?.status.state;
+    const isOverdue = liveness.isOverdue(session.nodeId, clock.nowMs());
+    if (state === NodeState.nodeDown && isOverdue) endSession(session, heartbeatTimeout);
+  }
+
+  /**
+   * Marks failed nodes down as the leader of `term`, until `signal` aborts. Every node first gets
+   * time to reconnect, because it may have been unable to send heartbeats during the election.
+   */
+  async lead(term: number, signal: AbortSignal): Promise<void> {
+    const { clock, liveness, proposer } = this.#parts;
+    for (const node of proposer.view.nodes()) {
+      if (node.status.state === NodeState.nodeDown) liveness.forget(node.id);
+      else liveness.grant(node.id, clock.nowMs(), this.heartbeatPeriodMs, this.#reconnectMs(node));
+      this.#engineOutages.note(node, clock.nowMs());
+    }
+    while (!signal.aborted) {
+      const beforeMs = clock.nowMs();
+      await clock.sleep(checkPeriodMs, signal).catch(() => undefined);
+      // Opening a session needs a read barrier too. While barriers are slow no agent can connect,
+      // so that delay extends all heartbeat deadlines.
+      await proposer.barrier(signal).catch(() => undefined);
+      const lateMs = clock.nowMs() - beforeMs - checkPeriodMs;
+      if (lateMs > checkPeriodMs) liveness.forgive(lateMs);
+      if (!signal.aborted) await this.#markFailedDown(term, signal);
+    }
+  }
+
+  #recordProbes(nodeId: NodeId, probes: ProbeReport | undefined): void {
+    const { clock, liveness } = this.#parts;
+    if (probes === undefined) return;
+    for (const peerId of liveness.report(nodeId, clock.nowMs(), probes))
+      this.#askIfSuspected(peerId);
+  }
+
+  /** Starts or stops the extra heartbeats of a node that has its session with this manager. */
+  #askIfSuspected(nodeId: NodeId): void {
+    const { liveness, sessions } = this.#parts;
+    const session = sessions.get(nodeId);
+    if (session === undefined || session.isSuspected === liveness.isSuspected(nodeId)) return;
+    session.isSuspected = !session.isSuspected;
+    session.stateFeed.add(nodeId);
+  }
+
+  /**
+   * How long a new leader waits for a node to reconnect; undefined for the default. After a restore
+   * or an outage of the managers, agents are in their reconnect backoff and need longer.
+   */
+  #reconnectMs({ status }: NodeRow): number | undefined {
+    // Only a restore from a backup sets a node's state to `disconnected`.
+    if (status.state === NodeState.nodeDisconnected) return limits.restoreGraceMs;
+    const { clock, sessions } = this.#parts;
+    const { sessionReturnMs } = limits;
+    const acceptedForMs = clock.nowMs() - sessions.acceptedSinceMs;
+    return sessions.isSuspended || acceptedForMs < sessionReturnMs ? sessionReturnMs : undefined;
+  }
+
+  /**
+   * Ends the sessions of all expired nodes and proposes their `down` status without yielding. A node
+   * that reconnects afterwards therefore writes `ready` after `down`.
+   */
+  async #markFailedDown(term: number, signal: AbortSignal): Promise<void> {
+    const { clock, liveness, proposer, sessions } = this.#parts;
+    const nowMs = clock.nowMs();
+    const expired = liveness.takeExpired(nowMs, (nodeId) => traitsOf(proposer.view.node(nodeId)));
+    for (const { nodeId } of expired) sessions.end(nodeId, heartbeatTimeout);
+    // A node that lost only its engine keeps its session, so that the agent can stop the remaining
+    // containers when the engine is back.
+    const lost = this.#engineOutages.lost(nowMs);
+    const reasons = new Map<NodeId, Reason>([
+      ...lost.map((nodeId) => [nodeId, 'engine'] as const),
+      ...expired.map(({ nodeId, rule }) => [nodeId, rule] as const),
+    ]);
+    await Promise.all(
+      [...reasons].map(([nodeId, reason]) => this.#markDown({ nodeId, reason, term }, signal)),
+    );
+  }
+
+  /** Writes the node's `down` status. A failed write is retried at the next check. */
+  async #markDown(
+    { nodeId, reason, term }: { nodeId: NodeId; reason: Reason; term: number },
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock, liveness, log, nodeRemoved, proposer, writer } = this.#parts;
+    // A node whose removal arrived inside a Raft snapshot produced no store event.
+    if (proposer.view.node(nodeId) === undefined) {
+      nodeRemoved(nodeId);
+      return;
+    }
+    const message = reason === 'engine' ? '' : 'heartbeat failure';
+    const down = { state: NodeState.nodeDown, message, description: undefined };
+    try {
+      await writer.setStatus(nodeId, down, signal, term);
+      log.at('warn', 'node is down', { nodeId, reason });
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!isShoalError(error)) throw error;
+      log.at('warn', 'cannot mark the node down; retrying', { nodeId, error });
+      // The node expires again at the next check, unless a heartbeat has arrived meanwhile.
+      liveness.grant(nodeId, clock.nowMs() - limits.nodeGraceMs, 0, 0);
+    }
+  }
+}
+
+function isReady(row: NodeRow | undefined): boolean {
+  return row?.status.state === NodeState.nodeReady;
+}
+
+function traitsOf(row: NodeRow | undefined): NodeTraits {
+  return {
+    isManager: row?.lifecycle.role === NodeRole.manager,
+    reportsProbes: row?.status.description?.capabilities.includes(Capability.probeReports) === true,
+  };
+}
+
+/** Cuts a report to the size that an agent sends, because every manager keeps a copy. */
+function bounded({ answering, silent }: ProbeReport): ProbeReport {
+  const cut = (ids: readonly string[]): string[] =>
+    ids.slice(0, limits.reportedPeers).filter((id) => id.length <= nodeIdLengthMax);
+  return newProbeReport({ answering: cut(answering), silent: cut(silent) });
+}

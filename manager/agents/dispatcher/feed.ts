@@ -1,0 +1,108 @@
+import type { NodeId, TaskId } from '../../../common/pure/ids.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { NodeRole } from '../../../proto/gen/specs.ts';
+import { keepsSlots } from '../../volumes/rules/slots.ts';
+import { tasksMounting } from '../../volumes/rules/users.ts';
+import type { StoreEvent } from '../../store/events.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { concernsNode } from './assignment.ts';
+import type { StoreView } from '../../store/view.ts';
+import { tasksWithNewIdentity } from './slot-identity.ts';
+import { registryNeededBy } from './task-login.ts';
+import { changesInPlace } from './in-place.ts';
+
+/**
+ * The keys of the objects that changed since a stream last sent an update. Each stream has its own
+ * feed. Keys are deduplicated, so a slow stream buffers at most one key per object.
+ */
+export class Feed<Key> {
+  readonly #nameOf: (event: StoreEvent) => Key | undefined;
+  readonly #names = new Set<Key>();
+  readonly #noted = new Wakeup();
+
+  /**
+   * @param nameOf maps a store event to the changed key; undefined if the stream ignores the event
+   */
+  constructor(nameOf: (event: StoreEvent) => Key | undefined) {
+    this.#nameOf = nameOf;
+  }
+
+  note(event: StoreEvent): void {
+    const name = this.#nameOf(event);
+    if (name !== undefined) this.add(name);
+  }
+
+  /** Marks a key as changed and wakes the stream. */
+  add(name: Key): void {
+    this.#names.add(name);
+    this.#noted.notify();
+  }
+
+  /** Returns and clears the changed keys. */
+  take(): Key[] {
+    const names = [...this.#names];
+    this.#names.clear();
+    return names;
+  }
+
+  /** Resolves when the feed has a changed key, or when `signal` aborts. */
+  async wait(signal: AbortSignal): Promise<void> {
+    while (this.#names.size === 0 && !signal.aborted) await this.#noted.wait(signal);
+  }
+}
+
+/**
+ * Creates a feed of a node's changed tasks. It ignores the statuses that the node itself reported.
+ */
+export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
+  const feed: Feed<TaskId> = new Feed((event) => {
+    // A new level or a first release also gives the slots their identity.
+    if (changesInPlace(event, nodeId)) {
+      for (const task of view().tasksOfNode(nodeId))
+        if (keepsSlots(view(), task.revision.spec)) feed.add(task.id);
+    }
+    if (event.table === Table.registryLogins) {
+      const registry = (event.after ?? event.before)?.spec.registry;
+      for (const task of view().tasksOfNode(nodeId))
+        if (registryNeededBy(task) === registry) feed.add(task.id);
+    }
+    if (event.table === Table.volumes && event.after?.home.nodeId === nodeId) {
+      const isNew =
+        event.before?.home.generation !== event.after.home.generation ||
+        event.before.home.hadData !== event.after.home.hadData;
+      if (isNew) for (const task of tasksMounting(view(), event.key, nodeId)) feed.add(task.id);
+    }
+    for (const task of tasksWithNewIdentity(view(), event))
+      if (task.nodeId === nodeId) feed.add(task.id);
+    if (event.table !== Table.tasks) return undefined;
+    const before = event.before;
+    const after = event.after;
+    if (before?.nodeId !== nodeId && after?.nodeId !== nodeId) return undefined;
+    const isNews = before === undefined || after === undefined || concernsNode(before, after);
+    return isNews ? (after ?? before)?.id : undefined;
+  });
+  return feed;
+}
+
+/**
+ * Creates a feed for a session's own stream. It fires when the node's row, a manager's address or
+ * the cluster row (with the certificate policy) changes.
+ */
+export function nodeFeed(nodeId: NodeId): Feed<NodeId> {
+  return new Feed((event) => {
+    if (event.table === Table.clusters) return nodeId;
+    if (event.table !== Table.nodes) return undefined;
+    const before = placeOf(event.before);
+    const after = placeOf(event.after);
+    return event.key === nodeId || before !== after ? nodeId : undefined;
+  });
+}
+
+/**
+ * Returns a manager's entry in the agents' address book as comparable text; undefined for a worker.
+ */
+function placeOf(row: NodeRow | undefined): string | undefined {
+  if (row?.lifecycle.role !== NodeRole.manager) return undefined;
+  return `${row.id} ${row.lifecycle.managerAddress} ${row.lifecycle.raftId}`;
+}

@@ -1,0 +1,100 @@
+import { equalBytes } from '../../../common/pure/bytes.ts';
+import { defaultDataPathPort, isWireGuardKey } from '../../../common/pure/data-plane.ts';
+import { firstAddress, formatCidr, parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { newPeer, newTopology } from '../../../proto/gen/dispatcher.ts';
+import type { Peer, Topology } from '../../../proto/gen/dispatcher.ts';
+import {
+  encodeRouteSettings,
+  newRouteSettings,
+  type RouteSettings,
+} from '../../../proto/gen/specs.ts';
+import { routeSettingsOf } from '../../specs/routes.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { nodeNetworkOf } from './assignment.ts';
+
+/** Addresses of a node, besides its data path address, that are sent to the other nodes. */
+const maxPeerAddresses = 8;
+
+/**
+ * Matches a host address in a node's description. Addresses of Docker bridges are excluded: they
+ * change often and never leave the host.
+ */
+const hostAddress = /^address (\S+) of (?!docker|br-)/;
+
+/** The overlay networks of the cluster and the nodes that carry them. */
+export function topologyOf(view: StoreView): Topology {
+  const nodes = view.nodes();
+  const tunnel = parseCidr(nodes.find((node) => node.tunnel?.address)?.tunnel?.address ?? '');
+  return newTopology({
+    networks: view
+      .networks()
+      .filter(({ allocation }) => allocation?.subnet)
+      .map(nodeNetworkOf),
+    peers: nodes.flatMap((node) => peerOf(node) ?? []),
+    dataPathPort: view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort,
+    routes: nodeRouteSettings(routeSettingsOf(view)),
+    hostNames: hasFeature(view, 'hostNames'),
+    tunnelSubnet: tunnel ? formatCidr({ ...tunnel, address: firstAddress(tunnel) }) : '',
+  });
+}
+
+/** True if both versions of the route settings are the same for the nodes. */
+export function isSameRouteSettings(
+  before: RouteSettings | undefined,
+  after: RouteSettings | undefined,
+): boolean {
+  const bytesOf = (settings = newRouteSettings()): Uint8Array =>
+    encodeRouteSettings(nodeRouteSettings(settings));
+  return equalBytes(bytesOf(before), bytesOf(after));
+}
+
+/** Keeps only the settings that the proxies need. */
+function nodeRouteSettings(settings: RouteSettings): RouteSettings {
+  const { httpPort, httpsPort, trustedProxies, accessLog } = settings;
+  const { proxyProtocolFrom, clientConnections } = settings;
+  return newRouteSettings({
+    httpPort,
+    httpsPort,
+    trustedProxies,
+    accessLog,
+    proxyProtocolFrom,
+    clientConnections,
+  });
+}
+
+/** True if both versions of a node's row yield the same peer in the topology. */
+export function isSamePeer(before: NodeRow | undefined, after: NodeRow | undefined): boolean {
+  const was = before && peerOf(before);
+  const is = after && peerOf(after);
+  return (
+    was?.dataPathAddress === is?.dataPathAddress &&
+    was?.tunnelAddress === is?.tunnelAddress &&
+    was?.localIngressOnly === is?.localIngressOnly &&
+    was?.wireguardKey === is?.wireguardKey &&
+    was?.otherAddresses.join() === is?.otherAddresses.join()
+  );
+}
+
+function peerOf({ id, tunnel, status }: NodeRow): Peer | undefined {
+  const tunnelAddress = tunnel?.address.split('/')[0] ?? '';
+  const { dataPathAddress = '', localIngressOnly = false } = status.description ?? {};
+  // Validate the addresses: a node writes its own description, and other nodes put it into kernel
+  // commands.
+  if (tunnelAddress === '' || parseIpv4(dataPathAddress) === undefined) return undefined;
+  const key = status.description?.wireguardKey ?? '';
+  const wireguardKey = isWireGuardKey(key) ? key : '';
+  const otherAddresses = (status.description?.hostNetworks ?? [])
+    .flatMap(({ description }) => hostAddress.exec(description)?.[1] ?? [])
+    .filter((address) => address !== dataPathAddress && parseIpv4(address) !== undefined)
+    .slice(0, maxPeerAddresses);
+  return newPeer({
+    nodeId: id,
+    dataPathAddress,
+    tunnelAddress,
+    localIngressOnly,
+    wireguardKey,
+    otherAddresses,
+  });
+}

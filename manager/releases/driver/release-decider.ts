@@ -1,0 +1,244 @@
+import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
+import {
+  PartAction,
+  ReleaseState,
+  StepState,
+  Table,
+  type Release,
+  type ReleaseFault,
+} from '../../../proto/gen/objects.ts';
+import { scanCost } from '../../orchestrator/slot/chunks.ts';
+import {
+  afterFailure,
+  faultOf,
+  faultWith,
+  hasFailed,
+  isSettled,
+  progressOf,
+  restorationOf,
+  type PartProgress,
+} from '../progress.ts';
+import { releaseDeadlineMs, releaseTally } from '../release-traffic.ts';
+import { nextSharedHomes } from '../shared-homes.ts';
+import {
+  activeRelease,
+  partsOf,
+  predecessorsOf,
+  putReleases,
+  readReleases,
+  readStep,
+  serviceOfPart,
+  stackOf,
+} from '../stack.ts';
+import { verdictDraft } from '../verdict.ts';
+import { clusterRestore, isRestoring } from '../../store/cluster-restore.ts';
+import {
+  noDecision,
+  type Budget,
+  type DecideTime,
+  type Decider,
+  type Decision,
+  type Draft,
+} from '../../store/decider.ts';
+import { taskOf, type StoreEvent } from '../../store/events.ts';
+import { keyPages } from '../../store/key-pages.ts';
+import { stackKey, type PartRow, type StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import { removeServiceChange } from '../../controlapi/services/service.ts';
+import { nextCleanup } from '../../controlapi/stacks/cleanup.ts';
+import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
+import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
+
+/** A new service that has failed stays this long, so that the client can read its logs. */
+const logGraceMs = 3000;
+/** A rollback gets at least this long, however short the release's timeout was. */
+const rollbackMsMin = 120_000;
+
+/** The next change set, or the cluster time at which to look again. */
+type Next = Draft | number | undefined;
+
+/**
+ * Decider that carries out releases, rolls failed ones back, and removes what no kept release needs.
+ *
+ * It makes one change set per decision, because each admission must see the previous one.
+ */
+export class ReleaseDecider implements Decider {
+  readonly name = 'release';
+  readonly derivedIndex = undefined;
+  readonly #checks: Scope['checks'];
+
+  constructor(checks: Scope['checks']) {
+    this.#checks = checks;
+  }
+
+  keysOf(event: StoreEvent, view: StoreView): readonly string[] {
+    if (event.table === Table.stacks) return [stackKey(event.key)];
+    if (event.table === Table.backupRepositories) return [...this.allKeys(view)].flat();
+    if (event.table === Table.releaseParts)
+      return [stackKey((event.after ?? event.before)?.spec.stack ?? '')];
+    const service = event.table === Table.services ? (event.before ?? event.after) : undefined;
+    const spec = (service?.current ?? taskOf(event)?.revision)?.spec;
+    const name = spec === undefined ? '' : stackOf(spec);
+    const stack = name === '' ? undefined : view.row(Table.stacks, name);
+    const matters =
+      activeRelease(stack) !== undefined || (stack && service && event.kind === 'delete');
+    return matters ? [stackKey(name)] : [];
+  }
+
+  allKeys(view: StoreView): Iterable<readonly string[]> {
+    return keyPages(view.eachRow(Table.stacks), ({ id }) => stackKey(id));
+  }
+
+  decide(view: StoreView, key: string, now: DecideTime, budget: Budget): Decision {
+    const stack = view.row(Table.stacks, key.slice(stackKey('').length));
+    if (stack === undefined || isRestoring(view)) return noDecision;
+    budget.spend(scanCost(view.rowsBy(Table.releaseParts, key).length));
+    const next = this.#next(view, stack, now.clusterMs);
+    if (typeof next === 'object') return { sets: [next], wakeAtMs: undefined, more: true };
+    return { ...noDecision, wakeAtMs: next && now.nowMs + Math.max(1, next - now.clusterMs) };
+  }
+
+  #next(view: StoreView, stack: StackRow, nowMs: number): Next {
+    const { lock } = stack.releases;
+    if (lock !== undefined) return nowMs < lock.untilMs ? lock.untilMs : unlock(stack);
+    const release = activeRelease(stack);
+    if (release === undefined) return nextCleanup(view, stack, nowMs);
+    const scope = { view, stack, release, nowMs, checks: this.#checks };
+    return release.state === ReleaseState.releaseRunning ? advance(scope) : rollBack(scope);
+  }
+}
+
+function unlock(stack: StackRow): Draft {
+  const reason = `an unfinished request to change stack ${stack.id} was given up`;
+  const ops = [putReleases(stack, { lock: undefined })];
+  return { reason, reads: [readReleases(stack)], claims: [], ops };
+}
+
+function advance(scope: Scope): Next {
+  const { view, stack, release, nowMs } = scope;
+  const fail = (fault: ReleaseFault): Draft =>
+    verdictDraft(stack, afterFailure(release, fault, nowMs));
+  const all = progressOf(view, release, nowMs);
+  const failed = all.find(hasFailed);
+  if (failed !== undefined) return fail(faultOf(failed, release.timeoutMs));
+  const open = all.filter((progress) => !isSettled(progress));
+  const [first] = open;
+  if (first === undefined)
+    return succeed({ ...scope, release: { ...release, tally: releaseTally(all) } });
+  const deadlineMs = Math.max(
+    releaseDeadlineMs(release, all, nowMs),
+    restoredAtMs(view) + release.timeoutMs,
+  );
+  if (nowMs >= deadlineMs) {
+    const slowest = open.find(({ condition }) => condition?.isUp === false) ?? first;
+    return fail(faultOf(slowest, release.timeoutMs));
+  }
+  const { draft, refused } = firstAdmitted(open, (part) => forwardStep(scope, part));
+  if (draft !== undefined) return nextSharedHomes(view, release, nowMs) ?? draft;
+  // A service that is written later may give up the port or route that this one needs.
+  const mayResolve = open.some(({ condition, awaits }) => !condition && awaits) && isStarting(open);
+  if (refused === undefined || (mayResolve && isCollision(refused.error)))
+    return wakeAtMs(open, deadlineMs);
+  const { name } = refused.part.spec;
+  return fail(faultWith(name, `${name} cannot be released: ${errorText(refused.error)}`));
+}
+
+/** A release that was in progress in a backup gets its whole timeout again. */
+function restoredAtMs(view: StoreView): number {
+  return clusterRestore(view)?.changedAtMs ?? 0;
+}
+
+function isStarting(all: readonly PartProgress[]): boolean {
+  return all.some(({ condition }) => condition?.state === 'starting');
+}
+
+function isCollision({ code }: ShoalError): boolean {
+  return code === 'portConflict' || code === 'invalidSpec';
+}
+
+/** Returns the step of the first service that is due and admitted, or else the first refusal. */
+function firstAdmitted(
+  all: readonly PartProgress[],
+  stepOf: (part: PartRow) => Draft,
+): { readonly draft?: Draft; readonly refused?: { part: PartRow; error: ShoalError } | undefined } {
+  let refused;
+  for (const { part, condition, awaits } of all) {
+    if (condition !== undefined || awaits !== undefined) continue;
+    const draft = attempt(() => stepOf(part));
+    if (!isShoalError(draft)) return { draft };
+    refused ??= { part, error: draft };
+  }
+  return { refused };
+}
+
+function wakeAtMs(all: readonly PartProgress[], deadlineMs: number): number {
+  return Math.min(deadlineMs, ...all.flatMap(({ condition }) => condition?.readyAtMs ?? []));
+}
+
+/** Prunes in the same change set, so that the verdict is never ahead of the cluster. */
+function succeed({ view, stack, release, nowMs }: Scope): Draft {
+  const pruned = partsOf(view, release).flatMap((part) => {
+    const row = part.spec.action === PartAction.partRemove ? serviceOfPart(view, part) : undefined;
+    return row?.id === part.spec.serviceId ? { part, ...removeServiceChange(view, row.id) } : [];
+  });
+  const ended = { ...release, state: ReleaseState.releaseSucceeded, endedAtMs: nowMs };
+  const verdict = verdictDraft(
+    stack,
+    ended,
+    pruned.map(({ part }) => part.spec.name),
+  );
+  const all = [verdict, ...pruned];
+  return {
+    reason: verdict.reason,
+    reads: [...all.flatMap(({ reads }) => reads), ...partsOf(view, release).map(readStep)],
+    claims: all.flatMap(({ claims }) => claims),
+    ops: all.flatMap(({ ops }) => ops),
+  };
+}
+
+/** Restores the changed services in the order of their dependencies. The added ones go last, because new tasks may still use them. */
+function rollBack(scope: Scope): Next {
+  const { view, stack, release, nowMs } = scope;
+  const parts = partsOf(view, release);
+  // A renamed service gives back what it took over before its predecessor returns.
+  const handBack = nextRemoval(scope, (part) => predecessorsOf(parts, part).length > 0);
+  if (handBack !== undefined) return handBack;
+  const timeoutMs = Math.max(release.timeoutMs, rollbackMsMin);
+  const deadlineMs = Math.max(release.failedAtMs, restoredAtMs(view)) + timeoutMs;
+  const isLate = nowMs >= deadlineMs;
+  const judged = restorationOf(view, release, nowMs);
+  const all = isLate ? judged.map((progress) => ({ ...progress, awaits: undefined })) : judged;
+  const { draft, refused } = firstAdmitted(all, (part) => restoringStep(scope, part));
+  if (draft !== undefined) return draft;
+  const removal = nextRemoval(scope);
+  if (refused !== undefined) {
+    // An added service, or one that is restored later, may hold a port or a route.
+    if (removal !== undefined && isCollision(refused.error)) return removal;
+    if (isLate || !isStarting(all))
+      return givingUpStep(scope, refused.part, errorText(refused.error));
+  }
+  const open = all.filter((progress) => !isSettled(progress));
+  if (!isLate && !open.every(hasFailed)) return wakeAtMs(open, deadlineMs);
+  if (removal !== undefined) return removal;
+  const broken = open.find(hasFailed) ?? open[0];
+  const ended: Release = broken
+    ? {
+        ...release,
+        state: ReleaseState.releaseRollbackFailed,
+        rollbackFailure: faultOf(broken, timeoutMs),
+      }
+    : { ...release, state: ReleaseState.releaseRolledBack };
+  const verdict = verdictDraft(stack, { ...ended, endedAtMs: nowMs });
+  return { ...verdict, reads: [...verdict.reads, ...partsOf(view, release).map(readStep)] };
+}
+
+/** Removes the next service that the release has added, dependents first. */
+function nextRemoval(scope: Scope, isDue: (part: PartRow) => boolean = () => true): Next {
+  const { view, release, nowMs } = scope;
+  const part = partsOf(view, release).findLast(
+    (one) => one.before === undefined && one.step?.state === StepState.stepWritten && isDue(one),
+  );
+  if (part === undefined) return undefined;
+  const atMs = part.spec.name === release.failure?.service ? release.failedAtMs + logGraceMs : 0;
+  return nowMs < atMs ? atMs : undoingStep(scope, part);
+}

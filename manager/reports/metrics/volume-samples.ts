@@ -1,0 +1,44 @@
+import type { CollectedSpec, Sample } from '../../../common/ports/metrics.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { backupRepository } from '../../volumes/rules/backups.ts';
+import type { StoreView } from '../../store/view.ts';
+
+const lastVolumeBackup: CollectedSpec = {
+  name: 'shoal_volume_last_backup_timestamp_seconds',
+  help: 'When the latest successful backup of the volume ended, in seconds since 1970.',
+  type: 'gauge',
+  labels: ['volume'],
+};
+const lastClusterBackup: CollectedSpec = {
+  name: 'shoal_cluster_last_backup_timestamp_seconds',
+  help: "When the latest scheduled backup of the cluster's state ended, in seconds since 1970.",
+  type: 'gauge',
+  labels: [],
+};
+const volumeVerified: CollectedSpec = {
+  name: 'shoal_volume_backup_verified_timestamp_seconds',
+  help: "When a check last found the volume's latest backup intact, in seconds since 1970.",
+  type: 'gauge',
+  labels: ['volume'],
+};
+const clusterVerified: CollectedSpec = {
+  name: 'shoal_cluster_backup_verified_timestamp_seconds',
+  help: "When a check last found the cluster's latest backup intact, in seconds since 1970.",
+  type: 'gauge',
+  labels: [],
+};
+
+/** The series of backups. */
+export function* volumeSamples(view: StoreView): Generator<Sample> {
+  for (const { id: volume, backups } of view.rows(Table.volumes)) {
+    if (backups?.success === undefined) continue;
+    yield { spec: lastVolumeBackup, labels: { volume }, value: backups.success.atMs / 1000 };
+    if (backups.checks?.verifiedAtMs)
+      yield { spec: volumeVerified, labels: { volume }, value: backups.checks.verifiedAtMs / 1000 };
+  }
+  const cluster = backupRepository(view)?.backups?.success;
+  if (cluster !== undefined)
+    yield { spec: lastClusterBackup, labels: {}, value: cluster.atMs / 1000 };
+  const verifiedAtMs = backupRepository(view)?.backups?.checks?.verifiedAtMs ?? 0;
+  if (verifiedAtMs > 0) yield { spec: clusterVerified, labels: {}, value: verifiedAtMs / 1000 };
+}

@@ -1,0 +1,101 @@
+import { encodeBase64 } from '../../../common/pure/base64.ts';
+import { hmac, type Sha256 } from '../../../common/pure/hmac.ts';
+import { encodeUtf8, utf8Length } from '../../../common/pure/utf8.ts';
+import type { NotifierSpec, QueuedNotification } from '../../../proto/gen/objects.ts';
+import type { Notification, NotificationData } from '../../../proto/http/notifiers.ts';
+import { counted } from '../timeline/names.ts';
+import type { WebhookRequest } from './port.ts';
+import { clipped } from './text.ts';
+
+// The sizes of the entries, which leave room for the title and the last lines. Discord takes 2,000
+// characters, and ntfy turns more than 4,096 bytes into an attachment.
+const slackBytesMax = 1600;
+const ntfyBytesMax = 3600;
+const lineBytesMax = 700;
+
+/** Builds the request of one attempt to deliver a message. */
+export function webhookRequest(
+  { type, url, signingKey }: NotifierSpec,
+  { id, json }: Pick<QueuedNotification, 'id' | 'json'>,
+  { wallMs, sha256 }: { readonly wallMs: number; readonly sha256: Sha256 },
+): WebhookRequest {
+  if (type === 'heartbeat') return { method: 'GET', url, headers: {}, body: '' };
+  const post = (body: string, headers: WebhookRequest['headers'] = {}): WebhookRequest => ({
+    method: 'POST',
+    url,
+    headers: { 'content-type': 'application/json', 'webhook-id': id, ...headers },
+    body,
+  });
+  const { data } = JSON.parse(json) as Notification;
+  // A title consists of counts and the notifier's name, so it is ASCII and safe in a header.
+  const title = `Shoal (${data.Notifier}): ${data.Title}`;
+  if (type === 'slack') {
+    const text = [title, ...linesOf(data, slackBytesMax, inertInChat)].join('\n');
+    const plain = { mrkdwn: false, parse: 'none', unfurl_links: false, unfurl_media: false };
+    return post(JSON.stringify({ text, ...plain }));
+  }
+  if (type === 'ntfy') {
+    const body = linesOf(data, ntfyBytesMax, withoutLinks).join('\n');
+    return post(body, { 'content-type': 'text/plain; charset=utf-8', title, ...ntfyUrgency(data) });
+  }
+  const seconds = String(Math.floor(wallMs / 1000));
+  const signature = hmac(signingKey, encodeUtf8(`${id}.${seconds}.${json}`), sha256);
+  return post(json, {
+    'webhook-timestamp': seconds,
+    'webhook-signature': `v1,${encodeBase64(signature)}`,
+  });
+}
+
+function linesOf(
+  { Began, Ended, Releases, Omitted, Open, Lost }: NotificationData,
+  bytesMax: number,
+  escape: (line: string) => string,
+): readonly string[] {
+  const entries = [
+    ...Releases.map(({ Text }) => [`Release: ${Text}`]),
+    ...Began.map(({ Severity, Cause, Remedy, Flapping }) => [
+      `${Severity === 'critical' ? 'Critical' : 'Warning'}${Flapping ? ', again' : ''}: ${Cause}`,
+      ...(Remedy === '' ? [] : [`  To fix: ${Remedy}`]),
+    ]),
+    ...Ended.map(({ Cause }) => [`Ended: ${Cause}`]),
+  ].map((lines) => lines.map((line) => clipped(escape(line), lineBytesMax)));
+  // Remedies are left out before causes are.
+  const hasRemedies = utf8Length(entries.flat().join('\n')) <= bytesMax;
+  let room = bytesMax + 1;
+  const shown = entries
+    .map((lines) => lines.slice(0, hasRemedies ? 2 : 1).join('\n'))
+    .filter((entry) => (room -= utf8Length(entry) + 1) >= 0);
+  const more = Omitted + entries.length - shown.length;
+  return [
+    ...shown,
+    ...(more > 0 ? [`And ${more} more: run "shoal status".`] : []),
+    ...(Lost > 0 ? [`${counted(Lost, 'earlier message')} could not be delivered.`] : []),
+    ...(Open > Began.length || Began.length + Releases.length === 0
+      ? [`Open problems: ${Open}.`]
+      : []),
+  ];
+}
+
+/**
+ * Escapes Slack's control characters. A zero-width space also breaks the mentions and links that
+ * Mattermost and Discord find in plain text.
+ */
+function inertInChat(line: string): string {
+  return withoutLinks(line)
+    .replaceAll(/@(?!sha256:)|<|\](?=[(:[])/gi, '$&\u200B')
+    .replaceAll('&', '&amp;')
+    .replaceAll('<', '&lt;')
+    .replaceAll('>', '&gt;');
+}
+
+/** Breaks the URLs that chats and ntfy's apps would turn into links. */
+function withoutLinks(line: string): string {
+  return line.replaceAll(/:(?=\/\/)|\bwww(?=\.)/gi, '$&\u200B');
+}
+
+function ntfyUrgency({ Began, Releases }: NotificationData): WebhookRequest['headers'] {
+  if (Began.some(({ Severity }) => Severity === 'critical'))
+    return { priority: 'high', tags: 'rotating_light' };
+  const isBad = Began.length > 0 || Releases.some(({ Succeeded }) => !Succeeded);
+  return { priority: 'default', tags: isBad ? 'warning' : 'white_check_mark' };
+}

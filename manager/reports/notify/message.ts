@@ -1,0 +1,103 @@
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { utf8Length } from '../../../common/pure/utf8.ts';
+import type { AnnouncedProblem } from '../../../proto/gen/objects.ts';
+import type {
+  Notification,
+  NotificationData,
+  ReleaseVerdict,
+} from '../../../proto/http/notifiers.ts';
+import {
+  problemKinds,
+  type ProblemKind,
+  type ProblemSubject,
+} from '../../../proto/http/problems.ts';
+import { counted } from '../timeline/names.ts';
+import { openProblems, type ProblemChanges } from './problem-tracker.ts';
+import { clipped } from './text.ts';
+
+/** Bounds the JSON of a message's entries. */
+const entriesBytesMax = 15_000;
+const sentenceBytesMax = 400;
+
+interface Envelope {
+  readonly clusterId: string;
+  readonly notifier: string;
+  readonly wallMs: number;
+}
+
+interface Changes extends ProblemChanges {
+  readonly verdicts: readonly ReleaseVerdict[];
+  readonly lost: number;
+}
+
+/** Builds one message of bounded size. */
+export function changesMessage(envelope: Envelope, changes: Changes): Notification {
+  const { began, ended, verdicts, stored, lost } = changes;
+  let [room, Omitted] = [entriesBytesMax, 0];
+  const fits = (entry: object): boolean => {
+    room -= utf8Length(JSON.stringify(entry)) + 1;
+    if (room < 0) Omitted += 1;
+    return room >= 0;
+  };
+  const Releases = verdicts.map((one) => ({ ...one, Text: sentence(one.Text) })).filter(fits);
+  const Began = began
+    .map((one) => ({
+      ...one,
+      Output: undefined,
+      Cause: sentence(one.Cause),
+      Remedy: sentence(one.Remedy),
+    }))
+    .filter(fits);
+  const Ended = ended.map(endedProblem).filter(fits);
+  const counts = { Omitted, Open: openProblems(stored).length, Lost: lost };
+  const data = { Title: titleOf(changes), Began, Ended, Releases, ...counts };
+  return message('shoal.changes', envelope, data);
+}
+
+export function testMessage(envelope: Envelope, Open: number): Notification {
+  const lists = { Began: [], Ended: [], Releases: [] };
+  const data = { Title: 'this is a test', ...lists, Omitted: 0, Open, Lost: 0 };
+  return message('shoal.test', envelope, data);
+}
+
+function message(
+  type: Notification['type'],
+  { clusterId, notifier, wallMs }: Envelope,
+  data: Omit<NotificationData, 'ClusterID' | 'Notifier'>,
+): Notification {
+  const timestamp = formatRfc3339(wallMs);
+  return { type, timestamp, data: { ClusterID: clusterId, Notifier: notifier, ...data } };
+}
+
+function titleOf({ began, ended, verdicts, lost }: Changes): string {
+  const failed = verdicts.filter(({ Succeeded }) => !Succeeded).length;
+  const counts = [
+    [lost, 'message', 'lost'],
+    [began.length, 'problem', lost === 0 ? 'began' : 'open'],
+    [ended.length, 'problem', 'ended'],
+    [failed, 'release', 'failed'],
+    [verdicts.length - failed, 'release', 'succeeded'],
+  ] as const;
+  return counts
+    .filter(([count]) => count > 0)
+    .map(([count, noun, verb]) => `${counted(count, noun)} ${verb}`)
+    .join(', ');
+}
+
+/** Reads the kind and the subject from the id, which `problemId` has made of them. */
+function endedProblem(problem: AnnouncedProblem): NotificationData['Ended'][number] {
+  const { id, name, cause, sinceMs } = problem;
+  const [Kind, Type, ...rest] = id.split('/') as [ProblemKind, ProblemSubject['Type'], ...string[]];
+  return {
+    ID: id,
+    Kind,
+    Severity: problemKinds[Kind],
+    Subject: { Type, ID: rest.join('/'), Name: name },
+    Cause: cause || `${Kind} of ${Type} ${name}`.trim(),
+    Since: formatRfc3339(sinceMs),
+  };
+}
+
+function sentence(text: string): string {
+  return clipped(text, sentenceBytesMax);
+}

@@ -1,0 +1,143 @@
+import type { Log } from '../../../common/ports/log.ts';
+import { utf8Length } from '../../../common/pure/utf8.ts';
+import type { TaskGroup } from '../../../common/run/task-group.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import { newQueuedNotification, Table } from '../../../proto/gen/objects.ts';
+import type { Problem } from '../../../proto/http/problems.ts';
+import { catchUp, runJobs, watchTables, type Subscribe } from '../../leader/jobs.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
+import type { NotifierRow } from '../../store/tables/notifiers.ts';
+import type { StoreView } from '../../store/view.ts';
+import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
+import { changesMessage } from './message.ts';
+import { problemChanges, ProblemTracker, stillOpen } from './problem-tracker.ts';
+import { Sender, type SenderParts } from './sender.ts';
+import { currentRow, stateWrite } from './state.ts';
+import { newVerdicts } from './verdicts.ts';
+
+const pollMs = 5000;
+/** While a queue is this large, changes wait and become one later message. */
+const queueBytesMax = 49_152;
+
+export interface NotificationParts extends SenderParts {
+  readonly problems: () => Promise<readonly Problem[]>;
+  readonly subscribe: Subscribe;
+  readonly log: Log;
+}
+
+interface Served {
+  readonly notifier: NotifierRow;
+  readonly sender: Sender;
+  readonly tracker: ProblemTracker;
+}
+
+/**
+ * Queues messages for the notifiers and runs their senders, during one leader term. One change set
+ * stores a message together with what it announces, so that the next leader neither loses nor repeats it.
+ */
+export class Notifications {
+  readonly #parts: NotificationParts;
+  readonly #writer: LeaderWriter;
+  readonly #startMs: number;
+  readonly #served = new Set<Served>();
+  readonly #changed = new Wakeup();
+
+  constructor(parts: NotificationParts, term: number) {
+    this.#parts = parts;
+    this.#writer = new LeaderWriter(parts, term, 'notifications');
+    this.#startMs = parts.clock.nowMs();
+  }
+
+  /** Runs until `signal` aborts. A rehearsal sends nothing. */
+  async run(signal: AbortSignal): Promise<void> {
+    if (isRehearsal(this.#parts.proposer.view)) return;
+    using _ = watchTables(this.#parts.subscribe, [Table.notifiers], () => {
+      this.#changed.notify();
+      for (const { sender } of this.#served) sender.changed.notify();
+    });
+    await runJobs(signal, {
+      notifiers: (inner, group) => this.#follow(group, inner),
+      'problem poll': (inner) => this.#poll(inner),
+    });
+  }
+
+  /** Starts a sender for each new notifier. */
+  async #follow(group: TaskGroup, signal: AbortSignal): Promise<void> {
+    const { proposer } = this.#parts;
+    while (proposer.view.rows(Table.notifiers).length === 0) await this.#changed.next(signal);
+    // The store of a new leader may lack the last deliveries of the previous one.
+    await catchUp(this.#parts, signal);
+    for (; ; await this.#changed.next(signal)) {
+      const known = new Set(
+        [...this.#served].map(({ notifier }) => currentRow(proposer.view, notifier)),
+      );
+      for (const notifier of proposer.view.rows(Table.notifiers)) {
+        if (known.has(notifier)) continue;
+        const sender = new Sender(this.#parts, this.#writer, notifier, this.#startMs);
+        const served = { notifier, sender, tracker: new ProblemTracker(this.#startMs) };
+        this.#served.add(served);
+        group.spawn('notifier', async (inner) => {
+          await sender.run(inner);
+          this.#served.delete(served);
+        });
+      }
+    }
+  }
+
+  async #poll(signal: AbortSignal): Promise<void> {
+    const { proposer, clock } = this.#parts;
+    const takesMessages = ({ spec }: NotifierRow): boolean => spec.type !== 'heartbeat';
+    for (; ; await clock.sleep(pollMs, signal)) {
+      while (!proposer.view.rows(Table.notifiers).some(takesMessages))
+        await this.#changed.next(signal);
+      const problems = await this.#problems();
+      for (const served of this.#served)
+        if (problems && takesMessages(served.notifier)) await this.#queue(served, problems, signal);
+    }
+  }
+
+  /** A check that throws must not stop one leader after the other. */
+  async #problems(): Promise<readonly Problem[] | undefined> {
+    try {
+      return await this.#parts.problems();
+    } catch (error) {
+      this.#parts.log.at('error', 'cannot list the problems for notifications', { error });
+      return undefined;
+    }
+  }
+
+  async #queue(served: Served, problems: readonly Problem[], signal: AbortSignal): Promise<void> {
+    const { proposer, clock, newSetId } = this.#parts;
+    const { notifier, tracker } = served;
+    const before = currentRow(proposer.view, notifier);
+    if (before === undefined) return;
+    const time = { nowMs: clock.nowMs(), wallMs: this.#writer.nowMs };
+    const due = tracker.observe(before, problems, time);
+    if (utf8Length(before.state.queue.map(({ json }) => json).join('')) >= queueBytesMax) return;
+    const compute = (view: StoreView): Write | undefined => {
+      const row = currentRow(view, notifier);
+      if (row === undefined) return undefined;
+      const { state } = row;
+      const wallMs = this.#writer.nowMs;
+      const changes = problemChanges(state.problems, { problems, due }, wallMs);
+      const { verdicts, stored } = newVerdicts(view, state);
+      // Once deliveries work again, a message makes up for the lost ones with all open problems.
+      const lost = state.error === '' ? state.lost : 0;
+      const began = lost === 0 ? changes.began : stillOpen(changes.stored, problems);
+      if (began.length + changes.ended.length + verdicts.length + lost === 0) return undefined;
+      const envelope = { clusterId: view.clusterId() ?? '', notifier: row.id, wallMs };
+      const message = changesMessage(envelope, { ...changes, began, verdicts, lost });
+      const json = JSON.stringify(message);
+      const queued = newQueuedNotification({ id: `msg_${newSetId()}`, queuedAtMs: wallMs, json });
+      const next = {
+        ...stored,
+        problems: changes.stored,
+        queue: [...state.queue, queued],
+        lost: state.lost - lost,
+      };
+      return stateWrite(row, `notifier ${row.id} has a new message: ${message.data.Title}`, next);
+    };
+    await this.#writer.write(compute, signal);
+    tracker.forget(due);
+  }
+}

@@ -1,0 +1,154 @@
+import { limits } from '../../../common/pure/limits.ts';
+import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { utf8Length } from '../../../common/pure/utf8.ts';
+import { newAnnouncedProblem, type AnnouncedProblem } from '../../../proto/gen/objects.ts';
+import { problemId, type Problem } from '../../../proto/http/problems.ts';
+import type { NotifierRow } from '../../store/tables/notifiers.ts';
+import { clipped } from './text.ts';
+
+/** A new leader announces no problem for this long, so that nodes can reconnect and report. */
+export const settleMs: number = limits.nodeGraceMs + 5000;
+/** How long a change that is due waits for others, so that they share a message. */
+const gatherMs = 60_000;
+/** A problem that begins this soon after its end is flapping. */
+const flapWindowMs = 3_600_000;
+/** How long a flapping problem must stay away. Each return doubles it, up to `flapWindowMs`. */
+const flapHoldMs = 300_000;
+/** Bounds the stored problems, so that the state fits a change set. */
+const storedBytesMax = 131_072;
+/** Only this many problems are stored with their cause. */
+const causesMax = 100;
+
+export interface ProblemChanges {
+  readonly began: readonly (Problem & { readonly Flapping: boolean })[];
+  readonly ended: readonly AnnouncedProblem[];
+  /** What to store together with the message. */
+  readonly stored: readonly AnnouncedProblem[];
+}
+
+/** Decides when one notifier is told that problems began or ended, during one leader term. */
+export class ProblemTracker {
+  readonly #settledAtMs: number;
+  /** When each difference between the list and the announced problems is due, on the monotonic clock. */
+  #dueAtMs: ReadonlyMap<string, number> = new Map();
+  #isFirstList = true;
+
+  constructor(termStartMs: number) {
+    this.#settledAtMs = termStartMs + settleMs;
+  }
+
+  /** Takes the current list, and returns the ids of the problems whose change is to be sent now. */
+  observe(
+    row: NotifierRow,
+    problems: readonly Problem[],
+    { nowMs, wallMs }: { readonly nowMs: number; readonly wallMs: number },
+  ): ReadonlySet<string> {
+    const { holdMs } = row.spec;
+    const open = new Map(openProblems(row.state.problems).map((one) => [one.id, one]));
+    const listed = new Set(problems.map(({ ID }) => ID));
+    const dueAtMs = new Map<string, number>();
+    const after = (waitMs: number): number => Math.max(nowMs + waitMs, this.#settledAtMs);
+    const beginsAtMs = (problem: Problem): number => {
+      const other = counterpartOf(problem);
+      const known = this.#dueAtMs.get(problem.ID);
+      const inherited = open.has(other) ? undefined : this.#dueAtMs.get(other);
+      // The time under earlier leaders counts, or short terms would hide a problem for ever.
+      const lastedMs = this.#isFirstList ? wallMs - startOf(row, problem, wallMs) : 0;
+      return known ?? inherited ?? (lastedMs > 0 ? nowMs + holdMs - lastedMs : after(holdMs));
+    };
+    let room = storedBytesMax - bytesOf([...open.values()]);
+    for (const problem of problems) {
+      if (open.has(problem.ID) || !isNews(row, problem)) continue;
+      room -= bytesOf([{ id: problem.ID, name: nameOf(problem) }]);
+      if (room >= 0) dueAtMs.set(problem.ID, beginsAtMs(problem));
+    }
+    for (const { id, returns } of open.values()) {
+      if (listed.has(id)) continue;
+      dueAtMs.set(id, this.#dueAtMs.get(id) ?? after(Math.max(holdMs, dampingMs(returns))));
+    }
+    [this.#dueAtMs, this.#isFirstList] = [dueAtMs, false];
+    if (nowMs < this.#settledAtMs) return new Set();
+    const times = [...dueAtMs.values()];
+    const latestMs = Math.min(...times) + gatherMs;
+    if (times.some((atMs) => atMs > nowMs && atMs <= latestMs)) return new Set();
+    return new Set([...dueAtMs].filter(([, atMs]) => atMs <= nowMs).map(([id]) => id));
+  }
+
+  /** Called when the changes of these problems have been queued. */
+  forget(ids: ReadonlySet<string>): void {
+    this.#dueAtMs = new Map([...this.#dueAtMs].filter(([id]) => !ids.has(id)));
+  }
+}
+
+/** Applies the changes of the `due` problems to the announced ones. Changes that are stored already are left out. */
+export function problemChanges(
+  announced: readonly AnnouncedProblem[],
+  { problems, due }: { readonly problems: readonly Problem[]; readonly due: ReadonlySet<string> },
+  wallMs: number,
+): ProblemChanges {
+  const isRecent = ({ endedAtMs }: AnnouncedProblem): boolean =>
+    endedAtMs === 0 || wallMs - endedAtMs < flapWindowMs;
+  const next = new Map(announced.filter(isRecent).map((one) => [one.id, one]));
+  const listed = new Set(problems.map(({ ID }) => ID));
+  const ended = openProblems(announced).filter(({ id }) => due.has(id) && !listed.has(id));
+  for (const one of ended) next.set(one.id, { ...one, cause: '', endedAtMs: wallMs });
+  const began: ProblemChanges['began'][number][] = [];
+  let causes = [...next.values()].filter(({ cause }) => cause !== '').length;
+  for (const problem of problems) {
+    const { ID: id, Cause, Since } = problem;
+    const earlier = next.get(id);
+    if (!due.has(id) || earlier?.endedAtMs === 0) continue;
+    const returns = earlier === undefined ? 0 : earlier.returns + 1;
+    causes += 1;
+    const cause = causes <= causesMax ? clipped(Cause, 160) : '';
+    const sinceMs = Math.max(0, parseRfc3339(Since) ?? 0);
+    next.set(id, newAnnouncedProblem({ id, name: nameOf(problem), cause, sinceMs, returns }));
+    began.push({ ...problem, Flapping: returns > 0 });
+  }
+  const all = [...next.values()];
+  return { began, ended, stored: bytesOf(all) > storedBytesMax ? openProblems(all) : all };
+}
+
+export function openProblems(announced: readonly AnnouncedProblem[]): readonly AnnouncedProblem[] {
+  return announced.filter(({ endedAtMs }) => endedAtMs === 0);
+}
+
+/** The listed problems that have been announced. */
+export function stillOpen(
+  announced: readonly AnnouncedProblem[],
+  problems: readonly Problem[],
+): ProblemChanges['began'] {
+  const returns = new Map(openProblems(announced).map((one) => [one.id, one.returns]));
+  return problems
+    .filter(({ ID }) => returns.has(ID))
+    .map((problem) => ({ ...problem, Flapping: returns.get(problem.ID) !== 0 }));
+}
+
+/** A failed release has its verdict, and a failing notifier cannot be told that it fails. */
+function isNews({ state }: NotifierRow, { Kind }: Problem): boolean {
+  return Kind !== 'release-failed' && !(Kind === 'notify-failed' && state.error !== '');
+}
+
+/** A problem that is older than the notifier counts as new. */
+function startOf({ createdAtMs }: NotifierRow, { Since }: Problem, wallMs: number): number {
+  return Math.max(createdAtMs, parseRfc3339(Since) ?? wallMs);
+}
+
+/** The id of the problem whose hold time this one continues. A service may alternate between down and degraded. */
+function counterpartOf({ ID, Kind, Subject }: Problem): string {
+  if (Kind === 'service-down') return problemId('service-degraded', Subject);
+  return Kind === 'service-degraded' ? problemId('service-down', Subject) : ID;
+}
+
+function dampingMs(returns: number): number {
+  return returns === 0 ? 0 : Math.min(flapHoldMs * 2 ** (returns - 1), flapWindowMs);
+}
+
+function nameOf({ Subject }: Problem): string {
+  return clipped(Subject.Name, 128);
+}
+
+/** An upper bound of the encoded size, without the causes. */
+function bytesOf(problems: readonly Pick<AnnouncedProblem, 'id' | 'name'>[]): number {
+  return problems.reduce((sum, { id, name }) => sum + utf8Length(id) + utf8Length(name) + 32, 0);
+}

@@ -1,0 +1,186 @@
+import { backoffMs } from '../../../common/pure/backoff.ts';
+import type { Sha256 } from '../../../common/pure/hmac.ts';
+import { withoutOutput } from '../../../common/pure/older-texts.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import type {
+  NotifierState,
+  NotifierTest,
+  QueuedNotification,
+} from '../../../proto/gen/objects.ts';
+import { hasQuorum } from '../../leader/jobs.ts';
+import type { NotifierRow } from '../../store/tables/notifiers.ts';
+import type { LeaderWriter, LeaderWriterParts } from '../../leader/leader-writer.ts';
+import { webhookRequest } from './formats.ts';
+import { testMessage } from './message.ts';
+import type { SendWebhook } from './port.ts';
+import { openProblems, settleMs } from './problem-tracker.ts';
+import { currentRow, stateWrite } from './state.ts';
+
+const requestMs = 10_000;
+const heartbeatMs = 60_000;
+const retry = { firstMs: 5000, maxMs: 300_000 };
+/** This many failures in a row are a problem. */
+const failuresMin = 3;
+/** A message that fails is given up at this age. */
+const giveUpMs = 86_400_000;
+/** These statuses refuse the message itself. It is given up early, because it holds back the later ones. */
+const refusals: ReadonlySet<number> = new Set([400, 413, 422]);
+
+const healthy = { error: '', failingSinceMs: 0 };
+
+export interface SenderParts extends LeaderWriterParts {
+  readonly send: SendWebhook;
+  readonly sha256: Sha256;
+}
+
+interface Outcome {
+  /** Empty after a success. */
+  readonly error: string;
+  readonly isRefused: boolean;
+}
+
+/** Delivers the messages of one notifier in order, or calls its heartbeat URL, during one leader term. */
+export class Sender {
+  /** Notify it when the notifier's row changes. */
+  readonly changed: Wakeup = new Wakeup();
+  readonly #parts: SenderParts;
+  readonly #writer: LeaderWriter;
+  readonly #notifier: NotifierRow;
+  #failures = 0;
+  /** The earliest time of the next attempt, on the monotonic clock. */
+  #nextMs: number;
+
+  constructor(
+    parts: SenderParts,
+    writer: LeaderWriter,
+    notifier: NotifierRow,
+    termStartMs: number,
+  ) {
+    this.#parts = parts;
+    this.#writer = writer;
+    this.#notifier = notifier;
+    // Leaders that last too briefly to report a problem must not tell a monitor that all is well.
+    this.#nextMs = notifier.spec.type === 'heartbeat' ? termStartMs + settleMs : -Infinity;
+  }
+
+  /** Runs until the notifier is removed or `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    for (let row = this.#row; row !== undefined && !signal.aborted; row = this.#row) {
+      const { spec, state } = row;
+      const durationMs = this.#nextMs - clock.nowMs();
+      if (state.test?.isDone === false) await this.#test(state.test, signal);
+      else if (spec.type !== 'heartbeat' && state.queue.length === 0)
+        await this.changed.wait(signal);
+      else if (durationMs > 0)
+        await withDeadline({ clock, durationMs, signal }, (inner) => this.changed.wait(inner));
+      else if (state.queue[0] === undefined) await this.#beat(signal);
+      else await this.#deliver(state.queue[0], signal);
+    }
+  }
+
+  get #row(): NotifierRow | undefined {
+    return currentRow(this.#parts.proposer.view, this.#notifier);
+  }
+
+  async #deliver(message: QueuedNotification, signal: AbortSignal): Promise<void> {
+    const outcome = await this.#attempt(message, signal);
+    if (outcome === undefined) return;
+    const dequeue = (state: NotifierState, change: Partial<NotifierState>): Change =>
+      state.queue[0]?.id === message.id ? { ...change, queue: state.queue.slice(1) } : undefined;
+    if (outcome.error === '') {
+      this.#failures = 0;
+      await this.#update('was sent a message', (state) => dequeue(state, healthy), signal);
+      return;
+    }
+    this.#nextMs = this.#parts.clock.nowMs() + backoffMs(retry, this.#failures);
+    await this.#noteFailure(outcome.error, signal);
+    const isOld = this.#writer.nowMs - message.queuedAtMs >= giveUpMs;
+    if (this.#failures < failuresMin || !(isOld || outcome.isRefused)) return;
+    const giveUp = (state: NotifierState): Change => dequeue(state, { lost: state.lost + 1 });
+    await this.#update('lost a message', giveUp, signal);
+  }
+
+  async #beat(signal: AbortSignal): Promise<void> {
+    const startMs = this.#parts.clock.nowMs();
+    const outcome = await this.#attempt({ id: '', json: '' }, signal);
+    if (outcome === undefined) return;
+    this.#nextMs = startMs + heartbeatMs;
+    if (outcome.error !== '') return await this.#noteFailure(outcome.error, signal);
+    this.#failures = 0;
+    await this.#update('works again', ({ error }) => (error === '' ? undefined : healthy), signal);
+  }
+
+  async #test(test: NotifierTest, signal: AbortSignal): Promise<void> {
+    const clusterId = this.#parts.proposer.view.clusterId() ?? '';
+    const envelope = { clusterId, notifier: this.#notifier.id, wallMs: this.#writer.nowMs };
+    const open = openProblems(this.#row?.state.problems ?? []).length;
+    const json = JSON.stringify(testMessage(envelope, open));
+    const outcome = await this.#attempt({ id: test.id, json }, signal);
+    if (outcome === undefined) return;
+    const { error } = outcome;
+    if (error === '') {
+      this.#failures = 0;
+      if (this.#notifier.spec.type !== 'heartbeat') this.#nextMs = -Infinity;
+    }
+    const done = { test: { ...test, isDone: true, error }, ...(error === '' && healthy) };
+    const finish = (state: NotifierState): Change =>
+      state.test?.id === test.id && !state.test.isDone ? done : undefined;
+    await this.#update(error === '' ? 'passed its test' : 'failed its test', finish, signal);
+  }
+
+  async #noteFailure(error: string, signal: AbortSignal): Promise<void> {
+    this.#failures += 1;
+    if (this.#failures < failuresMin) return;
+    const fail = (state: NotifierState): Change =>
+      state.error === error
+        ? undefined
+        : { error, failingSinceMs: state.failingSinceMs || this.#writer.nowMs };
+    await this.#update(`fails: ${error}`, fail, signal);
+  }
+
+  /** Sends one request. Returns undefined without sending if this leader has no quorum. */
+  async #attempt(
+    message: Pick<QueuedNotification, 'id' | 'json'>,
+    signal: AbortSignal,
+  ): Promise<Outcome | undefined> {
+    const { clock, send, sha256 } = this.#parts;
+    if (!(await hasQuorum(this.#parts, signal)) || this.#row === undefined) return undefined;
+    // This also covers the messages that an older leader has queued.
+    const shown = { ...message, json: withoutOutput(message.json) };
+    const request = webhookRequest(this.#notifier.spec, shown, {
+      wallMs: clock.wallMs(),
+      sha256,
+    });
+    const result = await withDeadline({ clock, durationMs: requestMs, signal }, async (inner) => {
+      const sent = await send(request, inner);
+      const isLate = inner.aborted && 'error' in sent;
+      return isLate ? { error: `no response came within ${requestMs / 1000} s` } : sent;
+    });
+    signal.throwIfAborted();
+    if ('error' in result) return { error: result.error, isRefused: false };
+    return { error: statusError(result.status), isRefused: refusals.has(result.status) };
+  }
+
+  /** Changes the stored state, unless `change` returns undefined. */
+  async #update(
+    predicate: string,
+    change: (state: NotifierState) => Change,
+    signal: AbortSignal,
+  ): Promise<void> {
+    await this.#writer.write(() => {
+      const row = this.#row;
+      const fields = row && change(row.state);
+      return row && fields && stateWrite(row, `notifier ${row.id} ${predicate}`, fields);
+    }, signal);
+  }
+}
+
+type Change = Partial<NotifierState> | undefined;
+
+function statusError(status: number): string {
+  if (status >= 200 && status < 300) return '';
+  const isRedirect = status >= 300 && status < 400;
+  return `the response had the status ${status}${isRedirect ? ', and redirects are not followed' : ''}`;
+}

@@ -1,0 +1,92 @@
+import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { copiesOf } from '../../volumes/rules/copies.ts';
+import { imageVolumesOfTask, droppedVolumesOf, unkeptPathsOf } from '../../volumes/rules/slots.ts';
+import { servicesOfStack } from '../../releases/stack.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import { isLive } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { Finding, ProblemSources } from './finding.ts';
+import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
+import { lastPlaced } from '../../specs/succession.ts';
+import { nodeNameOf } from '../timeline/names.ts';
+
+/** How long data that a task from before level 4 has left behind stays a problem. */
+const abandonedShownMs = 86_400_000;
+
+/** Services of releases whose image declares a volume that an older node or manager cannot keep, or no longer declares one that has data. */
+export function* anonymousVolumeFindings({
+  view,
+  nowMs,
+}: ProblemSources): Steps<readonly Finding[]> {
+  const found = yield* mapInSteps(view.rows(Table.stacks), ({ id }) =>
+    servicesOfStack(view, id).flatMap(
+      (service) =>
+        findingOf(view, service) ??
+        droppedData(view, service) ??
+        abandonedData(view, service, nowMs) ??
+        [],
+    ),
+  );
+  return found.flat();
+}
+
+function findingOf(view: StoreView, service: ServiceRow): Finding | undefined {
+  const { name } = service.current.spec;
+  const unkept = unkeptPathsOf(view, service);
+  return (
+    unkept && {
+      kind: 'volume-anonymous',
+      subject: { Type: 'service', ID: service.id, Name: name },
+      cause: `service ${name} mounts nothing at ${unkept.paths}, where its image keeps data: each new task starts without that data`,
+      remedy: `upgrade all managers and the service's nodes, which then keep the data`,
+      sinceMs: unkept.sinceMs,
+    }
+  );
+}
+
+/** Only the node learns that a new image keeps its data at another path, so the plan cannot say it. */
+function droppedData(view: StoreView, { id, current }: ServiceRow): Finding | undefined {
+  const { name } = current.spec;
+  const volume = droppedVolumesOf(view, current.spec).find((one) =>
+    copiesOf(view, one.name).some(({ copy }) => !copy.empty),
+  );
+  return (
+    volume && {
+      kind: 'volume-anonymous',
+      subject: { Type: 'service', ID: id, Name: name },
+      cause: `service ${name} runs without the data of volume ${volume.name}, because its image no longer declares ${volume.target}`,
+      remedy: `deploy the former image again; if the data may be lost, remove the volume or declare the path disposable in x-shoal.mounts`,
+      sinceMs: current.writtenAtMs,
+    }
+  );
+}
+
+/** A leader of 0.3.0 replaces a task without its anonymous volumes, also if a slow upgrade has made its node count as down. */
+function abandonedData(
+  view: StoreView,
+  { id, current }: ServiceRow,
+  nowMs: number,
+): Finding | undefined {
+  const { name } = current.spec;
+  for (const task of view.tasksOfService(id)) {
+    if (!isLive(task) || task.slot === 0 || nowMs - task.createdAtMs > abandonedShownMs) continue;
+    const volume = imageVolumesOfTask(view, task).find((one) => isAnonymousName(one.name));
+    if (volume === undefined) continue;
+    const isFormer = (other: TaskRow): boolean =>
+      other.revision.version === task.revision.version &&
+      other.runningSinceMs > 0 &&
+      imageVolumesOfTask(view, other).length === 0;
+    const former = lastPlaced(view.tasksOfSlot(id, task.slot).filter(isFormer));
+    if (former === undefined) continue;
+    const place = `${former.containerId.slice(0, 12)}:${volume.target}`;
+    return {
+      kind: 'volume-anonymous',
+      subject: { Type: 'service', ID: id, Name: name },
+      cause: `service ${name} got a new task before the upgrade was complete, and started without its data in ${volume.target}`,
+      remedy: `fetch the earlier data with "docker cp -a ${place} DIRECTORY" on ${nodeNameOf(view, former.nodeId)}, or declare the path disposable in x-shoal.mounts; this problem ends after a day`,
+      sinceMs: task.createdAtMs,
+    };
+  }
+  return undefined;
+}

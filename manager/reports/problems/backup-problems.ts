@@ -1,0 +1,115 @@
+import { BackupLabel } from '../../../common/pure/labels.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { Table, type BackupState } from '../../../proto/gen/objects.ts';
+import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
+import { backupSettingsOf } from '../../volumes/rules/backup-labels.ts';
+import { ownedByOther, takeOverRemedy } from '../../volumes/rules/location-owner.ts';
+import {
+  backupRepository,
+  backupSources,
+  clusterTarget,
+  type BackupSource,
+} from '../../volumes/rules/backups.ts';
+import { isBound, needsHome } from '../../volumes/rules/mounts.ts';
+import { describeVolume, policyLabel } from '../../volumes/rules/policy.ts';
+import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { checkFindings } from './backup-check-problems.ts';
+
+/** How long after its scheduled time a backup that has not ended is overdue. */
+const overdueAfterMs = 3_600_000;
+/** How long a failed backup without a schedule stays a problem. */
+const failureShownMs = 86_400_000;
+
+type Finding = Pick<VolumeProblem, 'Kind' | 'Message'>;
+
+/** Failed and overdue backups, and schedules that cannot work. `nowMs` is wall-clock time. */
+export function backupProblems(view: StoreView, nowMs: number): readonly VolumeProblem[] {
+  if (isRehearsal(view)) return [];
+  const owner = backupRepository(view)?.spec.otherOwner ?? '';
+  if (owner !== '') return [withOtherOwner(owner)];
+  const sources = backupSources(view);
+  const repository = backupRepository(view);
+  const ofVolumes = view.rows(Table.volumes).flatMap(({ id, backups }) => {
+    const own = sources.get(id) ?? [];
+    const about = { Volume: id, Services: namesOf(own) };
+    if (repository === undefined)
+      return own[0]?.schedule ? [{ ...about, ...withoutRepository(id) }] : [];
+    const Remedy = `remove the cause, then run "shoal volume backup ${id}"`;
+    const findings = findingsOf(backups, describeVolume(id), nowMs);
+    return [...checkFindings(view, id), ...findings].map((finding) => ({
+      ...about,
+      Remedy,
+      ...finding,
+    }));
+  });
+  const ofCluster = findingsOf(repository?.backups, 'the cluster', nowMs).map((finding) => ({
+    ...finding,
+    Volume: '',
+    Services: [],
+    Remedy: 'see "shoal volume repository show", and remove the cause: Shoal tries again',
+  }));
+  const ofServices = servicesWithMounts(view).flatMap((service) => withoutHome(view, service));
+  const ofChecks = checkFindings(view, clusterTarget).map((finding) => ({
+    ...finding,
+    Volume: '',
+    Services: [],
+  }));
+  return [...ofVolumes, ...ofChecks, ...ofCluster, ...ofServices];
+}
+
+function findingsOf(state: BackupState | undefined, what: string, nowMs: number): Finding[] {
+  if (state === undefined) return [];
+  const { error, failures, failedAtMs, success, dueAtMs, schedule } = state;
+  const findings: Finding[] = [];
+  const endedAtMs = failures > 0 ? failedAtMs : (success?.atMs ?? 0);
+  if (error !== '' && (schedule !== '' || nowMs - endedAtMs < failureShownMs)) {
+    const outcome = failures > 0 ? 'failed' : 'is incomplete';
+    findings.push({ Kind: 'backup-failed', Message: `the backup of ${what} ${outcome}: ${error}` });
+  }
+  if (dueAtMs > 0 && nowMs - dueAtMs > overdueAfterMs) {
+    const last = success ? `the last one is from ${timeText(success.atMs)}` : 'there is none yet';
+    const Message = `the backup of ${what} is overdue since ${timeText(dueAtMs)}; ${last}`;
+    findings.push({ Kind: 'backup-overdue', Message });
+  }
+  return findings;
+}
+
+function withOtherOwner(owner: string): VolumeProblem {
+  const Message = ownedByOther(owner);
+  return { Kind: 'backup-failed', Volume: '', Services: [], Message, Remedy: takeOverRemedy };
+}
+
+function withoutRepository(name: string): Finding & Pick<VolumeProblem, 'Remedy'> {
+  return {
+    Kind: 'backup-failed',
+    Message: `${describeVolume(name)} has a backup schedule, but the cluster has no backup repository`,
+    Remedy: 'run "shoal volume repository set LOCATION"',
+  };
+}
+
+function withoutHome(view: StoreView, service: ServiceRow): readonly VolumeProblem[] {
+  const { spec } = service.current;
+  if (!backupSettingsOf(spec)?.schedule) return [];
+  const uses = slotUsesOf(view, service).flatMap((slot) => slot.uses.filter(isBound));
+  if (uses.some((use) => needsHome(use) || volumeRow(view, use.name) !== undefined)) return [];
+  return [
+    {
+      Kind: 'backup-failed',
+      Volume: '',
+      Services: [spec.name],
+      Message: `service ${spec.name} has a backup schedule, but no volume with a home, so nothing is backed up`,
+      Remedy: `mount a named volume and set the label ${policyLabel}=exclusive or shared, or remove the label ${BackupLabel.schedule}`,
+    },
+  ];
+}
+
+function namesOf(sources: readonly BackupSource[]): readonly string[] {
+  return sources.map(({ service }) => service.current.spec.name).toSorted();
+}
+
+function timeText(atMs: number): string {
+  return formatRfc3339(atMs).replace(/\.\d+/, '');
+}

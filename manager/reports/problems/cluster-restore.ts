@@ -1,0 +1,71 @@
+import { dumpGap, pendingDumpOf, pendingDumps } from '../../volumes/rules/dumps.ts';
+import { describeVolume } from '../../volumes/rules/policy.ts';
+import { restoreProgress } from '../../releases/restore-progress.ts';
+import {
+  clusterRestore,
+  isFormerNode,
+  isHeldByRestore,
+  isRestoring,
+} from '../../store/cluster-restore.ts';
+import { lostImage } from '../../specs/lost-image.ts';
+import type { StoreView } from '../../store/view.ts';
+import { clusterSubject, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+
+/** A restore that has not ended. What it could not bring back remains a problem of that volume or service. */
+export function restoreFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
+  const restore = clusterRestore(view);
+  if (restore === undefined || !isRestoring(view))
+    return [...dumpFindings(view), ...imageFindings(view)];
+  const { Steps } = restoreProgress({ view, restore, nowMs });
+  const step = Steps.find(({ State }) => State === 'working');
+  return [
+    {
+      kind: 'restore-unfinished',
+      subject: clusterSubject,
+      cause: `the restore of the cluster has not finished${step ? ` (${step.Name}: ${step.Detail})` : ''}`,
+      remedy: 'run the same "shoal restore --from LOCATION" again to watch it',
+      sinceMs: restore.startedAtMs,
+    },
+  ];
+}
+
+/** Services may wait for a dump after the restore has ended. */
+function dumpFindings(view: StoreView): readonly Finding[] {
+  return pendingDumps(view).map((dump) => {
+    const { name } = dump.newest;
+    const { reason = `the dump of ${describeVolume(name)} is being loaded`, remedy = 'wait' } =
+      dumpGap(view, dump) ?? {};
+    const cause = `the services that can reach ${dump.service.current.spec.name} wait, because ${reason}`;
+    return {
+      kind: 'restore-unfinished',
+      subject: { Type: 'volume', ID: name, Name: name },
+      cause,
+      remedy,
+    };
+  });
+}
+
+function imageFindings(view: StoreView): readonly Finding[] {
+  return view.services().flatMap((service): readonly Finding[] => {
+    const { spec } = service.current;
+    const image = lostImage(view, spec);
+    if (image === undefined) return [];
+    const cause = `${spec.name} waits for image ${image}, which the restore did not bring back`;
+    const remedy = `run "shoal deploy" in its project, or "shoal push ${image}" and "shoal service update --image ${image} ${spec.name}"`;
+    return [{ kind: 'restore-unfinished', subject: serviceSubject(service), cause, remedy }];
+  });
+}
+
+/** True for a lost node or a waiting service, which the restore will deal with. Their usual remedies would do harm. */
+export function isLeftToRestore(
+  { view }: ProblemSources,
+  { kind, subject, remedy }: Finding,
+): boolean {
+  if (kind === 'volume-home-unavailable' && !isRestoring(view)) {
+    // `dumpFindings` has already reported this one.
+    const dump = pendingDumpOf(view, subject.ID);
+    return dump !== undefined && dumpGap(view, dump)?.remedy === remedy;
+  }
+  if (subject.Type === 'node') return isFormerNode(view, subject.ID);
+  return subject.Type === 'service' && isHeldByRestore(view, subject.ID);
+}

@@ -1,0 +1,52 @@
+import { Table } from '../../../proto/gen/objects.ts';
+import { hashesOf, holdersOfTree } from '../../volumes/rules/file-trees.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import { isLive } from '../../store/task-state.ts';
+import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { noticeIn } from '../../../common/pure/older-texts.ts';
+
+const missing = {
+  kind: 'files-missing',
+  remedy: 'run "shoal deploy" again to upload them',
+} as const;
+
+/** Files that no reachable manager has, and writable copies that a deploy could not update. */
+export function treeFindings(sources: ProblemSources): readonly Finding[] {
+  const { view, nodeId, isReachable } = sources;
+  const trees = view.rows(Table.fileTrees);
+  if (trees.length === 0) return [];
+  const lost = trees.filter(
+    (row) => !holdersOfTree(view, row).some((node) => node.id === nodeId || isReachable(node)),
+  );
+  const ofSeeds = lost
+    .flatMap(({ spec }) => spec.seeds)
+    .map(({ volume }): Finding => {
+      const cause = `no reachable manager has the files that volume ${volume} is to start with`;
+      return { ...missing, subject: { Type: 'volume', ID: volume, Name: volume }, cause };
+    });
+  const hashes = new Set(lost.map(({ id }) => id));
+  const ofServices = view
+    .rows(Table.services)
+    .filter(({ current }) => hashesOf(current.spec).length > 0)
+    .flatMap((service) => [...missingOf(service, hashes), ...conflictsOf(sources, service)]);
+  return [...ofSeeds, ...ofServices];
+}
+
+function missingOf(service: ServiceRow, lost: ReadonlySet<string>): readonly Finding[] {
+  const { name, task } = service.current.spec;
+  const targets = task?.container?.trees.filter(({ hash }) => lost.has(hash)) ?? [];
+  if (targets.length === 0) return [];
+  const cause = `no reachable manager has the files that ${name} mounts at ${targets.map(({ target }) => target).join(', ')}`;
+  return [{ ...missing, subject: serviceSubject(service), cause }];
+}
+
+function conflictsOf({ view }: ProblemSources, service: ServiceRow): readonly Finding[] {
+  const { name } = service.current.spec;
+  const task = view
+    .tasksOfService(service.id)
+    .find((one) => isLive(one) && noticeIn(one.message) !== '');
+  if (task === undefined) return [];
+  const cause = `files of ${name} were ${noticeIn(task.message)}`;
+  const remedy = `copy the container's version into the project and deploy; only if its changes may be lost, overwrite it in the container with the project's version and run "shoal service update --force ${name}"`;
+  return [{ kind: 'files-conflict', subject: serviceSubject(service), cause, remedy }];
+}

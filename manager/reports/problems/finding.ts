@@ -1,0 +1,44 @@
+import type { ProblemKind, ProblemSubject } from '../../../proto/http/problems.ts';
+import type { RouteCertificate } from '../../../proto/http/routes.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import type { NodeRow, ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { FailingRoute } from '../../traffic/failing-routes.ts';
+
+/** Everything that problems are computed from: the store, and what only the manager knows. */
+export interface ProblemSources {
+  readonly view: StoreView;
+  /** Wall-clock time, not before the cluster time. */
+  readonly nowMs: number;
+  readonly hasLeader: boolean;
+  /** True when this manager reaches the other manager. */
+  readonly isReachable: (manager: NodeRow) => boolean;
+  /** This manager's node, and its warnings. */
+  readonly nodeId: string;
+  readonly warnings: readonly string[];
+  readonly rootExpiresMs: number | undefined;
+  readonly certificates: readonly RouteCertificate[];
+  readonly failingRoutes?: readonly FailingRoute[] | undefined;
+}
+
+/** A problem as a check reports it. Findings with the same kind and subject become one problem. */
+export interface Finding {
+  readonly kind: ProblemKind;
+  readonly subject: ProblemSubject;
+  readonly cause: string;
+  readonly remedy: string;
+  /** Computes a better remedy. It is expensive, so only the first problems of a list get it. */
+  readonly suggest?: (() => string | undefined) | undefined;
+  /** When the problem began, if the store records that. */
+  readonly sinceMs?: number | undefined;
+}
+
+export const clusterSubject: ProblemSubject = { Type: 'cluster', ID: '', Name: '' };
+
+export function nodeSubject(node: NodeRow): ProblemSubject {
+  return { Type: 'node', ID: node.id, Name: nodeName(node) };
+}
+
+export function serviceSubject({ id, current }: ServiceRow): ProblemSubject {
+  return { Type: 'service', ID: id, Name: current.spec.name };
+}

@@ -1,0 +1,109 @@
+import { boundedWarnings } from '../../../common/pure/node-warnings.ts';
+import { NodeState } from '../../../proto/gen/objects.ts';
+import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import { reviveNode } from '../explain/remedies.ts';
+import { isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { asksForReboot } from '../../volumes/rules/reboot.ts';
+import { shownStatus } from '../../store/node-status.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { clusterSubject, nodeSubject, type Finding, type ProblemSources } from './finding.ts';
+
+/** How long a node may take to connect after it joined or was promoted. */
+const connectingMs = 30_000;
+
+/** A missing leader, and managers that this one cannot reach. */
+export function quorumFindings(sources: ProblemSources): readonly Finding[] {
+  const { view, nowMs, hasLeader, isReachable } = sources;
+  const managers = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
+  const lost = managers.filter(
+    (node) => !isReachable(node) && !(hasLeader && isConnecting(node, nowMs)),
+  );
+  const names = shortList(lost.map(nodeName).toSorted());
+  if (!hasLeader) {
+    const why = lost.length === 0 ? '' : `: this manager cannot reach ${names}`;
+    const cause = `the cluster has no leader, so it accepts no changes and this list may be out of date${why}`;
+    const remedy =
+      'bring back a majority of the managers, or, if they are lost for good, run "shoal init --force-new-cluster" on one that remains';
+    return [{ kind: 'no-leader', subject: clusterSubject, cause, remedy }];
+  }
+  if (lost.length === 0) return [];
+  const spare = Math.floor((managers.length - 1) / 2) - lost.length;
+  const risk = spare > 0 ? `can lose ${spare} more` : 'loses its quorum if another one fails';
+  const down = lost.filter(({ status }) => status.state === NodeState.nodeDown);
+  return [
+    {
+      kind: 'quorum-at-risk',
+      subject: clusterSubject,
+      cause: `${lost.length} of ${managers.length} managers cannot be reached (${names}), and the cluster ${risk}`,
+      remedy: `bring back ${names}, or run "shoal node demote NODE" and promote another node`,
+      sinceMs: down[0]?.updatedAtMs,
+    },
+  ];
+}
+
+/** Nodes that are not ready, and the warnings of nodes. */
+export function nodeFindings(sources: ProblemSources): readonly Finding[] {
+  const { view, nowMs, nodeId, warnings } = sources;
+  const nodes = view.nodes();
+  const readyNames = new Set(
+    nodes.filter(({ status }) => status.state === NodeState.nodeReady).map(nodeName),
+  );
+  return nodes.flatMap((node) => [
+    ...notReady(node, nowMs, readyNames),
+    ...drainedForReboot(node),
+    // This manager knows its own warnings sooner, and also while it cannot write.
+    ...warned(node, node.id === nodeId ? warnings : reportedWarnings(node)),
+  ]);
+}
+
+function warned(node: NodeRow, warnings: readonly string[]): readonly Finding[] {
+  if (warnings.length === 0) return [];
+  const cause = `node ${nodeName(node)}: ${boundedWarnings(warnings).join('; ')}`;
+  return [{ kind: 'node-warning', subject: nodeSubject(node), cause, remedy: '' }];
+}
+
+/** The last report of a node that is not ready may be out of date. */
+function reportedWarnings({ status: { state, description } }: NodeRow): readonly string[] {
+  return state === NodeState.nodeReady ? (description?.warnings ?? []) : [];
+}
+
+function drainedForReboot(node: NodeRow): readonly Finding[] {
+  if (!asksForReboot(node.spec)) return [];
+  const name = nodeName(node);
+  const cause = `node ${name} is drained for a reboot, and its tasks with local data wait for it`;
+  const remedy = `if "shoal cluster reboot" was interrupted, run it again, or run "shoal node update --availability active ${name}"`;
+  return [{ kind: 'reboot-unfinished', subject: nodeSubject(node), cause, remedy }];
+}
+
+function notReady(
+  node: NodeRow,
+  nowMs: number,
+  readyNames: ReadonlySet<string>,
+): readonly Finding[] {
+  const { state, message } = shownStatus(node.status);
+  if (state === NodeState.nodeReady) return [];
+  if (state !== NodeState.nodeDown && isConnecting(node, nowMs)) return [];
+  const name = nodeName(node);
+  const isDrained = node.spec.availability === NodeAvailability.drain;
+  const what = state === NodeState.nodeDown ? 'down' : 'not connected';
+  const kind = isDrained ? 'drained-node-down' : 'node-down';
+  const about = { kind, subject: nodeSubject(node), sinceMs: node.updatedAtMs } as const;
+  if (isDown(node) && node.lifecycle.role === NodeRole.worker && readyNames.has(name)) {
+    const cause = `node ${name} has joined again, and its old entry ${node.id} is down`;
+    return [
+      {
+        ...about,
+        cause,
+        remedy: 'remove the old entry with "shoal node rm" and the name of the node',
+      },
+    ];
+  }
+  const cause = `${isDrained ? 'drained ' : ''}node ${name} is ${what}${message === '' ? '' : `: ${message}`}`;
+  const remedy = `${reviveNode(node).description}, or, if it is gone for good, remove it with "shoal node rm"`;
+  return [{ ...about, cause, remedy }];
+}
+
+function isConnecting({ status, updatedAtMs }: NodeRow, nowMs: number): boolean {
+  return status.state !== NodeState.nodeDown && nowMs - updatedAtMs < connectingMs;
+}

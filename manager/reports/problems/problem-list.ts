@@ -1,0 +1,106 @@
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
+import { problemId, problemKinds, type Problem } from '../../../proto/http/problems.ts';
+import { compareText } from '../../store/order.ts';
+import { anonymousVolumeFindings } from './anonymous-volumes.ts';
+import { certificateFindings } from './certificates.ts';
+import { isLeftToRestore, restoreFindings } from './cluster-restore.ts';
+import { treeFindings } from './file-trees.ts';
+import type { Finding, ProblemSources } from './finding.ts';
+import { networkFindings } from './networks.ts';
+import { nodeFindings, quorumFindings } from './nodes.ts';
+import { notifierFindings } from './notifiers.ts';
+import { releaseFindings } from './releases.ts';
+import { routeFindings } from './routes.ts';
+import { serviceFindings } from './services.ts';
+import { volumeFindings } from './volumes.ts';
+import { outputIn } from '../../../common/pure/older-texts.ts';
+
+/** The checks that take one step each. */
+const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
+  quorumFindings,
+  restoreFindings,
+  nodeFindings,
+  routeFindings,
+  releaseFindings,
+  treeFindings,
+  networkFindings,
+  certificateFindings,
+  volumeFindings,
+  notifierFindings,
+];
+
+/** How many problems of one list get a suggested change. Each tries a placement on every node. */
+const suggestionsMax = 10;
+/** A problem that two lists within this time both have has lasted in between. */
+const continuousMs = 120_000;
+
+const ranks = new Map(Object.keys(problemKinds).map((kind, rank) => [kind, rank]));
+
+/**
+ * Computes the cluster's problems. It remembers the start of each, which would otherwise move when
+ * the task history is trimmed or a retry fails again.
+ */
+export class ProblemList {
+  #starts: ReadonlyMap<string, number> = new Map();
+  #computedAtMs = 0;
+
+  /** Returns the problems, most urgent first. The store may change between steps. */
+  *compute(
+    sources: ProblemSources,
+    { suggests }: { readonly suggests: boolean },
+  ): Steps<Problem[]> {
+    const found = [
+      yield* serviceFindings(sources),
+      ...(yield* mapInSteps(checks, (check) => check(sources))),
+      yield* anonymousVolumeFindings(sources),
+    ];
+    const findings = found
+      .flat()
+      .filter((one) => !isLeftToRestore(sources, one))
+      .toSorted(compareFindings);
+    yield;
+    const suggested = new Set(
+      suggests ? findings.filter(({ suggest }) => suggest).slice(0, suggestionsMax) : [],
+    );
+    const remedyOf = (one: Finding): string =>
+      (suggested.has(one) ? one.suggest?.() : undefined) ?? one.remedy;
+    const starts = new Map<string, number>();
+    const problems: Problem[] = [];
+    for (const [ID, same] of Map.groupBy(findings, (one) => problemId(one.kind, one.subject))) {
+      const [first] = same;
+      if (first === undefined) continue;
+      const sinceMs = this.#startOf(ID, first, sources.nowMs);
+      starts.set(ID, sinceMs);
+      const Output = joined(same.map(({ cause }) => outputIn(cause) ?? ''));
+      problems.push({
+        ID,
+        Kind: first.kind,
+        Severity: problemKinds[first.kind],
+        Subject: first.subject,
+        Cause: joined(same.map(({ cause }) => cause)),
+        ...(Output === '' ? {} : { Output }),
+        Since: formatRfc3339(sinceMs),
+        Remedy: joined(same.map(remedyOf)),
+      });
+      yield;
+    }
+    [this.#starts, this.#computedAtMs] = [starts, sources.nowMs];
+    return problems;
+  }
+
+  #startOf(id: string, { sinceMs }: Finding, nowMs: number): number {
+    const known = this.#starts.get(id);
+    if (known !== undefined && nowMs - this.#computedAtMs <= continuousMs) return known;
+    return Math.min(nowMs, sinceMs || known || nowMs);
+  }
+}
+
+function compareFindings(left: Finding, right: Finding): number {
+  const byKind = (ranks.get(left.kind) ?? 0) - (ranks.get(right.kind) ?? 0);
+  return byKind || compareText(left.subject.Name, right.subject.Name);
+}
+
+function joined(texts: readonly string[]): string {
+  return [...new Set(texts)].filter(Boolean).join('; ');
+}

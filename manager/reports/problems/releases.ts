@@ -1,0 +1,38 @@
+import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
+import { isSettled, messageOf, progressOf } from '../../releases/progress.ts';
+import { latestRelease, releaseTitle, servicesOfStack } from '../../releases/stack.ts';
+import { releaseSentence } from '../../releases/verdict.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import type { Finding, ProblemSources } from './finding.ts';
+
+/** A release that runs longer than this is stuck. */
+const stuckAfterMs = 300_000;
+/** How long a release that was rolled back is reported, unless another follows. */
+const rolledBackMs = 86_400_000;
+
+/** Stacks whose latest release has failed or is stuck. */
+export function releaseFindings(sources: ProblemSources): readonly Finding[] {
+  return sources.view.rows(Table.stacks).flatMap((stack) => findingOf(sources, stack) ?? []);
+}
+
+function findingOf({ view, nowMs }: ProblemSources, stack: StackRow): Finding | undefined {
+  const { id } = stack;
+  const release = latestRelease(stack);
+  if (release === undefined || release.state === ReleaseState.releaseSucceeded) return undefined;
+  const subject = { Type: 'stack', ID: id, Name: id } as const;
+  if (release.state === ReleaseState.releaseRunning) {
+    const sinceMs = release.startedAtMs + stuckAfterMs;
+    const open =
+      nowMs < sinceMs ? undefined : progressOf(view, release, nowMs).find((one) => !isSettled(one));
+    if (open === undefined) return undefined;
+    const cause = `${releaseTitle(id, release)} still waits for ${open.part.spec.name}: ${messageOf(open)}`;
+    const remedy = `wait for its deadline, or stop it with "shoal stack rollback ${id}"`;
+    return { kind: 'release-stuck', subject, cause, remedy, sinceMs };
+  }
+  const isOld =
+    release.state === ReleaseState.releaseRolledBack && nowMs > release.endedAtMs + rolledBackMs;
+  if (isOld || servicesOfStack(view, id).length === 0) return undefined;
+  const remedy = `read "shoal stack logs ${id}", fix the cause, and deploy again`;
+  const cause = releaseSentence(id, release);
+  return { kind: 'release-failed', subject, cause, remedy, sinceMs: release.failedAtMs };
+}

@@ -1,0 +1,134 @@
+import { TaskState } from '../../../proto/gen/objects.ts';
+import { explainService, waitingTasks, type Waiting } from '../explain/explain-service.ts';
+import { endOf, type WaitScope } from '../explain/waits.ts';
+import { isDown } from '../../volumes/rules/copies.ts';
+import { hasBackedOff, crashedEarly } from '../../orchestrator/restart/backoff.ts';
+import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
+import type { TaskRow } from '../../store/rows.ts';
+import { isPlaced, taskError, isTerminal } from '../../store/task-state.ts';
+import { nodeNameOf, taskName } from '../timeline/names.ts';
+import type { Finding } from './finding.ts';
+import { isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
+import { taskCode } from '../../specs/task-code.ts';
+import { hasCrashed } from '../../specs/serving.ts';
+
+/** How long a task may take to run, when nothing has failed. */
+const patienceMs = 300_000;
+/** The same for a service without a running task. The alert `ShoalServiceDown` waits as long. */
+const downPatienceMs = 120_000;
+/** How long the scheduler may take to use the room that a stopped task has left. */
+const reschedulingMs = 5000;
+
+/** A task that should run and does not, for a reason other than a normal start or rollout. */
+export interface StuckTask extends Pick<Finding, 'cause' | 'remedy' | 'suggest'> {
+  readonly task: TaskRow;
+  readonly sinceMs: number;
+  /** True when the task only lacks a node. */
+  readonly lacksNode: boolean;
+}
+
+export interface StuckScope extends WaitScope {
+  /** The problem of a dependency that keeps the holds from ending. */
+  readonly blocker: Pick<Finding, 'remedy' | 'sinceMs'> | undefined;
+  /** True for a service, other than a job, of which no task runs. */
+  readonly isOut?: boolean;
+}
+
+/** Returns the service's stuck tasks, the longest stuck first. */
+export function stuckTasks(scope: StuckScope): readonly StuckTask[] {
+  const { view, service, clusterMs } = scope;
+  // A task that stops will free its resources and ports.
+  const isMakingRoom = view
+    .tasksOfService(service.id)
+    .some(
+      (task) =>
+        isStillStopping(view, task) ||
+        (task.reportedState === TaskState.shutdown &&
+          clusterMs - task.appliedAtMs < reschedulingMs),
+    );
+  return waitingTasks(scope)
+    .flatMap((waiting) => judge(scope, waiting, isMakingRoom) ?? [])
+    .toSorted((left, right) => left.sinceMs - right.sinceMs);
+}
+
+/** The first change that `shoal explain` suggests for tasks without a node. */
+export function suggestedChange({ view, service, clusterMs }: WaitScope): string | undefined {
+  // The list of problems asks in a later step than the one that found the problem.
+  const row = view.service(service.id);
+  if (row === undefined) return undefined;
+  const [change] = explainService(view, row, clusterMs).Waiting.flatMap((one) => one.Changes);
+  if (change === undefined) return undefined;
+  const commands = change.Commands.length === 0 ? '' : `: ${change.Commands.join(' && ')}`;
+  return `${change.Description}${commands}`;
+}
+
+export function seeExplain({ service }: WaitScope): string {
+  return `see "shoal explain ${service.current.spec.name}"`;
+}
+
+function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): StuckTask | undefined {
+  const { view, service, clusterMs, blocker } = scope;
+  const { task, wait } = waiting;
+  const failures = latestFailures(scope, waiting);
+  const node = view.node(task.nodeId);
+  const waitsSinceMs = isStoppedForReboot(task)
+    ? task.appliedAtMs
+    : (lastExitOf(task)?.appliedAtMs ?? task.createdAtMs);
+  const sinceMs =
+    node !== undefined && isDown(node)
+      ? node.updatedAtMs
+      : Math.min(waitsSinceMs, failures[0]?.updatedAtMs ?? Infinity);
+  const stuck = (text: string, remedy = seeExplain(scope)): StuckTask => ({
+    task,
+    sinceMs,
+    cause: `${taskName(view, task)} ${text}`,
+    remedy,
+    lacksNode: false,
+  });
+  const seeLogs = `see "shoal service logs ${service.current.spec.name}"`;
+  const isLate = clusterMs - waitsSinceMs > (scope.isOut ? downPatienceMs : patienceMs);
+  if (wait === undefined) {
+    const error = taskError(task, view);
+    // Any other text is that of a hold which has just ended.
+    if (!isLate && (taskCode(task, view) !== 'no-node' || isMakingRoom)) return undefined;
+    const unplaced = stuck(`is pending${error === '' ? '' : `: ${error}`}`);
+    return { ...unplaced, lacksNode: true, suggest: () => suggestedChange(scope) };
+  }
+  if (wait.Cause === 'ended') return { ...stuck(wait.Message, seeLogs), sinceMs: task.updatedAtMs };
+  if (wait.Blocked) return stuck(wait.Message);
+  if (wait.Cause === 'dependency') {
+    if (blocker !== undefined) return stuck(`is ${wait.Message}`, blocker.remedy);
+    return isLate ? stuck(`is ${wait.Message}`) : undefined;
+  }
+  const last = failures.at(-1);
+  if (last !== undefined && hasCrashed(last)) {
+    const isLoop = hasBackedOff(task);
+    const text = `${isLoop ? 'is in a crash loop, and last ' : ''}${endOf(view, last)}`;
+    // A stale PID file or a damaged file system fails every start of the same container.
+    const renew = `"shoal service update --force ${service.current.spec.name}" replaces the container, and keeps only its volumes`;
+    if (isLoop && task.restart !== undefined) return stuck(text, `${seeLogs}; ${renew}`);
+    return stuck(text, last.reportedState === TaskState.failed ? seeLogs : undefined);
+  }
+  if (last !== undefined)
+    return stuck(`was lost with ${nodeNameOf(view, last.nodeId)}, and ${wait.Message}`);
+  return isLate ? stuck(wait.Message) : undefined;
+}
+
+/** The tasks of the slot that failed or were lost since it last ran steadily, oldest first. */
+function latestFailures({ view }: WaitScope, { task, slot }: Waiting): readonly TaskRow[] {
+  const exit = isTerminal(task) ? undefined : lastExitOf(task);
+  if (exit !== undefined) {
+    const updatedAtMs = exit.updatedAtMs - (task.restart?.loopMs ?? 0);
+    return hasCrashed(exit) ? [{ ...exit, updatedAtMs }] : [];
+  }
+  const isLost = (one: TaskRow): boolean =>
+    isPlaced(one) && one.reportedState <= TaskState.running && isDown(view.node(one.nodeId));
+  const earlier = slot.filter((one) => one !== task || hasCrashed(one));
+  const failures: TaskRow[] = [];
+  for (const one of earlier.toReversed()) {
+    if (!hasCrashed(one) && !isLost(one)) break;
+    failures.unshift(one);
+    if (!crashedEarly(one)) break;
+  }
+  return failures;
+}

@@ -1,0 +1,160 @@
+import { Table, VolumeOperationKind, VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { VolumePolicy } from '../../../proto/gen/specs.ts';
+import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
+import { adoptionOf } from '../../volumes/rules/adoption.ts';
+import { failureCode } from '../../volumes/rules/changes.ts';
+import {
+  copiesOf,
+  homeName,
+  isReporting,
+  nodeName,
+  standingOf,
+} from '../../volumes/rules/copies.ts';
+import { gateOf, volumeHoldOf } from '../../volumes/rules/gate.ts';
+import {
+  adoptionHold,
+  blockedMoveHold,
+  evictionHold,
+  isStranded,
+  lostHomeHold,
+  orMove,
+  type VolumeHold,
+  vanishedHold,
+} from '../../volumes/rules/holds.ts';
+import { mayHaveHomes, isBound, needsHome } from '../../volumes/rules/mounts.ts';
+import {
+  describeVolume,
+  labelledPolicy,
+  policyLabel,
+  policyOf,
+} from '../../volumes/rules/policy.ts';
+import {
+  servicesWithMounts,
+  slotsUsing,
+  slotUsesOf,
+  tasksMounting,
+  volumeRow,
+  slotsBoundTo,
+} from '../../volumes/rules/users.ts';
+import { taskCode } from '../../specs/task-code.ts';
+import { isAsleep, replicasOf } from '../../store/replicas.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { isLive, isUnplaced, taskError } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { backupProblems } from './backup-problems.ts';
+import { writerFindings } from './writers.ts';
+
+/** How long a failed move or restore that a person asked for stays a problem. */
+const failureShownMs = 3_600_000;
+
+type Finding = Omit<VolumeProblem, 'Services'>;
+
+/** Everything that is wrong with the cluster's volumes, each once. `nowMs` is wall-clock time. */
+export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeProblem[] {
+  const services = servicesWithMounts(view);
+  const findings = [
+    ...view.rows(Table.volumes).flatMap((row) => findingsOfVolume(view, row, nowMs)),
+    ...services.flatMap((service) => findingsOfService(view, service)),
+    ...writerFindings(view, services),
+  ];
+  const distinct = new Map(findings.map((finding) => [finding.Message, finding]));
+  return [
+    ...[...distinct.values()].map((one) => ({ ...one, Services: usersOf(view, one.Volume) })),
+    ...services.flatMap((service) => unprotected(view, service)),
+    ...backupProblems(view, nowMs),
+  ];
+}
+
+function findingsOfVolume(view: StoreView, row: VolumeRow, nowMs: number): readonly Finding[] {
+  const vanished = vanishedHold(view, row);
+  return [
+    ...ofHold(lostHomeHold(view, row) ?? blockedMoveHold(view, row)),
+    ...(vanished && slotsBoundTo(view, row.id).length > 0 ? ofHold(vanished) : []),
+    ...(isStranded(row) ? ofHold(evictionHold(view, row)) : failedOperation(row, nowMs)),
+    ...diverged(view, row),
+  ];
+}
+
+function findingsOfService(view: StoreView, service: ServiceRow): readonly Finding[] {
+  if (!mayHaveHomes(view, service.current.spec)) return [];
+  const homeless = slotUsesOf(view, service)
+    .flatMap(({ uses }) => uses)
+    .filter((use) => needsHome(use) && volumeRow(view, use.name) === undefined);
+  const tasks = view.tasksOfService(service.id).filter(isLive);
+  return [
+    ...homeless.flatMap(({ name }) => ofHold(adoptionHold(name, adoptionOf(view, name)))),
+    ...tasks.flatMap((task) => ofHold(volumeHoldOf(view, task) ?? refusedAtHome(view, task))),
+  ];
+}
+
+function ofHold(hold: VolumeHold | undefined): readonly Finding[] {
+  if (hold === undefined || hold.kind === 'transient') return [];
+  return [{ Kind: hold.kind, Volume: hold.volume, Message: hold.reason, Remedy: hold.remedy }];
+}
+
+/** A task that the scheduler's filters keep off its home, for example for lack of memory. */
+function refusedAtHome(view: StoreView, task: TaskRow): VolumeHold | undefined {
+  const volume = isUnplaced(task) ? gateOf(view, task).anchor?.id : undefined;
+  const reason = taskError(task, view);
+  if (volume === undefined || taskCode(task, view) !== 'no-node') return undefined;
+  const remedy = `see "shoal explain ${task.revision.spec.name}"${orMove(volume)}`;
+  return { volume, kind: 'waiting', reason, remedy };
+}
+
+/** Failed backups are reported with the other backup problems. */
+function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly Finding[] {
+  if (operation?.state !== VolumeOperationState.operationFailed) return [];
+  const { kind, error, endedAtMs } = operation;
+  if (kind === VolumeOperationKind.operationBackup || nowMs - endedAtMs > failureShownMs) return [];
+  // A person who has cancelled the operation knows of it.
+  if (failureCode(operation) === 'cancelled') return [];
+  const refill = operation.importSource === '' ? 'restore' : 'import';
+  const verb = kind === VolumeOperationKind.operationMove ? 'move' : refill;
+  const Message = `the ${verb} of ${describeVolume(id)} failed: ${error}`;
+  const Remedy =
+    failureCode(operation) === 'damaged'
+      ? `restore another snapshot: see "shoal volume snapshots ${id}"`
+      : `repeat the ${verb}`;
+  return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
+}
+
+/** Copies beside the home that hold data of their own, except those of `per-node` services. */
+function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
+  const { id, home } = row;
+  const hasPerNodeUser = slotsUsing(view, id).some(({ uses }) =>
+    uses.some((use) => use.name === id && !isBound(use)),
+  );
+  return copiesOf(view, id)
+    .filter(({ node, copy }) => node.id !== home.nodeId && isReporting(node) && !copy.empty)
+    .filter(({ copy }) => standingOf(row, copy) === 'diverged')
+    .filter(({ copy }) => copy.record !== undefined || !hasPerNodeUser)
+    .filter(({ node }) => tasksMounting(view, id, node.id).length === 0)
+    .map(({ node }) => ({
+      Kind: 'diverged',
+      Volume: id,
+      Message: `${describeVolume(id)} has a diverged copy on ${nodeName(node)}, which may hold writes that its home ${homeName(view, row)} lacks`,
+      Remedy: `save what you need from it, then run "shoal volume rm ${id} --node ${nodeName(node)}"`,
+    }));
+}
+
+/** A single replica that fails over onto another copy, although no label asked for that. */
+function unprotected(view: StoreView, service: ServiceRow): readonly VolumeProblem[] {
+  const { spec } = service.current;
+  if (replicasOf(service) !== 1 && !isAsleep(service)) return [];
+  if (labelledPolicy(spec) !== undefined || policyOf(spec) !== VolumePolicy.volumesPerNode)
+    return [];
+  const use = slotUsesOf(view, service)[0]?.uses.find((one) => !one.isReadOnly && !isBound(one));
+  if (use === undefined) return [];
+  const flags = spec.labels.has(policyLabel)
+    ? `shoal service update --label-rm ${policyLabel} ${spec.name}" and then "`
+    : '';
+  const Message = `service ${spec.name} may start on another node with an empty or old copy of ${describeVolume(use.name)}`;
+  const Remedy = `run "${flags}shoal service update --label-add ${policyLabel}=exclusive ${spec.name}", which restarts nothing, or set the label to per-node to keep this`;
+  return [{ Kind: 'unprotected', Volume: use.name, Services: [spec.name], Message, Remedy }];
+}
+
+function usersOf(view: StoreView, volume: string): readonly string[] {
+  const names = slotsUsing(view, volume).map(({ service }) => service.current.spec.name);
+  return [...new Set(names)].toSorted();
+}

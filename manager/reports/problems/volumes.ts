@@ -1,0 +1,46 @@
+import { Table } from '../../../proto/gen/objects.ts';
+import type { ProblemSubject } from '../../../proto/http/problems.ts';
+import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
+import { homeNode } from '../../volumes/rules/copies.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import type { StoreView } from '../../store/view.ts';
+import { clusterSubject, serviceSubject, type Finding, type ProblemSources } from './finding.ts';
+import { volumeProblems } from './volume-problems.ts';
+
+/** The problems of volumes and backups, as findings. */
+export function volumeFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
+  return volumeProblems(view, nowMs).map((problem) => {
+    const { Kind, Message, Remedy } = problem;
+    return {
+      kind: isOfBackups(Kind) ? Kind : `volume-${Kind}`,
+      subject: subjectOf(view, problem),
+      cause: Message,
+      remedy: Remedy,
+      sinceMs: startOf(view, problem),
+    };
+  });
+}
+
+function isOfBackups(kind: string): kind is `backup-${string}` {
+  return kind.startsWith('backup-');
+}
+
+function subjectOf(view: StoreView, { Volume, Services }: VolumeProblem): ProblemSubject {
+  if (Volume !== '') return { Type: 'volume', ID: Volume, Name: Volume };
+  const [service] = Services.flatMap((name) => view.named(Table.services, name));
+  return service === undefined ? clusterSubject : serviceSubject(service);
+}
+
+function startOf(view: StoreView, { Kind, Volume }: VolumeProblem): number | undefined {
+  const row = volumeRow(view, Volume);
+  if (row === undefined) return undefined;
+  const starts: Partial<Record<VolumeProblem['Kind'], number | undefined>> = {
+    'home-unavailable': homeNode(view, row)?.updatedAtMs,
+    vanished: row.home.vanishedAtMs || undefined,
+    'operation-failed': row.operation?.endedAtMs,
+    'backup-damaged': row.backups?.checks?.damagedSinceMs,
+    'backup-failed': row.backups?.failedAtMs,
+    'backup-overdue': row.backups?.dueAtMs,
+  };
+  return starts[Kind];
+}

@@ -1,0 +1,130 @@
+// Volumes with a home, and the cluster's state, that no backup would bring back.
+import { BackupLabel } from '../../../common/pure/labels.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import type { BackupState } from '../../../proto/gen/objects.ts';
+import {
+  exclusions,
+  successAtLocation,
+  type Coverage,
+} from '../../volumes/rules/backup-coverage.ts';
+import { backupSettingsOf } from '../../volumes/rules/backup-labels.ts';
+import { backupRepository } from '../../volumes/rules/backups.ts';
+import { copyOn, homeName, homeNode } from '../../volumes/rules/copies.ts';
+import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
+import { slotsBoundTo } from '../../volumes/rules/users.ts';
+import { holdsData } from '../../volumes/rules/vanished.ts';
+import { clusterSubject } from '../problems/finding.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
+import type { StoreView } from '../../store/view.ts';
+import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
+import { labelRemedy, nightly, scheduleRemedy } from './remedies.ts';
+
+/** A backup that is this late no longer counts. */
+const lateMs = 86_400_000;
+
+export function volumeBackupRisks(sources: RiskSources): readonly RiskFinding[] {
+  const { view } = sources;
+  const volumes = sources.volumes.filter((one) => needsBackup(view, one));
+  const dumped = volumes.filter((one) => one.mode === 'command');
+  return volumes.flatMap((one) => {
+    const { volume, schedule, exclusion, services } = one;
+    const facts = [databaseAt(view, one), services.length === 0 ? 'unused' : ''].filter(Boolean);
+    const what = `${describeVolume(volume.id)}${facts.length > 0 ? ` (${facts.join(', ')})` : ''} on ${homeName(view, volume)}`;
+    const about = { kind: 'volume-no-backup', ...aboutVolume(volume) } as const;
+    const lack = lackOf(sources, volume.backups, schedule);
+    if (lack !== undefined) {
+      const why = exclusion && isLeftOut(one) ? ` (${exclusions[exclusion]})` : '';
+      return { ...about, cause: `${what} ${lack}${why}`, remedy: volumeRemedy(view, one) };
+    }
+    const other = one.mode === 'command' ? otherDumped(view, one, dumped) : undefined;
+    if (other === undefined) return [];
+    return {
+      ...about,
+      cause: `${what} has no backup of its files: its snapshots hold the output of ${BackupLabel.command}, like those of ${other.volume.id}`,
+      remedy: `remove ${BackupLabel.command} from the service, or accept this risk if the command saves these files too`,
+    };
+  });
+}
+
+/** Another volume of the same task that the command may be saving instead. A task's only known database counts as saved. */
+function otherDumped(
+  view: StoreView,
+  one: Coverage,
+  dumped: readonly Coverage[],
+): Coverage | undefined {
+  const names = slotsBoundTo(view, one.volume.id)
+    .filter(({ service }) => backupSettingsOf(service.current.spec)?.mode === 'command')
+    .flatMap(({ uses }) => uses.map(({ name }) => name));
+  const others = dumped.filter((each) => each !== one && names.includes(each.volume.id));
+  const database = others.find((each) => databaseAt(view, each) !== '');
+  return database ?? (databaseAt(view, one) === '' ? others[0] : undefined);
+}
+
+export function clusterBackupRisks(sources: RiskSources): readonly RiskFinding[] {
+  const { spec, backups } = backupRepository(sources.view) ?? {};
+  const lack = lackOf(sources, backups, spec?.clusterSchedule ?? '');
+  if (lack === undefined) return [];
+  let remedy = scheduleRemedy(sources.view);
+  if (spec?.clusterSchedule)
+    remedy = 'wait for the next attempt: "shoal volume repository show" has its result';
+  else if (spec?.defaultSchedule)
+    remedy = `run "shoal volume repository set --cluster-schedule ${shellQuote(spec.defaultSchedule)}"`;
+  const cause = `the cluster's state (services, secrets, certificates) ${lack}`;
+  return [{ kind: 'cluster-no-backup', subject: clusterSubject, instance: '', cause, remedy }];
+}
+
+/** The known database that the home's copy holds, or no text. */
+export function databaseAt(view: StoreView, { volume }: Coverage): string {
+  return copyOn(homeNode(view, volume), volume.id)?.database ?? '';
+}
+
+function needsBackup(view: StoreView, { volume, exclusion, services }: Coverage): boolean {
+  const { id, home } = volume;
+  if (exclusion && ['system', 'disposable', 'repository', 'lost'].includes(exclusion)) return false;
+  if (home.vanishedAtMs > 0 || (isHostPath(id) && services.length === 0)) return false;
+  return home.hadData || holdsData(copyOn(homeNode(view, volume), id));
+}
+
+/** True when only a schedule of its service would back the volume up. */
+function isLeftOut({ isOwn, exclusion }: Coverage): boolean {
+  return !isOwn && (exclusion === 'optedOut' || exclusion === 'notWritten');
+}
+
+/** The predicate of a sentence that says what is missing; undefined if the backups work, and in a rehearsal, which can take none. */
+function lackOf(
+  { view, nowMs }: RiskSources,
+  state: BackupState | undefined,
+  schedule: string,
+): string | undefined {
+  if (isRehearsal(view)) return undefined;
+  const { seriesMs = 0, dueAtMs = 0, failures = 0, success } = state ?? {};
+  const last = successAtLocation(view, state);
+  if (last === undefined) {
+    if (success !== undefined) return 'has no backup at the present location';
+    if (failures > 0) return 'has no backup: every attempt has failed';
+    return schedule && backupRepository(view) ? 'has no backup yet' : 'has no backup';
+  }
+  if (last.atMs < seriesMs) return 'has had no backup since its data was replaced';
+  const day = formatRfc3339(last.atMs).slice(0, 10);
+  if (schedule === '') return `has no backup schedule, and its last snapshot is from ${day}`;
+  return dueAtMs > 0 && nowMs - dueAtMs > lateMs ? `has had no backup since ${day}` : undefined;
+}
+
+function volumeRemedy(view: StoreView, coverage: Coverage): string {
+  const {
+    volume,
+    schedule,
+    services: [service],
+  } = coverage;
+  const repository = backupRepository(view);
+  if (repository === undefined) return scheduleRemedy(view);
+  const { defaultSchedule } = repository.spec;
+  const name = shellQuote(volume.id);
+  if (!isLeftOut(coverage))
+    return schedule || defaultSchedule ? `run "shoal volume backup ${name}"` : scheduleRemedy(view);
+  if (service === undefined) return `if you no longer need it, run "shoal volume rm ${name}"`;
+  return labelRemedy(view, service.current.spec, {
+    [BackupLabel.schedule]: defaultSchedule || nightly,
+  });
+}

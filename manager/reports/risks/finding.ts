@@ -1,0 +1,32 @@
+import type { ProblemSubject } from '../../../proto/http/problems.ts';
+import type { RiskKind } from '../../../proto/http/risks.ts';
+import type { Coverage } from '../../volumes/rules/backup-coverage.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+
+/** Everything that risks are computed from. */
+export interface RiskSources {
+  readonly view: StoreView;
+  /** Wall-clock time, not before the cluster time. */
+  readonly nowMs: number;
+  readonly volumes: readonly Coverage[];
+}
+
+/** A risk as a check reports it. Of several with the same kind and subject, the first counts. */
+export interface RiskFinding {
+  readonly kind: RiskKind;
+  readonly subject: ProblemSubject;
+  /** Distinguishes the subject from a later one with the same name. An acceptance holds for one instance. */
+  readonly instance: string;
+  readonly cause: string;
+  readonly remedy: string;
+}
+
+export function volumeSubject(name: string): ProblemSubject {
+  return { Type: 'volume', ID: name, Name: name };
+}
+
+export function aboutVolume(volume: VolumeRow): Pick<RiskFinding, 'subject' | 'instance'> {
+  const { id, createdAtMs, home } = volume;
+  return { subject: volumeSubject(id), instance: `${createdAtMs}/${home.lineage}` };
+}

@@ -1,0 +1,46 @@
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { NodeRole } from '../../../proto/gen/specs.ts';
+import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
+import { clusterSubject } from '../problems/finding.ts';
+import { canManage } from '../../store/levels.ts';
+import { compareText } from '../../store/order.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { RiskFinding, RiskSources } from './finding.ts';
+
+/** The fewest managers whose quorum survives the loss of one. */
+const managersMin = 3;
+
+/** A cluster that has enough nodes for three managers, and fewer managers. */
+export function managerRisks({ view }: RiskSources): readonly RiskFinding[] {
+  const nodes = view
+    .nodes()
+    .toSorted((left, right) => compareText(nodeName(left), nodeName(right)));
+  const managers = nodes.filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
+  const missing = managersMin - managers.length;
+  if (nodes.length < managersMin || missing <= 0 || managers.length === 0) return [];
+  const refOf = (node: NodeRow): string =>
+    nodes.some((other) => other !== node && nodeName(other) === nodeName(node))
+      ? node.id
+      : shellQuote(nodeName(node));
+  const candidates = nodes
+    .filter((node) => !managers.includes(node) && isReporting(node))
+    .filter(({ status }) => canManage(status.description?.levelMax, view.level))
+    .slice(0, missing);
+  const names = managers.map(nodeName).join(' and ');
+  const loss =
+    managers.length === 1
+      ? `${names} is the only manager of ${nodes.length} nodes: without it`
+      : `${names} are the only managers of ${nodes.length} nodes: without either`;
+  return [
+    {
+      kind: 'few-managers',
+      subject: clusterSubject,
+      instance: String(managers.length),
+      cause: `${loss}, the cluster accepts no change and replaces no task`,
+      remedy:
+        candidates.length === missing
+          ? `run "shoal node promote ${candidates.map(refOf).join(' ')}"`
+          : 'too few workers are ready and run this version of Shoal: see "shoal node ls", and promote workers until there are three managers',
+    },
+  ];
+}

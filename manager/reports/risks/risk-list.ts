@@ -1,0 +1,59 @@
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { riskId, riskKinds, type Risk } from '../../../proto/http/risks.ts';
+import { backupCoverage } from '../../volumes/rules/backup-coverage.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
+import { compareText } from '../../store/order.ts';
+import type { StoreView } from '../../store/view.ts';
+import { clusterBackupRisks, volumeBackupRisks } from './backups.ts';
+import { databaseRisks } from './databases.ts';
+import type { RiskFinding, RiskSources } from './finding.ts';
+import { homelessRisks } from './homeless.ts';
+import { managerRisks } from './managers.ts';
+import { pauseRisks } from './pauses.ts';
+import { repositoryRisks } from './repository.ts';
+
+const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
+  databaseRisks,
+  volumeBackupRisks,
+  homelessRisks,
+  repositoryRisks,
+  clusterBackupRisks,
+  managerRisks,
+  pauseRisks,
+];
+
+const kinds = Object.keys(riskKinds);
+
+/** Returns the cluster's risks by id, in the order of their kinds. The store may change between steps. */
+export function* findRisks(
+  view: StoreView,
+  nowMs: number,
+): Steps<ReadonlyMap<string, RiskFinding>> {
+  // A rehearsal holds only copies, and takes no backups.
+  if (isRehearsal(view)) return new Map();
+  const sources = { view, nowMs, volumes: backupCoverage(view) };
+  const found = yield* mapInSteps(checks, (check) => check(sources));
+  const byId = new Map<string, RiskFinding>();
+  for (const finding of found.flat().toSorted(compareFindings)) {
+    const id = riskId(finding.kind, finding.subject.Name);
+    if (!byId.has(id)) byId.set(id, finding);
+  }
+  return byId;
+}
+
+export function riskView(view: StoreView, ID: string, finding: RiskFinding): Risk {
+  const { kind, subject, instance, cause, remedy } = finding;
+  const row = view.row(Table.acceptedRisks, ID);
+  const Accepted =
+    row?.spec.instance === instance
+      ? { By: row.spec.actor, At: formatRfc3339(row.updatedAtMs) }
+      : undefined;
+  return { ID, Kind: kind, Subject: subject, Cause: cause, Remedy: remedy, Accepted };
+}
+
+function compareFindings(left: RiskFinding, right: RiskFinding): number {
+  const byKind = kinds.indexOf(left.kind) - kinds.indexOf(right.kind);
+  return byKind || compareText(left.subject.Name, right.subject.Name);
+}

@@ -1,0 +1,88 @@
+import { slotsUsing } from '../../volumes/rules/users.ts';
+import type { History } from './history.ts';
+import { parseAccess } from './reasons.ts';
+import type { TimelineRecord } from './records.ts';
+import { accessSentence, sentenceOf } from './sentences.ts';
+import { serviceSentence } from './service-sentences.ts';
+import { reportFacts, stepFacts, type TaskClause } from './task-sentences.ts';
+
+/** Something that a change set did and a user wants to know. */
+export interface Fact {
+  readonly kind: string;
+  readonly code: string;
+  /** The service or node that it is about, or empty. */
+  readonly serviceId: string;
+  readonly nodeId: string;
+  /** The sentence, or its predicate if there are `tasks`. */
+  readonly text: string;
+  /** The rest of a sentence about tasks. Facts that differ only in their tasks are folded. */
+  readonly tasks?: TaskClause;
+}
+
+/** Routine steps that follow from a change that the timeline shows anyway. */
+const noise: ReadonlySet<string> = new Set([
+  'addresses of ended tasks given back',
+  'attachment update',
+  'backup schedule',
+  'certificate in use again',
+  'certificate unused',
+  'cron schedule set',
+  'file tree copied',
+  'file tree copy lost',
+  'file tree upload',
+  'image copied',
+  'network allocated',
+  'outdated before it started; the update replaces it',
+  'rebalance progress',
+  'release staging',
+  'replacement is running',
+  'replacement starts',
+  'service allocated',
+  'service removed',
+  'tasks allocated',
+  'tasks placed',
+  'tunnel addresses allocated',
+  'update noted its traffic',
+]);
+
+const subjectTables = ['services', 'nodes', 'secrets', 'configs', 'networks', 'tasks'];
+
+const blank = { kind: 'cluster', serviceId: '', nodeId: '' };
+
+/** Puts one record into words. Returns nothing for a routine step, or for a write that changed nothing. */
+export function factsOf(history: History, record: TimelineRecord): readonly Fact[] {
+  const { line, action, rows } = record;
+  if (noise.has(action) || line.actor === 'controller:reaper') return [];
+  const access = rows.length === 0 ? parseAccess(line.reason) : undefined;
+  if (access !== undefined) {
+    const text = accessSentence(line.actor, access.text);
+    return [{ ...blank, kind: 'access', code: 'task-access', serviceId: access.serviceId, text }];
+  }
+  const topic = topicOf(history, record);
+  if (action === 'status report' || topic.kind === 'task') {
+    const facts = (action === 'status report' ? reportFacts : stepFacts)(history, record);
+    return facts.map((fact) => ({ ...blank, kind: 'task', ...fact }));
+  }
+  const { code, text } = serviceSentence(history, record) ?? sentenceOf(history, record);
+  return text === '' ? [] : [{ ...topic, code, text }];
+}
+
+/** A volume's record counts for the first service that mounts the volume, so that the service's timeline shows it. */
+function topicOf({ view }: History, { action, rows }: TimelineRecord): typeof blank {
+  if (rows.some(({ table }) => table === 'stacks')) return { ...blank, kind: 'release' };
+  const volume = rows.find(({ table }) => table === 'volumes');
+  if (volume !== undefined)
+    return {
+      ...blank,
+      kind: 'volume',
+      serviceId: slotsUsing(view, volume.id)[0]?.service.id ?? '',
+    };
+  const [row] = subjectTables.flatMap((name) => rows.find(({ table }) => table === name) ?? []);
+  if (row === undefined || action.startsWith('cluster')) return blank;
+  const kind = row.table.slice(0, -1);
+  return {
+    kind,
+    serviceId: kind === 'service' ? row.id : '',
+    nodeId: kind === 'node' ? row.id : '',
+  };
+}

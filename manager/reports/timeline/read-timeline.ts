@@ -1,0 +1,101 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { TimelineLine } from '../../../proto/gen/changeset.ts';
+import type { TimelineEntry, TimelineReport } from '../../../proto/http/timeline.ts';
+import type { StoreView } from '../../store/view.ts';
+import { factsOf, type Fact } from './facts.ts';
+import { History } from './history.ts';
+import { parseLines } from './records.ts';
+import { taskSentence, type TaskClause } from './task-sentences.ts';
+
+export interface TimelineSelection {
+  /**
+   * Returns the ids of the services to show, given those of the removed services with a name or id.
+   * Undefined selects the whole cluster.
+   */
+  readonly services:
+    | ((removed: (ref: string) => readonly string[]) => readonly string[])
+    | undefined;
+  readonly sinceMs: number;
+  /** Keeps only this many of the newest entries. */
+  readonly limit: number;
+}
+
+/** A fact and the later ones that were folded into it. */
+interface Folded {
+  readonly line: TimelineLine;
+  readonly fact: Fact;
+  readonly named: TaskClause['named'][number][];
+  unnamed: number;
+  actor: string;
+}
+
+/** Equal steps of a service's tasks within this time become one entry. */
+const foldMs = 10_000;
+
+/** Turns the stored timeline into entries for people. */
+export function readTimeline(
+  view: StoreView,
+  lines: readonly TimelineLine[],
+  { services, sinceMs, limit }: TimelineSelection,
+): TimelineReport {
+  const records = parseLines(lines, sinceMs);
+  const history = new History(view, records);
+  const ids = services?.((ref) => history.removedServices(ref));
+  const isSelected = ids === undefined ? () => true : aboutServices(view, ids);
+  const entries: Folded[] = [];
+  const newest = new Map<string, Folded>();
+  for (const record of records) {
+    const { line } = record;
+    if (line.wallMs < sinceMs) continue;
+    for (const fact of factsOf(history, record)) {
+      if (!isSelected(fact, line) || foldInto(newest.get(fact.serviceId), fact, line)) continue;
+      const { named = [], unnamed = 0 } = fact.tasks ?? {};
+      const entry = { line, fact, named: [...named], unnamed, actor: line.actor };
+      entries.push(entry);
+      newest.set(fact.serviceId, entry);
+    }
+  }
+  return {
+    Start: formatRfc3339(lines[0]?.wallMs ?? view.clusterMs),
+    Entries: entries.slice(Math.max(0, entries.length - limit)).map((one) => entryOf(history, one)),
+  };
+}
+
+/** Selects facts about the services, and about a node from the time that it got one of their tasks. */
+function aboutServices(
+  view: StoreView,
+  ids: readonly string[],
+): (fact: Fact, line: TimelineLine) => boolean {
+  const usedSince = new Map<string, number>();
+  for (const { nodeId, rowVersion } of ids.flatMap((id) => view.tasksOfService(asId(id))))
+    if (nodeId !== '')
+      usedSince.set(nodeId, Math.min(rowVersion, usedSince.get(nodeId) ?? Infinity));
+  return ({ serviceId, nodeId }, { revision }) =>
+    ids.includes(serviceId) || revision > (usedSince.get(nodeId) ?? Infinity);
+}
+
+/** Adds the fact to the service's newest entry if it repeats that. Returns whether it did. */
+function foldInto(entry: Folded | undefined, fact: Fact, line: TimelineLine): boolean {
+  if (entry?.fact.text !== fact.text || line.actor.startsWith('user:')) return false;
+  if (entry.fact.tasks?.detail !== fact.tasks?.detail) return false;
+  if (line.wallMs - entry.line.wallMs > foldMs) return false;
+  entry.named.push(...(fact.tasks?.named ?? []));
+  entry.unnamed += fact.tasks?.unnamed ?? 0;
+  if (entry.actor !== line.actor && line.actor.startsWith('node:')) entry.actor = 'nodes';
+  return true;
+}
+
+function entryOf(history: History, { line, fact, named, unnamed, actor }: Folded): TimelineEntry {
+  const { kind, serviceId, text, tasks } = fact;
+  const service = serviceId === '' ? '' : history.nameOf('services', serviceId);
+  return {
+    Revision: line.revision,
+    Time: formatRfc3339(line.wallMs),
+    Actor: actor.replace(/(?<=^node:).*/, (id) => history.nameOf('nodes', id)),
+    Kind: kind,
+    Code: fact.code,
+    Service: service,
+    Message: tasks ? taskSentence(service, text, { ...tasks, named, unnamed }) : text,
+  };
+}

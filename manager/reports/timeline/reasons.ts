@@ -1,0 +1,92 @@
+import type { Op } from '../../../proto/gen/changeset.ts';
+import { NodeState, type NodeStatus, UpdateState } from '../../../proto/gen/objects.ts';
+import type { NodeSpec, ServiceSpec } from '../../../proto/gen/specs.ts';
+import { isScheduled } from '../../specs/cron-labels.ts';
+import { isJobSpec } from '../../store/job.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import { isSameSpec, keyChanges, nodeChanges } from './spec-changes.ts';
+
+// The timeline stores ids and the names of facets, but no values. Facts that the store overwrites or deletes are therefore written into
+// the change set's reason, as `action: detail`. Older releases wrote only the action.
+
+/** Bounds what one record adds to the timeline. */
+const detailLengthMax = 200;
+
+export function reasonWith(action: string, detail: string): string {
+  return detail === '' ? action : `${action}: ${detail.slice(0, detailLengthMax).toWellFormed()}`;
+}
+
+export function parseReason(reason: string): { readonly action: string; readonly detail: string } {
+  const at = reason.indexOf(': ');
+  if (at < 0) return { action: reason, detail: '' };
+  return { action: reason.slice(0, at), detail: reason.slice(at + 2) };
+}
+
+/** The detail of an update that wrote what was already stored. `docker stack deploy` sends every object again. */
+export const unchanged = 'no changes';
+
+/** The detail of an update that wrote the same spec while an update or a rollback was paused. */
+export const resumes = 'to resume its paused update';
+
+/** The same spec still has an effect if it runs a job again or ends a pause. */
+export function serviceUpdateReason(
+  { current, lifecycle }: ServiceRow,
+  after: ServiceSpec,
+): string {
+  const runsAgain = isJobSpec(after) && !isScheduled(after);
+  if (runsAgain || !isSameSpec(current.spec, after)) return 'service update';
+  const state = lifecycle?.updateState;
+  const isPaused = state === UpdateState.paused || state === UpdateState.rollbackPaused;
+  return reasonWith('service update', isPaused ? resumes : unchanged);
+}
+
+/** The reason for updating a secret or config, of which only the labels can change. */
+export function labelsUpdateReason(
+  kind: string,
+  before: ReadonlyMap<string, string>,
+  after: ReadonlyMap<string, string>,
+): string {
+  return reasonWith(`${kind} update`, keyChanges('labels', before, after)[0] ?? unchanged);
+}
+
+export function nodeUpdateReason(before: NodeSpec, after: NodeSpec): string {
+  return reasonWith('node update', nodeChanges(before, after).join('; '));
+}
+
+/** The reason for writing a node's status. It has a detail only if the node or its engine went down or came up, or it has `lost` volumes. */
+export function nodeStatusReason(
+  before: NodeStatus | undefined,
+  { op }: Op,
+  lost: readonly string[] = [],
+): string {
+  const written = op?.kind === 'put' ? op.value.value : undefined;
+  if (written?.kind !== 'nodeStatus') return 'node status';
+  const after = written.value;
+  const health = healthOf(after);
+  if (lost.length > 0)
+    return reasonWith(
+      'node status',
+      `${health}, but its per-node data in ${lost.join(', ')} is gone, so tasks there start empty`,
+    );
+  if (before !== undefined && healthOf(before) === health) return 'node status';
+  return reasonWith('node status', after.message === '' ? health : `${health} (${after.message})`);
+}
+
+function healthOf({ state, description }: NodeStatus): string {
+  if (state === NodeState.nodeDown) return 'down';
+  if (state !== NodeState.nodeReady) return 'not connected';
+  return description?.engineAvailable === false ? 'without its Docker Engine' : 'ready';
+}
+
+/** The reason of the empty change set that records an exec, a copy or a kill in a task of a service. */
+export function accessReason(serviceId: string, text: string): string {
+  return `task access ${serviceId} ${text.toWellFormed()}`;
+}
+
+/** The inverse of `accessReason`; undefined for any other reason. */
+export function parseAccess(
+  reason: string,
+): { readonly serviceId: string; readonly text: string } | undefined {
+  const [, serviceId, text = ''] = /^task access (\w+) (.*)$/s.exec(reason) ?? [];
+  return serviceId === undefined ? undefined : { serviceId, text };
+}

@@ -1,0 +1,281 @@
+// The sentence for each reason that concerns neither a service's spec, nor its update, nor its tasks.
+import { describeVolume } from '../../volumes/rules/policy.ts';
+import { leftOut, type Sentence } from './codes.ts';
+import type { History } from './history.ts';
+import { listed } from './names.ts';
+import { unchanged } from './reasons.ts';
+import type { TimelineRecord } from './records.ts';
+
+/**
+ * Sentences by the action of a reason. `{detail}` is the reason's detail, and `{volume}` and `{where}` are its two parts in
+ * `data on n1`. A table's name, such as `{nodes}`, stands for the first row that the record has of that table.
+ * The action is stored and gives the entry its code, so it never changes.
+ */
+const byAction: ReadonlyMap<string, string> = new Map(
+  Object.entries({
+    'cluster founded': 'the cluster was created',
+    'cluster update': 'the settings of the cluster were updated',
+    'cluster restored from a backup': 'the cluster was restored from a backup',
+    'cluster recovered from a lost quorum': 'the cluster was recovered from a lost quorum',
+    'root rotation completed': "the rotation of the cluster's root CA completed",
+    'route settings update': 'the settings of HTTP routes were updated',
+
+    'node joined': 'node {nodes} joined the cluster',
+    'node promoted': 'node {nodes} became a manager',
+    'node demoted': 'node {nodes} became a worker',
+    'node has another address': 'node {nodes} changed its address',
+    'node remove': 'node {nodes} was removed',
+    'manager comes back without its log': 'manager {nodes} rejoined without its Raft log',
+
+    'network create': 'network {networks} was created',
+    'network remove': 'network {networks} was removed',
+    'network cannot be allocated': 'network {networks} could not get a subnet',
+    'network attach': 'a container on {actor} joined an overlay network',
+    'network detach': 'a container on {actor} left an overlay network',
+    'secret create': 'secret {secrets} was created',
+    'secret remove': 'secret {secrets} was removed',
+    'config create': 'config {configs} was created',
+    'config remove': 'config {configs} was removed',
+
+    'service remove': 'service {services} was removed',
+    'service cannot be allocated': 'service {services} could not get its ports or addresses',
+    'no suitable node': 'service {services} has tasks that fit on no node',
+    'a move waits': 'service {services} waits for the move of its volume',
+    'automatic rebalance': 'an automatic rebalance of service {services} started',
+    'autoscaling is off': 'service {services} is no longer autoscaled',
+    'autoscaling is no longer limited by its maximum':
+      'service {services} no longer needs more than its maximum of replicas',
+    'job run': 'job {services} was started by hand',
+    'job resumes': 'job {services} resumed its run',
+    'job completed': 'job {services} completed',
+    'job failed': 'job {services} failed',
+    'cron run': 'job {services} started on schedule',
+    'cron run skipped': 'job {services} skipped a run because {detail}',
+
+    'image copy lost': 'a node lost its copy of image {pushedImages}',
+    'certificate ordered': 'a certificate for {detail} was ordered',
+    'ACME challenge published': 'the ACME challenge for {detail} was published',
+    'certificate issued': 'a certificate for {detail} was issued',
+    'certificate failed': 'the order of a certificate for {detail} failed',
+    'certificate removed': 'the unused certificate for {detail} was removed',
+
+    'volume created': '{volume} was created {where}',
+    'volume has data': '{volume} has data {where}',
+    'volume has no data': '{volume} was emptied {where}',
+    'volume data vanished': 'the data of {volume} vanished {where}',
+    'volume data is back': 'the data of {volume} is back {where}',
+    'volume adopt': '{volume} was adopted {where}',
+    'volume adopted': '{volume} was adopted {where}',
+    'volume recover': '{volume} was recovered {where}',
+    'volume found': 'a newer copy of {volume} was found {where}',
+    'volume is gone, so the next task starts empty':
+      '{volume} is gone {where}, so the next task starts empty',
+    'volume was never created, so the next task may use another node':
+      '{volume} was never created {where}, so the next task may use another node',
+    'host path placed': 'the home of {volume} was placed {where}',
+    'shared volumes placed': 'the home of the shared {volume} was placed {where}',
+    'volume remove': '{volume} was removed',
+    'volume copy remove': 'the copy of {volume} {where} was removed',
+    'volume prune': 'the unused data of {volume} {where} was removed',
+    'volume move': 'a move of {volume} {where} was requested',
+    'volume move started': 'a move of {volume} {where} started',
+    'volume move done': 'the move of {volume} completed',
+    'volume move failed': 'the move of {volume} failed',
+    'volume move cancelled': 'the move of {volume} was cancelled',
+    'volume cannot move': '{volume} cannot move {where}',
+    'volume stays': 'the move of {volume} is no longer needed, so the data stays {where}',
+    'tasks stop for volume': 'the tasks that use {volume} are being stopped',
+    'volume import': 'an import into {volume} {where} was uploaded',
+    'volume import done': 'the import into {volume} completed',
+    'volume import failed': 'the import into {volume} failed',
+    'volume restore': 'a restore of {volume} {where} was requested',
+    'volume restore done': 'the restore of {volume} completed',
+    'volume restore cancelled': 'the restore of {volume} was cancelled',
+    'volume restore failed': 'the restore of {volume} failed',
+    'volume repository set': 'the repository for backups was set',
+    'volume backup': 'a backup of {volume} started',
+    'volume backup done': 'the tasks that use {volume} may run again after its backup',
+    'volume backup failed': 'the tasks that use {volume} may run again after its failed backup',
+    'backup requested': 'a backup of {volume} was requested',
+    'backup stored': 'a backup of {volume} was stored',
+    'backup failed': 'a backup of {volume} failed',
+  }),
+);
+
+/** Sentences for reasons with variable parts, which `{1}` and `{2}` stand for. The first match counts; an empty sentence is left out. */
+const byPattern: readonly (readonly [RegExp, sentence: string, code?: string])[] = [
+  [/^node status$/, ''],
+  [/^node status: (.*)/s, 'node {nodes} is {1}', 'node-status'],
+  [/^node update(: .*)?$/s, 'node {nodes} was updated{1}', 'node-update'],
+  [new RegExp(`^(?:secret|config) update: ${unchanged}$`), ''],
+  [/^risk accept: (.*)/s, 'the risk {1} was accepted', 'risk-accept'],
+  [/^risk unaccept: (.*)/s, 'the risk {1} is no longer accepted', 'risk-unaccept'],
+  [/^secret update: (.*)/s, 'secret {secrets} was updated: {1}', 'secret-update'],
+  [/^config update: (.*)/s, 'config {configs} was updated: {1}', 'config-update'],
+  // Older releases do not record whether the labels changed.
+  [/^secret update$/, 'secret {secrets} was saved again', 'secret-update'],
+  [/^config update$/, 'config {configs} was saved again', 'config-update'],
+
+  [
+    /^(release \d+ of stack \S+ started.*): no changes$/,
+    '{1} with every service unchanged',
+    'release-start',
+  ],
+  [/^(release \d+ of stack \S+ started.*?): (.*)/s, '{1} for {2}', 'release-start'],
+  [/^(release \d+ of stack .*)/s, '{1}', 'release-progress'],
+  [/^stack (\S+) removed$/, 'stack {1} was removed', 'stack-remove'],
+  [
+    /^an unfinished request to change stack (\S+)/,
+    'an unfinished request to change stack {1} expired',
+    'stack-request-expired',
+  ],
+  [
+    /^the origin of stack (\S+)/,
+    'stack {1} recorded the git repository of its project',
+    'stack-origin',
+  ],
+  [
+    /^the classes of the paths of stack (\S+)/,
+    'stack {1} changed how it mounts paths of its project',
+    'stack-paths',
+  ],
+
+  [
+    /^autoscaling starts at (\d+)/,
+    'autoscaling of service {services} started with a count of {1}',
+    'autoscaling-start',
+  ],
+  [
+    /^autoscaling from \d+ to 0 \(asleep (.*)\)$/,
+    'service {services} went to sleep {1}',
+    'autoscaling-sleep',
+  ],
+  [/^autoscaling from 0 to 1 \((woken .*)\)$/, 'service {services} was {1}', 'autoscaling-wake'],
+  [
+    /^autoscaling (from \d+ to 1) \((.*)\)$/,
+    'service {services} was scaled {1} replica: {2}',
+    'autoscaling-scale',
+  ],
+  [
+    /^autoscaling (from \d+ to \d+) \((.*)\)$/,
+    'service {services} was scaled {1} replicas: {2}',
+    'autoscaling-scale',
+  ],
+  [
+    /^autoscaling is at its maximum of (\d+) \((.*)\)$/,
+    'service {services} needs more replicas than its maximum of {1}: {2}',
+    'autoscaling-at-maximum',
+  ],
+
+  [/^level (\d+)$/, 'the cluster was upgraded to level {1}', 'cluster-level'],
+  [/^token create (.*) \((.*)\)$/, 'token {1} was created with the role {2}', 'token-create'],
+  [/^token remove (.*)/, 'token {1} was removed', 'token-remove'],
+  [/^registry login (.*)/, 'the login for registry {1} was stored', 'registry-login'],
+  [/^registry logout (.*)/, 'the login for registry {1} was removed', 'registry-logout'],
+  [/^notifier \S+ (?:is tested|was sent a message)$/, ''],
+  [/^(notifier .*)/s, '{1}', 'notifier'],
+  [new RegExp(`^image push .*: ${unchanged}$`), ''],
+  [/^image push (.*)/, 'image {1} was pushed', 'image-push'],
+  [/^image remove (.*)/, 'image {1} was removed', 'image-remove'],
+  [/^volume seed end /, ''],
+  [/^volume seed (.*)/, 'the initial files of volume {1} were uploaded', 'volume-seed'],
+  [
+    /^key created: acme-account$/,
+    "the key of the cluster's ACME account was created",
+    'acme-account-create',
+  ],
+  [
+    /^key created: internal-ca$/,
+    'the internal CA for HTTP routes was created',
+    'internal-ca-create',
+  ],
+];
+
+/** Sentences for the texts of `accessReason`. A request is recorded before its outcome is known. */
+const byAccess: readonly (readonly [RegExp, string])[] = [
+  [/^exec in (\S+): (.*)/s, 'asked to run {2} in task {1}'],
+  [/^copy to ([^\s:]+):(.*)/s, 'asked to copy files to {2} in task {1}'],
+  [/^copy from ([^\s:]+):(.*)/s, 'asked to copy {2} from task {1}'],
+  [/^forward to (\S+): (.*)/s, 'opened a port forward to {2} of task {1}'],
+  [/^close the terminal in (\S+)/, 'closed a terminal in task {1}'],
+  [/^kill (\S+): (.*)/s, 'asked to send {2} to task {1}'],
+];
+
+/** The sentence of a record, also for a reason that this release does not know. It is empty if the record is left out. */
+export function sentenceOf(history: History, record: TimelineRecord): Sentence<string> {
+  const { line, action, detail, rows } = record;
+  if (rows.length === 0 && /^(?:rebalance$|volume seed )/.test(action)) return leftOut;
+  const [, names = '', where = ''] = /^(.*?)(?: ((?:on |to |from |\().*))?$/s.exec(detail) ?? [];
+  const valueOf = (key: string): string => {
+    if (key === 'detail') return detail;
+    if (key === 'where') return where;
+    if (key === 'volume') return volumesText(names);
+    if (key === 'actor') return history.nameOf('nodes', line.actor.replace(/^node:/, ''));
+    const row = rows.find(({ table }) => table === key);
+    return row === undefined ? '(unknown)' : history.nameOf(key, row.id);
+  };
+  const known = byAction.get(action);
+  if (known !== undefined) return { code: codeOf(action), text: fill(known, valueOf) };
+  return (
+    firstMatch(byPattern, line.reason, valueOf) ?? {
+      code: 'other',
+      text: unknownSentence(history, record),
+    }
+  );
+}
+
+/** The codes of `sentenceOf`, each with one of its sentences. */
+export function sentenceCodes(): ReadonlyMap<string, string> {
+  return new Map([
+    ...[...byAction].map(([action, text]) => [codeOf(action), text] as const),
+    ...byPattern.toReversed().flatMap(([, text, code]) => (code ? [[code, text] as const] : [])),
+  ]);
+}
+
+function codeOf(action: string): string {
+  return action.replace(/,.*/, '').toLowerCase().replaceAll(' ', '-');
+}
+
+/** The sentence for an access to a task, such as an exec. */
+export function accessSentence(actor: string, text: string): string {
+  const predicate = firstMatch(byAccess, text, String)?.text ?? `accessed a task: ${text}`;
+  return `${actor.replace(':', ' ')} ${predicate}`;
+}
+
+function firstMatch(
+  rules: typeof byPattern,
+  text: string,
+  valueOf: (key: string) => string,
+): Sentence<string> | undefined {
+  for (const [pattern, template, code = 'other'] of rules) {
+    const groups = pattern.exec(text);
+    if (groups === null) continue;
+    const filled = fill(template, (key) =>
+      /^\d$/.test(key) ? (groups[Number(key)] ?? '') : valueOf(key),
+    );
+    return { code, text: filled };
+  }
+  return undefined;
+}
+
+/** Replaces the placeholders in one pass, so braces in a user's text stay text. */
+function fill(template: string, valueOf: (key: string) => string): string {
+  return template.replaceAll(/\{(\w+)\}/g, (_, key: string) => valueOf(key));
+}
+
+function volumesText(names: string): string {
+  if (names === 'the cluster') return names;
+  return names.includes(', ') ? `volumes ${listed(names.split(', '))}` : describeVolume(names);
+}
+
+function unknownSentence(history: History, { line: { reason }, rows }: TimelineRecord): string {
+  const row = rows.find(({ table }) =>
+    /^(?:service|node|network|secret|config|volume|stack)s$/.test(table),
+  );
+  const verb = { create: 'created', delete: 'removed' }[row?.verb ?? ''] ?? 'changed';
+  const clause =
+    row === undefined
+      ? 'the cluster recorded an event'
+      : `${row.table.slice(0, -1)} ${history.nameOf(row.table, row.id)} was ${verb}`;
+  return reason === '' ? clause : `${clause}: ${reason}`;
+}

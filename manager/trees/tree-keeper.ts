@@ -1,0 +1,211 @@
+import type { RequestContext } from '../../common/ports/api-call.ts';
+import type { Clock } from '../../common/ports/clock.ts';
+import type { PeerIdentity } from '../../common/ports/identity.ts';
+import type { Log } from '../../common/ports/log.ts';
+import type { RpcChannel } from '../../common/ports/rpc.ts';
+import type { ByteStream } from '../../common/ports/streams.ts';
+import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { treeStream } from '../../common/pure/tree-mounts.ts';
+import { encodeUtf8, readUtf8 } from '../../common/pure/utf8.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import { SingleFlight } from '../../common/run/single-flight.ts';
+import { acceptedStream, connectWithHello } from '../../proto/streams/connect.ts';
+import { Wakeup } from '../../common/run/wakeup.ts';
+import { Table } from '../../proto/gen/objects.ts';
+import {
+  hashesOf,
+  holdersOfTree,
+  openTasksOn,
+  pendingSeed,
+  volumesToSeed,
+} from '../volumes/rules/file-trees.ts';
+import { watchTables, type Subscribe } from '../leader/jobs.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { TreeRow } from '../store/tables/file-trees.ts';
+import type { StoreView } from '../store/view.ts';
+import type { TreeCopies } from '../volumes/backup/content-backup.ts';
+import { submitAnyway, type Change, type SubmitParts } from '../proposer/submit.ts';
+import type { TreeArchives } from './tree-archives.ts';
+import { expiryChange, holderChange } from './tree-changes.ts';
+
+const passIntervalMs = 60_000;
+const retryMs = 5000;
+
+export interface TreeKeeperParts extends SubmitParts {
+  readonly nodeId: string;
+  readonly archives: TreeArchives;
+  /** The channel to another manager that responds. */
+  readonly managerChannel: (nodeId: NodeRow['id']) => RpcChannel | undefined;
+  readonly isLeader: () => boolean;
+  readonly subscribe: Subscribe;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** Keeps a copy of every file tree on this manager, and sends copies to the nodes that may have them. */
+export class TreeKeeper implements TreeCopies {
+  /** Notified whenever a tree's row or this manager's copy may have changed. */
+  readonly changed: Wakeup = new Wakeup();
+  readonly #parts: TreeKeeperParts;
+  readonly #copying = new SingleFlight<void>();
+  /** The trees whose file may exist before their row, once for each upload. */
+  readonly #uploads = new Set<{ readonly hash: string }>();
+
+  constructor(parts: TreeKeeperParts) {
+    this.#parts = parts;
+  }
+
+  /** Copies the trees that this manager lacks and removes those that are gone. The leader also expires unused ones. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, subscribe, log } = this.#parts;
+    using _ = watchTables(subscribe, [Table.fileTrees], () => this.changed.notify());
+    for (let trouble = ''; !signal.aborted;) {
+      const error = await this.#pass(signal).catch(asExpected);
+      if (error !== undefined && error.message !== trouble)
+        log.at('warn', 'cannot keep a copy of every file tree; retrying', { error });
+      trouble = error?.message ?? '';
+      const durationMs = error === undefined ? passIntervalMs : retryMs;
+      await withDeadline({ clock, durationMs, signal }, (inner) => this.changed.wait(inner));
+    }
+  }
+
+  /** Writes an uploaded archive, and keeps it at least until `record` has given it a row. */
+  async store(hash: string, archive: Uint8Array, record: () => Promise<void>): Promise<void> {
+    const upload = { hash };
+    this.#uploads.add(upload);
+    try {
+      await this.#parts.archives.write(hash, [archive]);
+      await record();
+    } finally {
+      this.#uploads.delete(upload);
+    }
+  }
+
+  async *read(hash: string, signal: AbortSignal): AsyncGenerator<Uint8Array> {
+    const row = this.#parts.proposer.view.row(Table.fileTrees, hash);
+    if (row !== undefined) await this.#obtain(row, signal);
+    yield* this.#parts.archives.read(hash);
+  }
+
+  async putBack(
+    hash: string,
+    archive: AsyncIterable<Uint8Array>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { archives, nodeId, refusal } = this.#parts;
+    const noRoom = refusal?.();
+    if (noRoom !== undefined) throw noRoom;
+    await archives.write(hash, archive);
+    await this.submit(ownContext(signal), (view) =>
+      holderChange(view, { hash, nodeId, isHeld: true }),
+    );
+  }
+
+  /** True if this manager has the archive, or reaches one that has it. */
+  async canGet(row: TreeRow): Promise<boolean> {
+    return (await this.#parts.archives.has(row.id)) || this.#sources(row).length > 0;
+  }
+
+  /** Sends an archive to a manager, or to a node with a task that needs it. */
+  async serve(stream: ByteStream, request: Uint8Array, peer: PeerIdentity): Promise<void> {
+    const { proposer, archives } = this.#parts;
+    const hash = readUtf8(request, 0, request.length) ?? '';
+    await proposer.barrier(stream.signal);
+    const row = proposer.view.row(Table.fileTrees, hash);
+    // A certificate may outlive its node's manager role.
+    const address = proposer.view.node(peer.nodeId)?.lifecycle.managerAddress ?? '';
+    const isManager = peer.role === 'manager' && address !== '';
+    if (row === undefined || !(isManager || isNeededOn(proposer.view, peer.nodeId, hash)))
+      throw new ShoalError('permissionDenied', 'no task on the node mounts this file tree');
+    try {
+      // Only holders are asked for copies, so two managers never wait for each other.
+      if (!row.spec.holders.includes(this.#parts.nodeId)) await this.#obtain(row, stream.signal);
+      for await (const block of archives.read(hash)) await stream.write(block);
+    } catch (error) {
+      this.changed.notify();
+      throw error;
+    }
+  }
+
+  /** Submits a change unless it is empty. */
+  async submit(context: RequestContext, compute: (view: StoreView) => Change<void>): Promise<void> {
+    if (compute(this.#parts.proposer.view).ops.length > 0)
+      await submitAnyway(this.#parts, context, compute);
+  }
+
+  /** Returns the last error of a tree that could not be copied. */
+  async #pass(signal: AbortSignal): Promise<ShoalError | undefined> {
+    const { proposer, archives, nodeId, clock, isLeader } = this.#parts;
+    const names = await archives.list();
+    if (names.length === 0 && proposer.view.rows(Table.fileTrees).length === 0) return undefined;
+    await proposer.barrier(signal);
+    for (const name of names) {
+      const isUploading = [...this.#uploads].some(({ hash }) => hash === name);
+      if (!isUploading && !proposer.view.row(Table.fileTrees, name)) await archives.remove(name);
+    }
+    const context = ownContext(signal);
+    const present = new Set(names);
+    let failure: ShoalError | undefined;
+    for (const row of proposer.view.rows(Table.fileTrees)) {
+      const hash = row.id;
+      if (present.has(hash) && row.spec.holders.includes(nodeId)) continue;
+      const error = await this.#obtain(row, signal).catch(asExpected);
+      const isHeld = await archives.has(hash);
+      await this.submit(context, (view) => holderChange(view, { hash, nodeId, isHeld }));
+      failure = error ?? failure;
+    }
+    const nowMs = Math.max(proposer.view.clusterMs, Math.floor(clock.wallMs()));
+    if (isLeader()) await this.submit(context, (view) => expiryChange(view, nowMs));
+    return failure;
+  }
+
+  /** Copies the archive from another manager, unless this one has it. */
+  async #obtain(row: TreeRow, signal: AbortSignal): Promise<undefined> {
+    const { archives, clock, refusal } = this.#parts;
+    const hello = { handler: treeStream, request: encodeUtf8(row.id) };
+    const copy = async (inner: AbortSignal): Promise<void> => {
+      if (await archives.has(row.id)) return;
+      const noRoom = refusal?.();
+      if (noRoom !== undefined) throw noRoom;
+      let failure = new ShoalError('unavailable', 'no reachable manager has them: deploy again');
+      for (const channel of this.#sources(row)) {
+        try {
+          const connection = await connectWithHello(channel, hello, inner);
+          using stream = await acceptedStream(connection, clock, inner);
+          return await archives.write(row.id, piecesOf(stream));
+        } catch (error) {
+          failure = asExpected(error);
+        }
+      }
+      throw failure;
+    };
+    await this.#copying.run(row.id, copy, signal);
+  }
+
+  #sources(row: TreeRow): readonly RpcChannel[] {
+    const { proposer, managerChannel } = this.#parts;
+    return holdersOfTree(proposer.view, row).flatMap(({ id }) => managerChannel(id) ?? []);
+  }
+}
+
+function ownContext(signal: AbortSignal): RequestContext {
+  return { actor: { kind: 'controller', name: 'trees' }, traceId: '', signal };
+}
+
+function isNeededOn(view: StoreView, nodeId: string, hash: string): boolean {
+  return openTasksOn(view, nodeId).some(
+    (task) =>
+      hashesOf(task.revision.spec).includes(hash) ||
+      volumesToSeed(view, task).some((volume) => pendingSeed(view, volume)?.id === hash),
+  );
+}
+
+async function* piecesOf(stream: ByteStream): AsyncGenerator<Uint8Array> {
+  for (let piece = await stream.read(); piece !== undefined; piece = await stream.read())
+    yield piece;
+}
+
+function asExpected(error: unknown): ShoalError {
+  if (isShoalError(error)) return error;
+  throw error;
+}

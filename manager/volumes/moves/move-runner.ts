@@ -1,0 +1,185 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { Log } from '../../../common/ports/log.ts';
+import type { StreamOpener } from '../../../common/ports/streams.ts';
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { asId } from '../../../common/pure/ids.ts';
+import { MoveHandler } from '../../../proto/streams/move-channel.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import { newMoveEndRequest } from '../../../proto/gen/moves.ts';
+import { activeOperation, stopsTasks } from '../rules/changes.ts';
+import { nodeName } from '../rules/copies.ts';
+import { describeVolume, isHostPath } from '../rules/policy.ts';
+import { volumeRow } from '../rules/users.ts';
+import type { ProposerPort } from '../../proposer/port.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { openMoveStream, runPass, type MovePair, type MoveStream } from './move-streams.ts';
+import type { OperationRun, OperationRunner } from '../operation.ts';
+
+/** How long a move retries while a node or a stream is down, and how many such outages it survives. */
+const moveOutageMs = 60_000;
+const maxMoveOutages = 10;
+
+const retryMs = 1000;
+const livePassesMax = 3;
+/** Another live pass would not shorten the last one noticeably after a pass this short. */
+const shortPassMs = 200;
+/** The share of the data's size that the destination needs on top, for metadata and temporary files. */
+const spaceReserve = 0.05;
+
+export interface MoveRunnerParts {
+  readonly proposer: Pick<ProposerPort, 'barrier' | 'view'>;
+  readonly streams: StreamOpener;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** Copies the volumes of a move to its destination. After an outage it starts again, on top of what has arrived. */
+export function moveRunner(parts: MoveRunnerParts): OperationRunner {
+  const { clock, log } = parts;
+  return async (run, signal) => {
+    let outages = 0;
+    let giveUpMs = -Infinity;
+    for (; ; await clock.sleep(retryMs, signal)) {
+      await using group = new TaskGroup(signal);
+      const attempt = new MoveAttempt(parts, run, group);
+      try {
+        await attempt.run();
+        return;
+      } catch (error) {
+        if (signal.aborted || !isTransient(error)) throw error;
+        if (outages === 0 || attempt.hasConnected) {
+          outages += 1;
+          giveUpMs = clock.nowMs() + moveOutageMs;
+        }
+        if (outages > maxMoveOutages || clock.nowMs() >= giveUpMs) throw error;
+        log.at('info', 'a volume move was interrupted; retrying', { error });
+      }
+    }
+  };
+}
+
+function isTransient(error: unknown): boolean {
+  if (!isShoalError(error) || error.code === 'diskFull') return false;
+  return error.facts.retry === 'later' || error.facts.retry === 'safe';
+}
+
+/** One attempt at a move. Its streams last as long as `group`. */
+class MoveAttempt {
+  /** True once both nodes were ready, so that a failure begins a new outage. */
+  hasConnected = false;
+  readonly #parts: MoveRunnerParts;
+  readonly #run: OperationRun;
+  readonly #group: TaskGroup;
+
+  constructor(parts: MoveRunnerParts, run: OperationRun, group: TaskGroup) {
+    this.#parts = parts;
+    this.#run = run;
+    this.#group = group;
+  }
+
+  async run(): Promise<void> {
+    const pairs: MovePair[] = [];
+    const uncreated: string[] = [];
+    for (const { id } of this.#run.volumes) {
+      const pair = await this.#openPair(id);
+      if (pair.source.ready.exists) pairs.push(pair);
+      else uncreated.push(id);
+    }
+    this.#checkDestination(pairs);
+    // The nodes are held now. If this manager still leads, every later leader waits for these streams to end.
+    await this.#parts.proposer.barrier(this.#group.signal);
+    this.hasConnected = true;
+    const isStopped = this.#run.volumes.some(({ id }) => stopsTasks(this.#volume(id)));
+    const passes = isStopped ? 0 : await this.#copyLive(pairs);
+    await this.#run.stopTasks();
+    for (const name of uncreated)
+      if ((await this.#open(name, 'source')).ready.exists)
+        throw new ShoalError('unavailable', `volume ${name} was created while the move began`);
+    await runPass(pairs, { number: passes + 1, last: true }, this.#group);
+  }
+
+  /** Copies while the tasks run, for as long as the passes get shorter. Returns their number. */
+  async #copyLive(pairs: readonly MovePair[]): Promise<number> {
+    const { clock } = this.#parts;
+    let previousMs = Infinity;
+    for (let number = 1; ; number += 1) {
+      const startMs = clock.nowMs();
+      await runPass(pairs, { number, last: false }, this.#group);
+      const tookMs = clock.nowMs() - startMs;
+      if (number === livePassesMax || tookMs >= previousMs || tookMs < shortPassMs) return number;
+      previousMs = tookMs;
+    }
+  }
+
+  async #openPair(name: string): Promise<MovePair> {
+    if (isHostPath(name))
+      throw new ShoalError('failedPrecondition', `Shoal does not move ${describeVolume(name)}`);
+    const source = await this.#open(name, 'source');
+    const { home } = this.#volume(name);
+    const missing = `volume ${name} is missing on its home, node ${this.#nodeName(home.nodeId)}`;
+    if (!source.ready.exists && (home.established || home.hadData))
+      throw new ShoalError('notFound', missing);
+    const destination = await this.#open(name, 'destination');
+    if (!source.ready.exists && !destination.ready.empty)
+      throw new ShoalError('notFound', `${missing}; shoal volume adopt picks another node's copy`);
+    return { source, destination };
+  }
+
+  async #open(name: string, end: keyof typeof MoveHandler): Promise<MoveStream> {
+    const volume = this.#volume(name);
+    const { toNodeId, overwrite } = this.#run.operation;
+    if (toNodeId === volume.home.nodeId)
+      throw new ShoalError('failedPrecondition', `volume ${name} is on the destination already`);
+    const nodeId = end === 'source' ? volume.home.nodeId : toNodeId;
+    const request = newMoveEndRequest({
+      ...volume.home,
+      name,
+      overwrite,
+      urgent: stopsTasks(volume),
+      hadData: end === 'source' && volume.home.hadData,
+    });
+    const target = { nodeId, nodeName: this.#nodeName(nodeId), handler: MoveHandler[end], request };
+    return await openMoveStream(this.#parts.streams, target, this.#group.signal);
+  }
+
+  #checkDestination(pairs: readonly MovePair[]): void {
+    const node = `node ${this.#nodeName(this.#run.operation.toNodeId)}`;
+    if (pairs.some((pair) => pair.source.ready.idMapping !== pair.destination.ready.idMapping)) {
+      const reason = "maps user ids differently (the engine's userns-remap)";
+      throw new ShoalError(
+        'failedPrecondition',
+        `${node} ${reason}, so the files' owners would be wrong`,
+      );
+    }
+    const missing = ({ source, destination }: MovePair): number =>
+      Math.max(0, source.ready.sizeBytes * (1 + spaceReserve) - destination.ready.sizeBytes);
+    const needed = Math.ceil(pairs.reduce((sum, pair) => sum + missing(pair), 0));
+    const free = Math.min(...pairs.map(({ destination }) => destination.ready.freeBytes));
+    if (needed <= free) return;
+    const sizes = `${humanBytes(free)} of free disk space, and the move needs ${humanBytes(needed)}`;
+    throw new ShoalError('diskFull', `${node} has ${sizes}`);
+  }
+
+  /** Returns the volume's current row. @throws ShoalError if the operation has ended or the leadership is lost */
+  #volume(name: string): VolumeRow {
+    this.#group.signal.throwIfAborted();
+    const volume = volumeRow(this.#parts.proposer.view, name);
+    if (volume !== undefined && activeOperation(volume)?.id === this.#run.operation.id)
+      return volume;
+    throw new ShoalError('failedPrecondition', 'the move was cancelled');
+  }
+
+  /** Returns the name of a node that can take part in a move. */
+  #nodeName(nodeId: string): string {
+    const node = this.#parts.proposer.view.node(asId<'node'>(nodeId));
+    if (node === undefined) throw new ShoalError('notFound', 'a node of the move was removed');
+    if (node.status.description?.capabilities.includes(Capability.volumes) !== true)
+      throw new ShoalError(
+        'notImplemented',
+        `node ${nodeName(node)} needs Shoal 0.3.0 to move volumes`,
+      );
+    return nodeName(node);
+  }
+}

@@ -1,0 +1,53 @@
+import type { RpcChannel } from '../../../common/ports/rpc.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
+import { TaskState } from '../../../proto/gen/objects.ts';
+import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
+import { assignmentOf } from '../../agents/dispatcher/assignment.ts';
+import { stopsTasks } from '../rules/changes.ts';
+import { boundUses } from '../rules/mounts.ts';
+import { tasksMounting } from '../rules/users.ts';
+import { nodeNameOf } from '../../reports/timeline/names.ts';
+import type { ProposerPort } from '../../proposer/port.ts';
+import { isLive } from '../../store/task-state.ts';
+import type { OperationRunner } from '../operation.ts';
+
+const pullMs = 900_000;
+
+export interface PullImagesParts {
+  readonly proposer: Pick<ProposerPort, 'view'>;
+  readonly channelTo: (nodeId: NodeId) => RpcChannel;
+}
+
+/**
+ * Has the destination pull the images of the running tasks before `move` begins. The pull then adds
+ * nothing to the downtime, and a node that cannot get an image does not get the volume.
+ */
+export function afterPullingImages(parts: PullImagesParts, move: OperationRunner): OperationRunner {
+  return async (run, signal) => {
+    const { view } = parts.proposer;
+    const nodeId = asId<'node'>(run.operation.toNodeId);
+    const node = nodeNameOf(view, nodeId);
+    const running = run.volumes
+      .filter((volume) => !stopsTasks(volume))
+      .flatMap(({ id, home }) => tasksMounting(view, id, home.nodeId))
+      .filter((task) => isLive(task) && task.reportedState === TaskState.running)
+      .filter((task) => boundUses(view, task).length > 0);
+    const assignments = [...new Map(running.map((task) => [task.revision, task])).values()].map(
+      (task) => assignmentOf(view, { ...task, nodeId }),
+    );
+    for (const assignment of assignments) {
+      try {
+        const client = nodeVolumesClient(parts.channelTo(nodeId));
+        await client.pullImage({ assignment }, { signal, deadlineMs: pullMs });
+      } catch (error) {
+        if (signal.aborted || !isShoalError(error)) throw error;
+        // The move has its own retries and messages for a node that is out of reach.
+        if (error.code !== 'notFound' && error.code !== 'engineRefused') continue;
+        const image = `the image of service ${assignment.serviceName}`;
+        throw new ShoalError(error.code, `node ${node} cannot get ${image}: ${error.message}`);
+      }
+    }
+    await move(run, signal);
+  };
+}

@@ -1,0 +1,100 @@
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { activeOperation } from '../rules/changes.ts';
+import { copyOn, nodeName, standingOf } from '../rules/copies.ts';
+import { slotsBoundTo, type SlotUses } from '../rules/users.ts';
+import { demandOf } from '../../scheduler/place-group.ts';
+import { compareText } from '../../store/order.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { isLive } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { problemsOf } from '../../reports/explain/problems.ts';
+import { occupancyOf } from '../../reports/explain/trial.ts';
+import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
+import { nodeHasFeature } from '../../store/levels.ts';
+
+/** How many nodes a refusal names. */
+const nodesShownMax = 3;
+
+/** Returns why the volumes' services could not run on `node`, or undefined. The text does not name the node. */
+export function whyNotDestination(
+  view: StoreView,
+  volumes: readonly VolumeRow[],
+  node: NodeRow,
+): string | undefined {
+  // A node of 0.3.0 does not report an anonymous volume, which would then count as gone.
+  const missesOne =
+    volumes.some(({ id }) => isAnonymousName(id)) &&
+    !nodeHasFeature(node.status.description?.levelMax ?? 0, 'slotIdentities');
+  if (!canMoveVolumes(node) || missesOne) return 'it runs an older release of Shoal';
+  const slots = volumes.flatMap(({ id }) => slotsBoundTo(view, id));
+  return firstRefusal(view, slots, node);
+}
+
+/**
+ * Picks the node to which a drain or a constraint moves the volumes, or says why there is none.
+ * Nodes on which earlier attempts failed go last, and nodes with a stale copy to build on go first.
+ */
+export function pickDestination(
+  view: StoreView,
+  volumes: readonly VolumeRow[],
+  failedNodeIds: readonly string[],
+): NodeRow | string {
+  const judged = view
+    .nodes()
+    .filter(({ id }) => id !== volumes[0]?.home.nodeId)
+    .map((node) => ({
+      node,
+      why: whyNotDestination(view, volumes, node) ?? whyOccupied(volumes, node),
+    }));
+  const fitting = judged.filter(({ why }) => why === undefined).map(({ node }) => node);
+  const lacksBase = (node: NodeRow): number =>
+    Number(volumes.every(({ id }) => copyOn(node, id)?.record === undefined));
+  const [best] = fitting.toSorted(
+    (left, right) =>
+      failedNodeIds.lastIndexOf(left.id) - failedNodeIds.lastIndexOf(right.id) ||
+      lacksBase(left) - lacksBase(right) ||
+      loadOf(view, left) - loadOf(view, right),
+  );
+  if (best !== undefined) return best;
+  if (judged.length === 0) return 'the cluster has no other node';
+  const reasons = judged.map(({ node, why = '' }) => `${nodeName(node)}: ${why}`);
+  return `no other node fits; ${reasons.toSorted(compareText).slice(0, nodesShownMax).join('; ')}`;
+}
+
+export function canMoveVolumes({ status }: NodeRow): boolean {
+  return status.description?.capabilities.includes(Capability.volumes) === true;
+}
+
+/** Returns why the services of the slots could not run on `node`, or undefined. */
+export function firstRefusal(
+  view: StoreView,
+  slots: readonly SlotUses[],
+  node: NodeRow,
+): string | undefined {
+  const occupancy = occupancyOf(view, node);
+  for (const { id, current } of new Set(slots.map(({ service }) => service))) {
+    const { spec } = current;
+    const demand = demandOf(view, id, spec);
+    const [problem] = problemsOf({ view, node, spec, demand, ...occupancy });
+    if (problem !== undefined) return `${problem.Verdict} for ${spec.name}`;
+  }
+  return undefined;
+}
+
+/** An automatic move never overwrites a copy that is not stale. */
+function whyOccupied(volumes: readonly VolumeRow[], node: NodeRow): string | undefined {
+  const taken = volumes.find((volume) => {
+    const copy = copyOn(node, volume.id);
+    if (copy === undefined || (copy.empty && copy.record === undefined)) return false;
+    return standingOf(volume, copy) === 'diverged';
+  });
+  return taken && `it has a different copy of ${taken.id}`;
+}
+
+/** The node's tasks and the volumes that are on their way to it. */
+export function loadOf(view: StoreView, { id }: NodeRow): number {
+  const arriving = view.rows(Table.volumes).filter((row) => activeOperation(row)?.toNodeId === id);
+  return view.tasksOfNode(id).filter(isLive).length + arriving.length;
+}

@@ -1,0 +1,126 @@
+import type { Op } from '../../../proto/gen/changeset.ts';
+import { VolumeOperationKind, VolumeOperationState } from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { activeOperation, beginOperation, readVolume, stopsTasks } from '../rules/changes.ts';
+import { homeNode, isReporting, nodeName } from '../rules/copies.ts';
+import { isStranded, keepsVolumes } from '../rules/holds.ts';
+import { isHostPath } from '../rules/policy.ts';
+import { slotsBoundTo, volumeGroup } from '../rules/users.ts';
+import { isExcludedBy } from '../../orchestrator/restart/fitness.ts';
+import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
+import { readNode } from '../../orchestrator/slot/drafts.ts';
+import { noDecision, placeholderId, type DecideTime, type Decision } from '../../store/decider.ts';
+import { deleteFacetOp, homeOf } from '../../store/ops.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { canMoveVolumes, pickDestination } from './destination.ts';
+import { hasBehaviour } from '../../specs/behaviours.ts';
+import { nodeMatcher } from '../../specs/constraint.ts';
+import { ComposeLabel } from '../../../common/pure/labels.ts';
+import { whichVanished } from '../rules/vanished.ts';
+
+/** The pause after an automatic move has failed. It grows with each further failure. */
+const retryMs = 30_000;
+const failuresKeptMax = 10;
+
+/** Volumes that move together, and their home. */
+interface Group {
+  readonly view: StoreView;
+  readonly volumes: readonly VolumeRow[];
+  readonly node: NodeRow;
+}
+
+/**
+ * Moves a volume, with those tied to it, off a home that is drained or that the constraints of one
+ * of its services exclude. If no move is possible, it stores a failed one with the reason, which
+ * stops the tasks. It withdraws either when the home is acceptable again.
+ */
+export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime): Decision {
+  const node = homeNode(view, volume);
+  if (!isReporting(node)) return noDecision;
+  const group = { view, volumes: volumeGroup(view, volume), node };
+  if (!mustLeave(group)) return withdraw(group);
+  if (group.volumes.some((row) => activeOperation(row) !== undefined)) return noDecision;
+  const failed = group.volumes.find(isStranded)?.operation;
+  const hasTried = failed !== undefined && failed.toNodeId !== '';
+  const failedNodeIds = [...(failed?.failedNodeIds ?? []), ...(hasTried ? [failed.toNodeId] : [])];
+  const delay = { sinceMs: failed?.endedAtMs ?? 0, delayMs: retryMs * failedNodeIds.length };
+  const restMs = hasTried ? remainingMs(delay, now) : 0;
+  if (restMs > 0) return { ...noDecision, wakeAtMs: now.nowMs + restMs };
+  return attempt(group, failedNodeIds.slice(-failuresKeptMax), now);
+}
+
+function attempt(group: Group, failedNodeIds: readonly string[], now: DecideTime): Decision {
+  const { view, volumes, node } = group;
+  const target = whyImmovable(group) ?? pickDestination(view, volumes, failedNodeIds);
+  const fields = {
+    id: placeholderId(0),
+    kind: VolumeOperationKind.operationMove,
+    automatic: true,
+    startedAtMs: now.clusterMs,
+    failedNodeIds,
+  };
+  if (typeof target !== 'string') {
+    const ops = beginOperation(volumes, { ...fields, toNodeId: target.id });
+    const route = ` from ${nodeName(node)} to ${nodeName(target)}`;
+    return decision(group, { action: 'volume move started', suffix: route }, ops);
+  }
+  // A task that ends on another node may free the room that the move needs.
+  const wakeAtMs = now.nowMs + retryMs;
+  if (volumes.every((row) => isStranded(row) && row.operation?.error === target))
+    return { ...noDecision, wakeAtMs };
+  const state = VolumeOperationState.operationFailed;
+  const failure = { ...fields, state, error: target, endedAtMs: now.clusterMs };
+  const reason = { action: 'volume cannot move', suffix: ` (${target})` };
+  return { ...decision(group, reason, beginOperation(volumes, failure)), wakeAtMs };
+}
+
+/** A move whose tasks have stopped is nearly done, so it is left to finish. */
+function withdraw(group: Group): Decision {
+  const withdrawn = group.volumes.filter(
+    (row) => isStranded(row) || (activeOperation(row)?.automatic === true && !stopsTasks(row)),
+  );
+  if (withdrawn.length === 0) return noDecision;
+  const ops = withdrawn.map(({ id: key }) => deleteFacetOp({ ...homeOf.volumeOperation, key }));
+  return decision(group, { action: 'volume stays', suffix: ` on ${nodeName(group.node)}` }, ops);
+}
+
+/** A volume that no service uses stays where it is. */
+function mustLeave({ view, volumes, node }: Group): boolean {
+  if (keepsVolumes(node)) return false;
+  const isDrained = node.spec.availability === NodeAvailability.drain;
+  return volumes
+    .flatMap(({ id }) => slotsBoundTo(view, id))
+    .some(({ service }) => isDrained || isExcludedBy(service.current, node));
+}
+
+/** Returns why the volumes cannot move to any node, or undefined. */
+export function whyImmovable({ view, volumes, node }: Group): string | undefined {
+  const path = volumes.find(({ id }) => isHostPath(id));
+  if (path !== undefined) return `Shoal never moves the host path ${path.id}`;
+  const vanished = whichVanished(view, volumes);
+  if (vanished !== undefined) return vanished;
+  const sticky = volumes
+    .flatMap(({ id }) => slotsBoundTo(view, id))
+    .map(({ service }) => service.current)
+    .find(
+      ({ spec }) =>
+        hasBehaviour(spec, ComposeLabel.sticky) &&
+        nodeMatcher(spec.task?.placement?.constraints ?? [])(node),
+    );
+  if (sticky !== undefined)
+    return `service ${sticky.spec.name} has the label ${ComposeLabel.sticky}`;
+  return canMoveVolumes(node) ? undefined : `${nodeName(node)} runs an older release of Shoal`;
+}
+
+function decision(
+  { view, volumes, node }: Group,
+  { action, suffix }: { readonly action: string; readonly suffix: string },
+  ops: readonly Op[],
+): Decision {
+  const reason = reasonWith(action, volumes.map(({ id }) => id).join(', ') + suffix);
+  const reads = [...volumes.flatMap(({ id }) => readVolume(view, id)), ...readNode(node.id, node)];
+  return { ...noDecision, sets: [{ reason, reads, claims: [], ops }] };
+}

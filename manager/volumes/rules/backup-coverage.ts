@@ -1,0 +1,167 @@
+// Which volumes the repository's default schedule covers, and when data gets its first backup.
+import type { Calendar } from '../../../common/pure/calendar.ts';
+import { BackupLabel } from '../../../common/pure/labels.ts';
+import { belongsToSystem } from '../../../common/pure/system-paths.ts';
+import { Table, type BackupState, type BackupSuccess } from '../../../proto/gen/objects.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { optsOut, type BackupMode } from './backup-labels.ts';
+import { backupRepository, backupSources, withSchedule } from './backups.ts';
+import { homeNode } from './copies.ts';
+import { isBound } from './mounts.ts';
+import { storageService } from './own-storage.ts';
+import { isHostPath } from './policy.ts';
+import { isDisposableVolume } from './slots.ts';
+import { servicesWithMounts, slotUsesOf } from './users.ts';
+
+/** The wait before a first backup, in which a new database initializes and a user can opt out. */
+const firstBackupMs = 60_000;
+
+/** Why the default schedule leaves a volume out. */
+export const exclusions: Readonly<Record<Exclusion, string>> = {
+  optedOut: `its service has ${BackupLabel.schedule}=none`,
+  disposable: 'it is disposable',
+  system: 'it belongs to the operating system',
+  repository: 'it holds the backup repository',
+  notWritten: 'no service writes to it',
+  lost: 'its data is lost, and no service uses it',
+  noData: 'it has no data of its own yet',
+};
+
+type Exclusion =
+  | 'optedOut'
+  | 'disposable'
+  | 'system'
+  | 'repository'
+  | 'notWritten'
+  | 'lost'
+  | 'noData';
+
+/** How a volume with a home is backed up. */
+export interface Coverage {
+  readonly volume: VolumeRow;
+  /** The schedule in force, or empty. */
+  readonly schedule: string;
+  /** True if a service's label gives the schedule. */
+  readonly isOwn: boolean;
+  /** Set whether or not the repository has a default schedule. A service's own schedule overrules it. */
+  readonly exclusion: Exclusion | undefined;
+  readonly mode: BackupMode;
+  /** The services that run at the home, writers first. */
+  readonly services: readonly ServiceRow[];
+}
+
+interface User {
+  readonly service: ServiceRow;
+  readonly isReadOnly: boolean;
+}
+
+/** Lists every volume that has a home. */
+export function backupCoverage(view: StoreView): readonly Coverage[] {
+  const volumes = view.rows(Table.volumes);
+  if (volumes.length === 0) return [];
+  const sources = backupSources(view);
+  const storage = storageService(view);
+  const byDefault = backupRepository(view)?.spec.defaultSchedule ?? '';
+  const uses = servicesWithMounts(view)
+    .flatMap((service) => slotUsesOf(view, service))
+    .flatMap((slot) => slot.uses.filter(isBound).map((use) => ({ ...use, service: slot.service })))
+    .toSorted((left, right) => Number(left.isReadOnly) - Number(right.isReadOnly));
+  const byVolume = Map.groupBy(uses, ({ name }) => name);
+  return volumes.map((volume) => {
+    const { schedule: own = '', mode = 'pause' } = sources.get(volume.id)?.[0] ?? {};
+    const users = byVolume.get(volume.id) ?? [];
+    // A backup would pause the server to which it uploads.
+    const isStorage = users.some(({ service, isReadOnly }) => service === storage && !isReadOnly);
+    const exclusion = isStorage ? 'repository' : exclusionOf(view, volume, users);
+    const schedule = own || (exclusion === undefined ? byDefault : '');
+    const services = [...new Set(users.map(({ service }) => service))];
+    return { volume, schedule, isOwn: own !== '', exclusion, mode, services };
+  });
+}
+
+function exclusionOf(
+  view: StoreView,
+  volume: VolumeRow,
+  users: readonly User[],
+): Exclusion | undefined {
+  const { id, home, backups } = volume;
+  const writers = users.filter(({ isReadOnly }) => !isReadOnly);
+  if (isHostPath(id) && belongsToSystem(id)) return 'system';
+  if (`${backupRepository(view)?.spec.location}/`.startsWith(`${id}/`)) return 'repository';
+  if (users.length === 0 && isDisposableVolume(view, id)) return 'disposable';
+  const isLost = home.vanishedAtMs > 0 || homeNode(view, volume) === undefined;
+  if (users.length === 0 && isLost) return 'lost';
+  if (isOptedOut(volume, writers.length > 0 ? writers : users)) return 'optedOut';
+  if (isHostPath(id) && writers.length === 0) return 'notWritten';
+  return home.hadData || backups?.success !== undefined ? undefined : 'noData';
+}
+
+/** One service cannot opt another's data out. The choice outlasts the services. */
+function isOptedOut({ backups }: VolumeRow, users: readonly User[]): boolean {
+  if (users.length === 0) return backups?.isOptedOut === true;
+  return users.every(({ service }) => optsOut(service.current.spec));
+}
+
+/** The latest backup that succeeded, unless it went to a former location. */
+export function successAtLocation(
+  view: StoreView,
+  state: BackupState | undefined,
+): BackupSuccess | undefined {
+  const sinceMs = backupRepository(view)?.spec.locationSinceMs ?? Infinity;
+  return state?.success !== undefined && state.success.atMs >= sinceMs ? state.success : undefined;
+}
+
+/** What the stored state of a volume's or the cluster's backups should say. */
+export interface WantedSchedule {
+  readonly schedule: string;
+  /** The location lacks the data, so the next backup does not wait for the schedule. */
+  readonly isUrgent: boolean;
+  readonly isOptedOut: boolean;
+}
+
+export function volumeSchedule(view: StoreView, coverage: Coverage): WantedSchedule {
+  const { volume, schedule, mode, exclusion } = coverage;
+  const { seriesMs = 0, success } = volume.backups ?? {};
+  // The user may be about to load the newest snapshot into data that was just replaced.
+  const isReplaced = seriesMs > (success?.atMs ?? 0);
+  const isLacking =
+    volume.home.hadData &&
+    backupRepository(view) !== undefined &&
+    successAtLocation(view, volume.backups) === undefined;
+  return {
+    schedule,
+    // Tasks stop only at the times that the user has chosen.
+    isUrgent: isLacking && !isReplaced && mode !== 'stop',
+    isOptedOut: exclusion === 'optedOut' && hasFeature(view, 'risks'),
+  };
+}
+
+/** A restore brings back only the volumes that the state knows, so a new volume's first backup makes the cluster's urgent. */
+export function clusterSchedule(view: StoreView): WantedSchedule | undefined {
+  const row = backupRepository(view);
+  if (row === undefined) return undefined;
+  const last = successAtLocation(view, row.backups);
+  const isUrgent =
+    last === undefined ||
+    view
+      .rows(Table.volumes)
+      .some(({ createdAtMs, backups }) => createdAtMs > last.atMs && backups?.success);
+  return { schedule: row.spec.clusterSchedule, isUrgent, isOptedOut: false };
+}
+
+/** Returns the state with the wanted schedule; undefined if it has that already. */
+export function rescheduled(
+  state: BackupState,
+  wanted: WantedSchedule,
+  time: { readonly calendar: Calendar; readonly nowMs: number },
+): BackupState | undefined {
+  const { schedule, isUrgent } = wanted;
+  const next = state.schedule === schedule ? state : withSchedule(state, schedule, time);
+  const dueAtMs = Math.min(next.dueAtMs, isUrgent ? time.nowMs + firstBackupMs : Infinity);
+  if (next === state && dueAtMs === state.dueAtMs && wanted.isOptedOut === state.isOptedOut)
+    return undefined;
+  return { ...next, dueAtMs, isOptedOut: wanted.isOptedOut };
+}

@@ -1,0 +1,196 @@
+import { backoffMs } from '../../../common/pure/backoff.ts';
+import type { Calendar } from '../../../common/pure/calendar.ts';
+import { BackupLabel } from '../../../common/pure/labels.ts';
+import { limits } from '../../../common/pure/limits.ts';
+import type { Op, Read } from '../../../proto/gen/changeset.ts';
+import {
+  newBackupState,
+  Table,
+  type BackupPause,
+  type BackupState,
+  type SkippedHousekeeping,
+  type StateMark,
+} from '../../../proto/gen/objects.ts';
+import { homeOf, putOp, readOf } from '../../store/ops.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import {
+  backupRepositoryId,
+  type BackupRepositoryRow,
+} from '../../store/tables/backup-repositories.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { backupLabel, backupSettingsOf, type BackupSettings } from './backup-labels.ts';
+import { isBound } from './mounts.ts';
+import { parseRetention, widerRetention, type Retention } from './retention.ts';
+import { servicesWithMounts, slotUsesOf, volumeRow } from './users.ts';
+
+/** Stands for the cluster's own backup where a volume's name is expected. No volume or host path has this name. */
+export const clusterTarget = ':cluster';
+
+const retryBackoff = { firstMs: 60_000, maxMs: 3_600_000 };
+
+/** A service whose `shoal.backup.*` labels apply to a volume. */
+export interface BackupSource extends BackupSettings {
+  readonly service: ServiceRow;
+}
+
+export function backupRepository(view: StoreView): BackupRepositoryRow | undefined {
+  return view.row(Table.backupRepositories, backupRepositoryId);
+}
+
+/**
+ * Lists the services with backup labels by the name of each volume at whose home they run. The first
+ * of a volume decides its schedule and mode: the oldest service with a schedule, or else the oldest.
+ */
+export function backupSources(view: StoreView): ReadonlyMap<string, readonly BackupSource[]> {
+  const sources = servicesWithMounts(view)
+    .flatMap((service) => {
+      const settings = backupSettingsOf(service.current.spec);
+      return settings === undefined ? [] : [{ ...settings, service }];
+    })
+    .toSorted(
+      (left, right) =>
+        Number(left.schedule === '') - Number(right.schedule === '') ||
+        left.service.createdAtMs - right.service.createdAtMs,
+    );
+  const byVolume = new Map<string, readonly BackupSource[]>();
+  for (const source of sources) {
+    const uses = slotUsesOf(view, source.service).flatMap((slot) => slot.uses.filter(isBound));
+    for (const name of new Set(uses.map((use) => use.name)))
+      byVolume.set(name, [...(byVolume.get(name) ?? []), source]);
+  }
+  return byVolume;
+}
+
+/** The retention that the volume's snapshots were promised; undefined before the first snapshot. */
+export function promisedRetention(volume: VolumeRow | undefined): Retention | undefined {
+  const state = volume?.backups;
+  return state?.success === undefined ? undefined : (parseRetention(state.keep) ?? 'all');
+}
+
+/** The retention of the volumes whose services set neither a schedule nor a retention. */
+export function defaultRetention(view: StoreView): Retention {
+  return parseRetention(backupRepository(view)?.spec.defaultKeep ?? '') ?? 'all';
+}
+
+export function hasOwnRetention({ schedule, service }: BackupSource): boolean {
+  return schedule !== '' || backupLabel(service.current.spec, BackupLabel.keep) !== '';
+}
+
+/** The retention of the next backup. It keeps what was promised and what any service asks for. */
+export function retentionInForce(view: StoreView, volume: VolumeRow): Retention {
+  const sources = backupSources(view).get(volume.id) ?? [];
+  const { defaultSchedule, defaultKeep } = backupRepository(view)?.spec ?? {};
+  const byDefault = defaultRetention(view);
+  const [first = 'all', ...others] = [
+    promisedRetention(volume) ?? [],
+    sources.map((source) => (hasOwnRetention(source) ? source.keep : byDefault)),
+    sources.length === 0 && (defaultSchedule || defaultKeep) ? byDefault : [],
+  ].flat();
+  return others.reduce(widerRetention, first);
+}
+
+/** Identifies the snapshots of the volume's present data. The retention applies only to them. */
+export function seriesOf(volume: VolumeRow): string {
+  return String(Math.max(volume.backups?.seriesMs ?? 0, volume.createdAtMs));
+}
+
+/** The stored state of a volume's backups, or with `clusterTarget` of the cluster's. */
+export interface StoredBackups {
+  readonly state: BackupState;
+  /** Precondition: the state is unchanged. */
+  readonly read: Read;
+  put(value: BackupState): Op;
+}
+
+/** Undefined if the volume has no home, or the cluster no repository. */
+export function storedBackups(view: StoreView, target: string): StoredBackups | undefined {
+  const row = target === clusterTarget ? backupRepository(view) : volumeRow(view, target);
+  if (row === undefined) return undefined;
+  const kind = target === clusterTarget ? 'clusterBackups' : 'volumeBackups';
+  const facet = { ...homeOf[kind], key: row.id };
+  return {
+    state: row.backups ?? newBackupState({}),
+    read: readOf(facet, row.statusVersion),
+    put: (value) => putOp(facet, { kind, value }),
+  };
+}
+
+/** Protects the volume's snapshots from the retention, because its data is replaced by an empty or older copy. */
+export function beginSeries(
+  view: StoreView,
+  name: string,
+  seriesMs: number,
+): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
+  const stored = storedBackups(view, name);
+  if (stored === undefined || backupRepository(view) === undefined) return { reads: [], ops: [] };
+  return { reads: [stored.read], ops: [stored.put({ ...stored.state, seriesMs })] };
+}
+
+/** The first time of a UTC cron pattern after `afterMs`; 0 if there is none. */
+function nextDueMs(calendar: Calendar, pattern: string, afterMs: number): number {
+  const next = pattern === '' ? undefined : calendar.next({ pattern, timeZone: 'UTC' }, afterMs);
+  return next?.kind === 'at' ? next.atMs : 0;
+}
+
+/** The state with another schedule. A backup that is already due stays due. */
+export function withSchedule(
+  state: BackupState,
+  schedule: string,
+  { calendar, nowMs }: { readonly calendar: Calendar; readonly nowMs: number },
+): BackupState {
+  const staysDue = schedule !== '' && state.dueAtMs > 0 && state.dueAtMs <= nowMs;
+  const dueAtMs = staysDue ? state.dueAtMs : nextDueMs(calendar, schedule, nowMs);
+  return { ...state, schedule, dueAtMs };
+}
+
+/** When the next attempt starts: 0 if a user has asked for one, and `Infinity` if none is planned. */
+export function nextAttemptMs(state: BackupState, calendar: Calendar): number {
+  const { requested, served, dueAtMs, schedule, failures, failedAtMs } = state;
+  if (requested > served) return 0;
+  if (dueAtMs === 0) return Infinity;
+  if (failures === 0 || failedAtMs < dueAtMs) return dueAtMs;
+  const retryAtMs = failedAtMs + backoffMs(retryBackoff, failures - 1);
+  return Math.min(retryAtMs, nextDueMs(calendar, schedule, failedAtMs) || Infinity);
+}
+
+/** A snapshot that a backup has stored. */
+export interface Taken {
+  readonly snapshot: string;
+  readonly sizeBytes: number;
+  readonly pause?: BackupPause | undefined;
+  readonly storageHost?: string;
+  /** It does not stand in for a scheduled backup that has become due meanwhile. */
+  readonly isManual?: boolean;
+  readonly skippedHousekeeping?: SkippedHousekeeping;
+  readonly state?: StateMark | undefined;
+  /** What went wrong afterwards. */
+  readonly warning?: string;
+}
+
+/** One attempt at a backup that has ended. */
+export interface Attempt {
+  /** `BackupState.requested` when the attempt began. */
+  readonly served: number;
+  readonly endedAtMs: number;
+  /** The snapshot, or why there is none. */
+  readonly result: Taken | string;
+}
+
+/** The state after an attempt. A success covers every scheduled time until its end, so missed ones are made up once. */
+export function afterAttempt(
+  state: BackupState,
+  attempt: Attempt,
+  calendar: Calendar,
+): BackupState {
+  const { endedAtMs, result } = attempt;
+  const served = Math.max(state.served, attempt.served);
+  const hasFailed = typeof result === 'string';
+  const error = (hasFailed ? result : (result.warning ?? '')).slice(0, limits.taskTextLength);
+  const ended = { ...state, served, error: error.toWellFormed() };
+  if (hasFailed) return { ...ended, failedAtMs: endedAtMs, failures: state.failures + 1 };
+  const dueAtMs = result.isManual ? state.dueAtMs : nextDueMs(calendar, state.schedule, endedAtMs);
+  const { snapshot, sizeBytes, pause, storageHost = '', skippedHousekeeping } = result;
+  const success = { snapshot, sizeBytes, pause, storageHost, state: result.state, atMs: endedAtMs };
+  return { ...ended, dueAtMs, success, skippedHousekeeping, failedAtMs: 0, failures: 0 };
+}

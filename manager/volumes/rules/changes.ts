@@ -1,0 +1,114 @@
+import type { Op, Read } from '../../../proto/gen/changeset.ts';
+import {
+  newVolume,
+  newVolumeHome,
+  newVolumeOperation,
+  VolumeOperationKind,
+  VolumeOperationState,
+  type VolumeHome,
+  type VolumeOperation,
+} from '../../../proto/gen/objects.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { copiesOf, copyOn, nodeName } from './copies.ts';
+import { volumeRow } from './users.ts';
+import { operationErrorCode } from '../../../common/pure/older-texts.ts';
+
+/** Preconditions: the volume's home and operation are unchanged, or it still has no home. */
+export function readVolume(view: StoreView, name: string): readonly Read[] {
+  const row = volumeRow(view, name);
+  return [
+    readOf({ ...homeOf.volumeHome, key: name }, row?.placementVersion ?? 0),
+    readOf({ ...homeOf.volumeOperation, key: name }, row?.desiredVersion ?? 0),
+  ];
+}
+
+export function putHome(name: string, value: VolumeHome): Op {
+  return putOp({ ...homeOf.volumeHome, key: name }, { kind: 'volumeHome', value });
+}
+
+export function putOperation(name: string, value: VolumeOperation): Op {
+  return putOp({ ...homeOf.volumeOperation, key: name }, { kind: 'volumeOperation', value });
+}
+
+/**
+ * Makes `node` the volume's home, with a generation above that of every known copy. A volume
+ * without a home continues the lineage of the node's copy, if that has one. The copy counts as it
+ * is, which ends the wait for vanished data.
+ */
+export function setHome(view: StoreView, name: string, node: NodeRow, clusterMs: number): Op {
+  const before = volumeRow(view, name)?.home;
+  const copy = copyOn(node, name);
+  const lineage =
+    before?.lineage ?? copy?.record?.lineage ?? `${view.clusterId() ?? ''}-${clusterMs}`;
+  const generations = copiesOf(view, name)
+    .flatMap((each) => each.copy.record ?? [])
+    .filter((record) => record.lineage === lineage)
+    .map(({ generation }) => generation);
+  const home = newVolumeHome({
+    nodeId: node.id,
+    nodeName: nodeName(node),
+    generation: Math.max(before?.generation ?? 0, ...generations) + 1,
+    lineage,
+    sinceMs: before?.nodeId === node.id ? before.sinceMs : clusterMs,
+    established: copy !== undefined,
+  });
+  if (before !== undefined) return putHome(name, home);
+  return createOp({ kind: 'volume', value: newVolume({ id: name, home }) });
+}
+
+/** The volume's operation while it has not ended. */
+export function activeOperation(volume: VolumeRow | undefined): VolumeOperation | undefined {
+  const operation = volume?.operation;
+  const isActive =
+    operation !== undefined && operation.state <= VolumeOperationState.operationStopping;
+  return isActive ? operation : undefined;
+}
+
+/** True while an operation needs the tasks at the volume's home to be stopped. */
+export function stopsTasks(volume: VolumeRow | undefined): boolean {
+  return volume?.operation?.state === VolumeOperationState.operationStopping;
+}
+
+/** Begins one operation on all of `volumes`, which have none that is active. The caller reads them with `readVolume`. */
+export function beginOperation(
+  volumes: readonly VolumeRow[],
+  fields: Partial<VolumeOperation> & Pick<VolumeOperation, 'id' | 'kind' | 'startedAtMs'>,
+): readonly Op[] {
+  return volumes.map(({ id }) => putOperation(id, newVolumeOperation(fields)));
+}
+
+/**
+ * Ends the volume's active operation as failed. A move may have sealed the home's copy, so the
+ * generation rises, which lets tasks start on that copy again.
+ */
+export function failOperation(
+  view: StoreView,
+  volume: VolumeRow,
+  { code, error }: Failure,
+  clusterMs: number,
+): readonly Op[] {
+  const { id, home } = volume;
+  const operation = activeOperation(volume);
+  if (operation === undefined) return [];
+  const state = VolumeOperationState.operationFailed;
+  const errorCode = hasFeature(view, 'statusCodes') ? code : '';
+  const failed = putOperation(id, { ...operation, state, error, errorCode, endedAtMs: clusterMs });
+  const maySeal = operation.kind === VolumeOperationKind.operationMove && stopsTasks(volume);
+  return maySeal ? [failed, putHome(id, { ...home, generation: home.generation + 1 })] : [failed];
+}
+
+/** Why an operation has failed. `damaged` concerns its snapshot, and only after `failed` may another attempt succeed. */
+type FailureCode = 'cancelled' | 'damaged' | 'lasting' | 'failed';
+
+interface Failure {
+  readonly code: FailureCode;
+  readonly error: string;
+}
+
+export function failureCode({ errorCode, error }: VolumeOperation): FailureCode {
+  return errorCode === '' ? operationErrorCode(error) : (errorCode as FailureCode);
+}

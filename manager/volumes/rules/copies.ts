@@ -1,0 +1,65 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { CopyState, NodeState, type VolumeCopy } from '../../../proto/gen/objects.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+
+/** A copy as its node last reported it. */
+export interface ReportedCopy {
+  readonly node: NodeRow;
+  readonly copy: VolumeCopy;
+}
+
+/** The node's copy of a volume, as the node last reported it. */
+export function copyOn(node: NodeRow | undefined, name: string): VolumeCopy | undefined {
+  return node?.status.description?.volumes?.copies.find((copy) => copy.name === name);
+}
+
+/** The copies of a volume on all nodes, those that are down included. */
+export function copiesOf(view: StoreView, name: string): readonly ReportedCopy[] {
+  return view.nodes().flatMap((node) => {
+    const copy = copyOn(node, name);
+    return copy === undefined ? [] : [{ node, copy }];
+  });
+}
+
+/** The row of the volume's home; undefined if that node was removed. */
+export function homeNode(view: StoreView, { home }: VolumeRow): NodeRow | undefined {
+  return view.node(asId<'node'>(home.nodeId));
+}
+
+/** True when the node has a session and its engine responds, so its inventory is current. */
+export function isReporting(node: NodeRow | undefined): node is NodeRow {
+  return (
+    node?.status.state === NodeState.nodeReady && node.status.description?.engineAvailable === true
+  );
+}
+
+/** True when the node is down or was removed, so its tasks can neither be stopped nor report their state. */
+export function isDown(node: NodeRow | undefined): boolean {
+  return node === undefined || node.status.state === NodeState.nodeDown;
+}
+
+/**
+ * Classifies a copy that is not the home by its record. A `stale` copy is diverged all the same if
+ * its node measures `changedSinceSeal`. A `partial` one is the destination of an unfinished move.
+ */
+export function standingOf(
+  { home }: VolumeRow,
+  { record }: VolumeCopy,
+): 'stale' | 'partial' | 'diverged' {
+  if (record?.lineage !== home.lineage || record.generation > home.generation) return 'diverged';
+  if (record.state === CopyState.copyIncoming) return 'partial';
+  return record.state === CopyState.copySealed ? 'stale' : 'diverged';
+}
+
+/** The name that `node ls` shows. A node that has never connected has only its id. */
+export function nodeName({ id, spec, status }: NodeRow): string {
+  return (status.description?.hostname ?? '') || spec.name || id;
+}
+
+/** The name of the volume's home, also after that node was removed. */
+export function homeName(view: StoreView, volume: VolumeRow): string {
+  const node = homeNode(view, volume);
+  return node === undefined ? volume.home.nodeName : nodeName(node);
+}

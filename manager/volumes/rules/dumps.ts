@@ -1,0 +1,113 @@
+// The outputs of backup commands that the restore of the cluster has yet to load.
+import { BackupLabel } from '../../../common/pure/labels.ts';
+import type { DumpLoad, RestoredVolume } from '../../../proto/gen/objects.ts';
+import { clusterRestore } from '../../store/cluster-restore.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { backupLabel } from './backup-labels.ts';
+import { homeName, nodeName } from './copies.ts';
+import { describeVolume } from './policy.ts';
+import { successorOf } from './unrestored.ts';
+import { slotsBoundTo, volumeRow, type SlotUses } from './users.ts';
+
+export const loadAttemptsMax = 3;
+/** Reads the output of `pg_dumpall`. */
+export const postgresLoad = `psql -U \${POSTGRES_USER:-postgres} postgres`;
+
+/** Every volume of a task has the output of the same command, so they share one load. */
+export interface PendingDump extends SlotUses {
+  readonly entries: readonly RestoredVolume[];
+  /** The entry whose snapshot is loaded. */
+  readonly newest: RestoredVolume;
+  readonly load: DumpLoad;
+  /** Empty if the service lacks the label. */
+  readonly command: string;
+}
+
+export function pendingDumps(
+  view: StoreView,
+  volumes: readonly RestoredVolume[] = clusterRestore(view)?.volumes ?? [],
+): readonly PendingDump[] {
+  const dumps = new Map<string, PendingDump>();
+  const pending = volumes.filter(({ load }) => load !== undefined);
+  for (const entry of pending.toSorted((left, right) => left.timeMs - right.timeMs)) {
+    const owner = ownerOf(view, entry.name);
+    if (owner === undefined || entry.load === undefined) continue;
+    const key = `${owner.service.id}.${owner.slot}`;
+    const entries = [...(dumps.get(key)?.entries ?? []), entry];
+    const command = backupLabel(owner.service.current.spec, BackupLabel.load);
+    dumps.set(key, { ...owner, entries, newest: entry, load: entry.load, command });
+  }
+  return [...dumps.values()];
+}
+
+export function pendingDumpOf(
+  view: StoreView,
+  name: string,
+  volumes?: readonly RestoredVolume[],
+): PendingDump | undefined {
+  return pendingDumps(view, volumes).find(({ entries }) =>
+    entries.some((one) => one.name === name),
+  );
+}
+
+/** True while a backup of the volume would take the place of its dump, also if its service was removed. */
+export function awaitsLoad(view: StoreView, { id, backups, createdAtMs }: VolumeRow): boolean {
+  const restore = clusterRestore(view);
+  const isPending = restore?.volumes.some(({ name, load }) => name === id && load !== undefined);
+  return (
+    isPending === true &&
+    Math.max(backups?.seriesMs ?? 0, createdAtMs) <= (restore?.startedAtMs ?? 0)
+  );
+}
+
+function ownerOf(view: StoreView, name: string): SlotUses | undefined {
+  const slots = slotsBoundTo(view, name);
+  const having = (label: string): SlotUses | undefined =>
+    slots.find(({ service }) => backupLabel(service.current.spec, label) !== '');
+  return having(BackupLabel.load) ?? having(BackupLabel.command) ?? slots[0];
+}
+
+/** The value of `DumpLoad.triedWith`. */
+export function loadSettings({ current: { spec } }: ServiceRow): string {
+  return `${spec.task?.forceUpdate ?? 0} ${backupLabel(spec, BackupLabel.load)}`;
+}
+
+export function loadFailures({ load, service }: PendingDump): number {
+  return load.triedWith === loadSettings(service) ? load.failures : 0;
+}
+
+/** Why the load waits for a person. Undefined while the leader works on it. */
+export function dumpGap(
+  view: StoreView,
+  dump: PendingDump,
+): { readonly reason: string; readonly remedy: string } | undefined {
+  const {
+    newest: { name },
+    load,
+    command,
+  } = dump;
+  if (load.operationId !== '' || (command !== '' && loadFailures(dump) < loadAttemptsMax))
+    return undefined;
+  const [service, row] = [dump.service.current.spec.name, volumeRow(view, name)];
+  const successor = row && successorOf(view, row);
+  const giveUp =
+    load.isOwnCopy && row
+      ? `keep the data as it is with "shoal volume adopt ${name} ${homeName(view, row)}"`
+      : `start without the data with "shoal volume recover ${name} --to ${successor ? nodeName(successor) : 'NODE'} --from empty"`;
+  if (command === '') {
+    const isPostgres = /\bpg_dumpall\b[^|]*$/.test(
+      backupLabel(dump.service.current.spec, BackupLabel.command),
+    );
+    const example = isPostgres ? postgresLoad : 'COMMAND';
+    return {
+      reason: `the backup of ${describeVolume(name)} is a dump, and ${service} has no command that loads it from standard input`,
+      remedy: `run "shoal service update --detach --label-add '${BackupLabel.load}=${example}' ${service}", or ${giveUp}`,
+    };
+  }
+  return {
+    reason: `the dump of ${describeVolume(name)} was not loaded: ${load.error}`,
+    remedy: `to load it again into an empty volume, correct the label ${BackupLabel.load} or run "shoal service update --detach --force ${service}"; or ${giveUp}`,
+  };
+}

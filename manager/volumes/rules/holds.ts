@@ -1,0 +1,267 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { keepVolumesLabel } from '../../../common/pure/labels.ts';
+import {
+  CopyState,
+  NodeState,
+  VolumeOperationKind,
+  VolumeOperationState,
+  type VolumeCopy,
+  type VolumeOperation,
+} from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { newerCopy, twinsOfLostHome, type Adoption } from './adoption.ts';
+import { activeOperation } from './changes.ts';
+import {
+  copiesOf,
+  copyOn,
+  homeName,
+  homeNode,
+  isDown,
+  isReporting,
+  nodeName,
+  standingOf,
+} from './copies.ts';
+import { describeVolume, isHostPath } from './policy.ts';
+import { asksForReboot } from './reboot.ts';
+import { hasVanished, vanishedText } from './vanished.ts';
+import { backupRepository } from './backups.ts';
+import { dumpGap, pendingDumpOf } from './dumps.ts';
+import { awaitsRestore, restoreGap, successorOf, unrestored } from './unrestored.ts';
+
+/** Why a volume keeps a task from running. */
+export interface VolumeHold {
+  readonly volume: string;
+  /** `transient` ends by itself. The other kinds need a person or a node's return. */
+  readonly kind: 'transient' | 'home-unavailable' | 'needs-adoption' | 'vanished' | 'waiting';
+  /** Names the volume and the node. */
+  readonly reason: string;
+  /** The ways out; empty for a transient hold. */
+  readonly remedy: string;
+}
+
+/** The hold as one text, for `service ps` and `explain`. */
+export function holdText({ reason, remedy }: VolumeHold): string {
+  return remedy === '' ? reason : `${reason}: ${remedy}`;
+}
+
+export function transientHold(volume: string, predicate: string): VolumeHold {
+  const reason = `${describeVolume(volume)} ${predicate}`;
+  return { volume, kind: 'transient', reason, remedy: '' };
+}
+
+/** Returns why a volume without a home cannot get one from the scheduler. */
+export function adoptionHold(volume: string, adoption: Adoption): VolumeHold | undefined {
+  const subject = describeVolume(volume);
+  switch (adoption.kind) {
+    case 'new':
+      return undefined;
+    case 'adopt':
+      return transientHold(volume, `is being adopted on ${nodeName(adoption.node)}`);
+    case 'choose': {
+      const remedy = `choose the copy to use with "shoal volume adopt ${volume} NODE"`;
+      return { volume, kind: 'needs-adoption', reason: `${subject} ${adoption.why}`, remedy };
+    }
+    case 'busy':
+      return busyHold(volume, adoption.node, adoption.container);
+  }
+}
+
+/** Returns why the volume's home is out of reach, or is no longer its newest copy. */
+export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const { id: volume } = row;
+  const newer = newerCopy(view, row);
+  if (newer !== undefined && newer.copy.foreignContainer !== '')
+    return busyHold(volume, newer.node, newer.copy.foreignContainer);
+  if (newer !== undefined)
+    return transientHold(volume, `has its newest copy on ${nodeName(newer.node)}`);
+  const [node, name] = [homeNode(view, row), homeName(view, row)];
+  const hold = (state: string, wait: string): VolumeHold => ({
+    volume,
+    kind: 'home-unavailable',
+    reason: `${describeVolume(volume)} is on ${name}, ${state}`,
+    remedy: `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}give up its data with "${recoverCommand(row)}"`,
+  });
+  const ofRestore = clusterRestoreHold(view, row);
+  if (ofRestore !== undefined) return ofRestore;
+  if (row.home.nodeId === '') return unrestoredHold(row);
+  if (node === undefined) return hold('which was removed', `join ${name} again`);
+  if (node.status.state !== NodeState.nodeReady) {
+    return hold(isDown(node) ? 'which is down' : 'which is not connected', `bring back ${name}`);
+  }
+  if (node.status.description?.engineAvailable !== true)
+    return hold('whose Docker Engine does not respond', 'start the engine');
+  return isMovedAway(row, copyOn(node, volume))
+    ? hold('but was moved away from there', 'bring back the node that it was moved to')
+    : undefined;
+}
+
+/** Returns the hold of a home that has lost its data, with the ways out that exist. */
+export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  if (!hasVanished(view, row)) return undefined;
+  const [{ id: volume }, home] = [row, homeName(view, row)];
+  const recover = (node: string, from: string): string =>
+    `"shoal volume recover ${volume} --to ${node} --from ${from}"`;
+  const ofCopies = copiesOf(view, volume)
+    .filter(({ copy }) => !copy.empty && standingOf(row, copy) !== 'partial')
+    .map(({ node, copy }) =>
+      standingOf(row, copy) === 'stale'
+        ? `use an older copy with ${recover(nodeName(node), 'stale')}`
+        : `use the files that ${nodeName(node)} has now with "shoal volume adopt ${volume} ${nodeName(node)}"`,
+    );
+  const hasBackup = backupRepository(view) !== undefined;
+  const remedy = [
+    ...(isHostPath(volume) ? ['mount its disk or put the files back'] : []),
+    ...(hasBackup ? [`restore a backup with ${recover(home, 'backup')}`] : []),
+    ...ofCopies,
+    ...(isHostPath(volume) || hasBackup
+      ? []
+      : [`load your own copy with "shoal volume import ${volume} PATH"`]),
+    `start without the data with ${recover(home, 'empty')}`,
+  ].join(', or ');
+  return { volume, kind: 'vanished', reason: vanishedText(view, row), remedy };
+}
+
+function orAdoptTwin(view: StoreView, row: VolumeRow): string {
+  const [twin] = twinsOfLostHome(view, row);
+  if (twin === undefined) return '';
+  const name = nodeName(twin.node);
+  return `, or, if ${name} is that machine and not a clone of it, run "shoal volume adopt ${row.id} ${name}"`;
+}
+
+/** Describes a volume that the restore of the cluster has not brought back. */
+function clusterRestoreHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const entry = unrestored(view, row);
+  if (entry === undefined) return undefined;
+  if (activeOperation(row) !== undefined) return operationHold(view, row);
+  if (twinsOfLostHome(view, row).length > 0) return undefined;
+  const dump = pendingDumpOf(view, row.id);
+  if (dump !== undefined) {
+    const stuck = dumpGap(view, dump);
+    return stuck
+      ? { volume: row.id, kind: 'home-unavailable', ...stuck }
+      : transientHold(row.id, 'waits for its restore');
+  }
+  const error = entry.attempts === 0 ? '' : (row.operation?.error ?? '');
+  if (awaitsRestore(view, row))
+    return transientHold(
+      row.id,
+      error ? `waits for another attempt (${error})` : 'waits for its restore',
+    );
+  const successor = successorOf(view, row);
+  const gap = restoreGap(entry, { node: successor ? nodeName(successor) : 'NODE', error });
+  return { volume: row.id, kind: 'home-unavailable', ...gap };
+}
+
+/** A volume that this cluster knows only from a backup has no node until its restore has succeeded. */
+function unrestoredHold(row: VolumeRow): VolumeHold {
+  const { id: volume } = row;
+  if (activeOperation(row) !== undefined) return transientHold(volume, 'is being restored');
+  return {
+    volume,
+    kind: 'home-unavailable',
+    reason: `${describeVolume(volume)} has no data yet, because its restore failed`,
+    remedy: `run "shoal volume recover ${volume} --to NODE --from backup" again, or start without data with --from empty`,
+  };
+}
+
+/** True when the home's copy records a move that the row does not know, as after the restore of an old cluster backup. */
+export function isMovedAway(row: VolumeRow, copy: VolumeCopy | undefined): boolean {
+  const [{ home }, record] = [row, copy?.record];
+  const isLeft = record?.lineage === home.lineage && record.state !== CopyState.copyLive;
+  return isLeft && record.generation >= home.generation && activeOperation(row) === undefined;
+}
+
+/** Returns why a home that responds takes no new task. */
+export function closedHomeHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const node = homeNode(view, row);
+  if (!isReporting(node) || node.spec.availability === NodeAvailability.active) return undefined;
+  const [name, isPaused] = [nodeName(node), node.spec.availability === NodeAvailability.pause];
+  if (!isPaused && !keepsVolumes(node))
+    return evictionHold(view, row) ?? transientHold(row.id, `is about to leave ${name}`);
+  return {
+    volume: row.id,
+    kind: 'waiting',
+    reason: `${describeVolume(row.id)} is on ${name}, which is ${isPaused ? 'paused' : 'drained'}`,
+    remedy: `run "shoal node update --availability active ${name}"${orMove(row.id)}`,
+  };
+}
+
+/** Describes the move, or the failed move, of a volume that has to leave its home. */
+export function evictionHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const { id: volume, operation } = row;
+  if (operation === undefined || !isStranded(row)) return operationHold(view, row);
+  const name = homeName(view, row);
+  const isDrained = homeNode(view, row)?.spec.availability === NodeAvailability.drain;
+  const back = isDrained
+    ? `run "shoal node update --availability active ${name}"`
+    : `let the constraints allow ${name}`;
+  return {
+    volume,
+    kind: 'waiting',
+    reason: `${describeVolume(volume)} cannot leave ${name} (${operation.error})`,
+    remedy: `${back}${orMove(volume)}`,
+  };
+}
+
+/** Describes the volume's active operation. */
+export function operationHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const operation = activeOperation(row);
+  return operation && transientHold(row.id, `is being ${participleOf(view, operation)}`);
+}
+
+/** Returns the container that is not a task and for which the volume's move waits. */
+export function blockedMoveHold(view: StoreView, row: VolumeRow): VolumeHold | undefined {
+  const operation = activeOperation(row);
+  if (operation?.kind !== VolumeOperationKind.operationMove) return undefined;
+  const ends = [row.home.nodeId, operation.toNodeId];
+  const busy = copiesOf(view, row.id).find(
+    ({ node, copy }) => ends.includes(node.id) && copy.foreignContainer !== '',
+  );
+  const hold = busy && busyHold(row.id, busy.node, busy.copy.foreignContainer);
+  return hold && { ...hold, reason: `a move waits: ${hold.reason}` };
+}
+
+/** True when the automatic move off a drained or unsuitable home has failed, so its tasks stop and wait. */
+export function isStranded({ operation }: VolumeRow): boolean {
+  return operation?.automatic === true && operation.state === VolumeOperationState.operationFailed;
+}
+
+/** True when the node is drained with `--keep-volumes`, or for a reboot. */
+export function keepsVolumes({ spec }: NodeRow): boolean {
+  const isAsked = spec.labels.get(keepVolumesLabel)?.trim().toLowerCase() === 'true';
+  return (isAsked && spec.availability === NodeAvailability.drain) || asksForReboot(spec);
+}
+
+/** The way out that takes the volume to another node. */
+export function orMove(volume: string): string {
+  return isHostPath(volume)
+    ? `, or copy the directory yourself and run "shoal volume adopt ${volume} NODE"`
+    : `, or "shoal volume move ${volume} NODE"`;
+}
+
+function busyHold(volume: string, node: NodeRow, container: string): VolumeHold {
+  return {
+    volume,
+    kind: 'waiting',
+    reason: `${describeVolume(volume)} is mounted on ${nodeName(node)} by the container ${container}, which is not a task`,
+    remedy: 'stop that container',
+  };
+}
+
+function recoverCommand({ id: volume, backups }: VolumeRow): string {
+  if (isHostPath(volume) && backups?.success !== undefined)
+    return `shoal volume recover ${volume} --to NODE --from backup`;
+  return isHostPath(volume)
+    ? `shoal volume adopt ${volume} NODE`
+    : `shoal volume recover ${volume} --to NODE --from backup|stale|empty`;
+}
+
+function participleOf(view: StoreView, { kind, toNodeId }: VolumeOperation): string {
+  if (kind === VolumeOperationKind.operationBackup) return 'backed up';
+  const node = view.node(asId<'node'>(toNodeId));
+  const verb = kind === VolumeOperationKind.operationMove ? 'moved to' : 'restored on';
+  return `${verb} ${node === undefined ? 'a removed node' : nodeName(node)}`;
+}

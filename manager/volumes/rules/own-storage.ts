@@ -1,0 +1,52 @@
+// Whether the cluster itself holds its backup repository.
+import { serverOfLocation } from '../../../common/pure/storage-server.ts';
+import type { BackupResult } from '../../../proto/gen/backups.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { NodeRow, ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { backupRepository } from './backups.ts';
+
+const hostLengthMax = 253;
+
+/** What to store as `BackupSuccess.storageHost`. */
+export function reportedHost(view: StoreView, { storageHost }: BackupResult): string {
+  return hasFeature(view, 'risks') ? storageHost.slice(0, hostLengthMax).toWellFormed() : '';
+}
+
+export function isLoopbackHost(host: string): boolean {
+  return /^(?:(?:.+\.)?localhost|127(?:\.\d+){3}|0\.0\.0\.0|::1?)$/.test(host);
+}
+
+/** The node that has this host name or address. */
+export function nodeAtHost(view: StoreView, host: string): NodeRow | undefined {
+  if (host === '') return undefined;
+  return view.nodes().find(({ status: { address, description } }) => {
+    const { hostname, dataPathAddress, hostNetworks = [] } = description ?? {};
+    return (
+      [address, dataPathAddress, hostname?.toLowerCase()].includes(host) ||
+      hostNetworks.some((one) => one.description.startsWith(`address ${host} `))
+    );
+  });
+}
+
+/** The service that serves the location through a route or a published port. */
+export function storageService(view: StoreView): ServiceRow | undefined {
+  const row = backupRepository(view);
+  const server = row && serverOfLocation(row.spec.location);
+  if (row === undefined || server === undefined) return undefined;
+  const { atMs = 0, storageHost = '' } = row.backups?.success ?? {};
+  const hosts = [server.host, atMs >= row.spec.locationSinceMs ? storageHost : ''];
+  const isOwn = hosts.some((host) => isLoopbackHost(host) || nodeAtHost(view, host));
+  const services = view.services();
+  const byPort = services.find(
+    ({ endpoint }) => isOwn && endpoint?.ports.some((port) => port.publishedPort === server.port),
+  );
+  if (byPort !== undefined || ![80, 443].includes(server.port)) return byPort;
+  const path = `${row.spec.location.replace(/^[^/]*(?:\/\/[^/]*)?/, '')}/`;
+  const prefixOf = ({ current }: ServiceRow): string =>
+    (current.spec.route?.path ?? '').replace(/\/?$/, '/');
+  return services
+    .filter((one) => one.current.spec.route?.hosts.includes(server.host))
+    .filter((one) => path.startsWith(prefixOf(one)))
+    .toSorted((left, right) => prefixOf(right).length - prefixOf(left).length)[0];
+}

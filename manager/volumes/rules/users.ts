@@ -1,0 +1,100 @@
+import { asId } from '../../../common/pure/ids.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { shownSlot } from '../../specs/job.ts';
+import { mountsKey } from '../../store/buckets.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { isBound, mainSlotOf, usesOfNextTask, usesOfTask, type VolumeUse } from './mounts.ts';
+import { hasImageVolumes, servicesWithImageVolumes, slotOfImageVolume } from './slots.ts';
+
+/** A slot of a service's current spec, with what it mounts. */
+export interface SlotUses {
+  readonly service: ServiceRow;
+  readonly slot: number;
+  readonly uses: readonly VolumeUse[];
+}
+
+export function volumeRow(view: StoreView, name: string): VolumeRow | undefined {
+  return view.row(Table.volumes, name);
+}
+
+/** The services whose current spec has a volume or bind mount, or whose image declares a volume. */
+export function servicesWithMounts(view: StoreView): readonly ServiceRow[] {
+  return [
+    ...new Set([...view.rowsBy(Table.services, mountsKey), ...servicesWithImageVolumes(view)]),
+  ];
+}
+
+/**
+ * Lists the mounts of a service's first slot, which counts even at zero replicas. If a volume's name
+ * contains the slot, it lists those of every other slot that has a live task too.
+ */
+export function slotUsesOf(view: StoreView, service: ServiceRow): readonly SlotUses[] {
+  const { spec } = service.current;
+  const usesOf = (slot: number): SlotUses => usesIn(view, service, slot);
+  const first = usesOf(spec.mode?.mode?.kind === 'replicatedJob' ? 0 : mainSlotOf(view, spec));
+  if (!first.uses.some(({ isOfSlot }) => isOfSlot) && !hasImageVolumes(view, spec)) return [first];
+  const slots = new Set(view.tasksOfService(service.id).filter(isLive).map(shownSlot));
+  if (slots.size === 0) return [first];
+  return [...slots].toSorted((left, right) => left - right).map(usesOf);
+}
+
+function usesIn(view: StoreView, service: ServiceRow, slot: number): SlotUses {
+  const scope = { serviceId: service.id, spec: service.current.spec, slot };
+  return { service, slot, uses: usesOfNextTask(view, scope) };
+}
+
+/** The services that may mount the volume, by their spec or for their image. */
+export function possibleUsers(view: StoreView, name: string): readonly ServiceRow[] {
+  const bySpec = view.rowsBy(Table.services, mountsKey).filter((one) => mayMount(one, name));
+  const owner = slotOfImageVolume(view, name)?.service;
+  return owner === undefined || mayMount(owner, name) ? bySpec : [...bySpec, owner];
+}
+
+/** The slots of all services that mount the volume, with any policy. */
+export function slotsUsing(view: StoreView, name: string): readonly SlotUses[] {
+  const { slot = 0 } = slotOfImageVolume(view, name) ?? {};
+  // Each replica has its own image volume, so listing all slots for each would take quadratic time.
+  const isOwnSlot = (service: ServiceRow): boolean =>
+    !mayMount(service, name) && view.tasksOfSlot(service.id, slot).some(isLive);
+  return possibleUsers(view, name)
+    .flatMap((one) => (isOwnSlot(one) ? [usesIn(view, one, slot)] : slotUsesOf(view, one)))
+    .filter(({ uses }) => uses.some((use) => use.name === name));
+}
+
+/** The slots that run at the volume's home. */
+export function slotsBoundTo(view: StoreView, name: string): readonly SlotUses[] {
+  return slotsUsing(view, name).filter(({ uses }) =>
+    uses.some((use) => use.name === name && isBound(use)),
+  );
+}
+
+/** The tasks on a node that mount the volume and have not ended, whatever their service and policy. */
+export function tasksMounting(view: StoreView, name: string, nodeId: string): readonly TaskRow[] {
+  return view
+    .tasksOfNode(asId<'node'>(nodeId))
+    .filter((task) => isPlaced(task) && !isTerminal(task))
+    .filter((task) => usesOfTask(view, task).some((use) => use.name === name));
+}
+
+/** The volumes with the same home that services tie to `volume`, itself included, by name. They move together. */
+export function volumeGroup(view: StoreView, volume: VolumeRow): readonly VolumeRow[] {
+  const group = new Map([[volume.id, volume]]);
+  for (const name of group.keys()) {
+    for (const use of slotsBoundTo(view, name).flatMap(({ uses }) => uses.filter(isBound))) {
+      const other = volumeRow(view, use.name);
+      if (other?.home.nodeId === volume.home.nodeId) group.set(other.id, other);
+    }
+  }
+  return [...group.values()].toSorted((left, right) => (left.id < right.id ? -1 : 1));
+}
+
+/** A quick test that spares most services the expansion of their spec's mounts. */
+export function mayMount({ current }: ServiceRow, name: string): boolean {
+  const mounts = current.spec.task?.container?.mounts ?? [];
+  return mounts.some(
+    ({ source }) => source === name || source.includes('{{') || name.startsWith('/'),
+  );
+}

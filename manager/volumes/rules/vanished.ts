@@ -1,0 +1,117 @@
+// Data that a home had and no longer has, although no user asked for its removal.
+import { lacksData } from '../../../common/pure/vanished-data.ts';
+import type { Op, Read } from '../../../proto/gen/changeset.ts';
+import {
+  CopyState,
+  type VolumeCopy,
+  type VolumeHome,
+  type VolumeInventory,
+} from '../../../proto/gen/objects.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { endAcceptances } from './acceptances.ts';
+import { beginSeries } from './backups.ts';
+import { activeOperation, putHome, readVolume } from './changes.ts';
+import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
+import { describeVolume } from './policy.ts';
+import { isBound } from './mounts.ts';
+import { slotsBoundTo, slotsUsing } from './users.ts';
+
+/** Host paths that a reboot may clear. */
+export const temporaryPath: RegExp = /^\/(?:tmp|dev\/shm)(?:\/|$)/;
+const notVanished = { vanishedAtMs: 0, vanishedUnused: false };
+
+/** True from the node's report on, before the row records it. */
+export function hasVanished(view: StoreView, row: VolumeRow): boolean {
+  if (!row.home.hadData) return false;
+  if (row.home.vanishedAtMs > 0) return true;
+  const node = homeNode(view, row);
+  const copy = copyOn(node, row.id);
+  const isKnown = copy !== undefined || listsAllRecords(node?.status.description?.volumes);
+  return isReporting(node) && isKnown && lacksData(row.home, copy);
+}
+
+/** An inventory leaves out the copies without a record first. */
+function listsAllRecords(inventory: VolumeInventory | undefined): boolean {
+  if (inventory === undefined) return false;
+  return !inventory.truncated || inventory.copies.some(({ record }) => record === undefined);
+}
+
+export function vanishedText(view: StoreView, row: VolumeRow): string {
+  return `the data of ${describeVolume(row.id)} has vanished from ${homeName(view, row)}`;
+}
+
+/** Says which of the volumes has lost its data; undefined if none has. */
+export function whichVanished(view: StoreView, rows: readonly VolumeRow[]): string | undefined {
+  const row = rows.find((one) => hasVanished(view, one));
+  return row && vanishedText(view, row);
+}
+
+/** Returns the home with what its node last reported of the data, if that is news. */
+export function dataChange(
+  view: StoreView,
+  row: VolumeRow,
+  clusterMs: number,
+): { readonly action: string; readonly home: VolumeHome } | undefined {
+  if (!hasFeature(view, 'vanishedData') || activeOperation(row) !== undefined) return undefined;
+  const { id, home } = row;
+  const copy = copyOn(homeNode(view, row), id);
+  if (home.vanishedAtMs > 0) {
+    if (lacksData(home, copy) || !holdsData(copy)) return undefined;
+    return { action: 'volume data is back', home: { ...home, ...notVanished } };
+  }
+  if (hasVanished(view, row)) {
+    const vanishedUnused = slotsBoundTo(view, id).length === 0;
+    const vanished = { ...home, vanishedAtMs: Math.max(clusterMs, 1), vanishedUnused };
+    return { action: 'volume data vanished', home: vanished };
+  }
+  const hadData = holdsData(copy);
+  if (hadData === home.hadData || !isCurrent(home, copy)) return undefined;
+  return { action: hadData ? 'volume has data' : 'volume has no data', home: { ...home, hadData } };
+}
+
+/** True for a copy whose loss would matter. */
+export function holdsData(copy: VolumeCopy | undefined): boolean {
+  if (copy === undefined || copy.empty || copy.isOnlyShipped) return false;
+  return copy.database !== '' || !temporaryPath.test(copy.name);
+}
+
+/** The `per-node` volumes of services that had data on the node, and that its next inventory lacks. */
+export function lostCopies(
+  view: StoreView,
+  node: NodeRow | undefined,
+  next: VolumeInventory | undefined,
+): readonly string[] {
+  if (next?.truncated !== false) return [];
+  const kept = new Set(next.copies.map(({ name }) => name));
+  const isPerNode = (name: string): boolean =>
+    slotsUsing(view, name).some(({ uses }) =>
+      uses.some((use) => use.name === name && !isBound(use)),
+    );
+  return (node?.status.description?.volumes?.copies ?? [])
+    .filter((copy) => !kept.has(copy.name) && holdsData(copy) && isPerNode(copy.name))
+    .map(({ name }) => name);
+}
+
+/** False for a report that may predate the user's consent. The destination of a move counts before it is marked. */
+function isCurrent({ lineage, generation }: VolumeHome, copy: VolumeCopy | undefined): boolean {
+  const record = copy?.record;
+  if (record?.lineage !== lineage) return false;
+  return record.generation >= generation - Number(record.state === CopyState.copyIncoming);
+}
+
+/** Records the user's consent that the volume starts empty. Its snapshots are kept from the retention. */
+export function giveUpData(
+  view: StoreView,
+  { id, home }: VolumeRow,
+): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
+  const series = beginSeries(view, id, view.clusterMs);
+  const risks = endAcceptances(view, id);
+  const next = { ...home, ...notVanished, hadData: false, generation: home.generation + 1 };
+  return {
+    reads: [...readVolume(view, id), ...series.reads, ...risks.reads],
+    ops: [putHome(id, next), ...series.ops, ...risks.ops],
+  };
+}

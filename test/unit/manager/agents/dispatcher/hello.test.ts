@@ -1,0 +1,52 @@
+// Opens sessions with a manager that cannot write.
+import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { newNodeDescription } from '../../../../../proto/gen/objects.ts';
+import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
+import { nodeId } from '../../../../lib/manager/store-proposer.ts';
+
+let rig: DispatcherRig;
+let one: NodeClient;
+
+beforeEach(() => {
+  rig = new DispatcherRig();
+  rig.run();
+  one = new NodeClient(rig, 'one');
+});
+
+afterEach(async () => {
+  rig.stop.abort();
+  await rig.server.close();
+  await rig.group[Symbol.asyncDispose]();
+});
+
+describe('a session on a full disk', () => {
+  const stored = (): unknown => rig.fixture.view.node(nodeId('one'))?.status.description;
+  const reopen = async (fields: object): ReturnType<NodeClient['open']> => {
+    await one.open();
+    for (let set = 0; set < 2; set += 1)
+      rig.proposer.answerOnce({ kind: 'dropped', reason: 'diskFull' });
+    const description = newNodeDescription({ hostname: 'h', engineAvailable: true, ...fields });
+    return one.open({ description });
+  };
+
+  test('begins although the warnings have changed, which are written when there is room', async () => {
+    const fields = { warnings: ['full'], diskNearlyFull: true };
+    expect((await reopen(fields)).last?.sessionId).toBe('session-2');
+    await one.beat();
+    expect(stored()).toMatchObject({ warnings: [] });
+    await one.beat();
+    expect(stored()).toMatchObject(fields);
+  });
+
+  test('does not write its first warnings over later ones', async () => {
+    await reopen({ warnings: ['full'] });
+    await one.beat();
+    await one.describe({ warnings: ['later'] });
+    await one.beat();
+    expect(stored()).toMatchObject({ warnings: ['later'] });
+  });
+
+  test('is refused if more than the warnings has changed', async () => {
+    expect((await reopen({ hostname: 'other' })).ended).toBe('tooBusy');
+  });
+});

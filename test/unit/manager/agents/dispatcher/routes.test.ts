@@ -1,0 +1,102 @@
+/** Shows what nodes are told of HTTP routes, and that the drain barrier covers their tasks. */
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import { Capability } from '../../../../../common/pure/capabilities.ts';
+import { createOp, take } from '../../../../../manager/store/ops.ts';
+import * as objects from '../../../../../proto/gen/objects.ts';
+import * as specs from '../../../../../proto/gen/specs.ts';
+import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
+import { putValue } from '../../../../lib/manager/store-fixture.ts';
+
+const { TaskState } = objects;
+const status = objects.newTaskStatus({ state: TaskState.running });
+
+function shop(fields = {}) {
+  const route = specs.newHttpRoute({ hosts: ['shop.test'], path: '/', port: 80, ...fields });
+  return specs.newServiceSpec({ name: 'shop', route });
+}
+
+let rig;
+beforeEach(() => {
+  rig = new DispatcherRig();
+  rig.web();
+  rig.fixture.service('shop', { spec: shop() });
+  rig.fixture.change({ claims: [take('route', 'shop.test/', 'shop')] });
+  rig.run();
+  rig.task('a', { status }, 'shop');
+});
+
+afterEach(async () => {
+  rig.stop.abort();
+  await rig.server.close();
+  await rig.group[Symbol.asyncDispose]();
+});
+
+async function connect(id, capabilities = [Capability.networks]) {
+  const client = new NodeClient(rig, id);
+  const description = objects.newNodeDescription({ engineAvailable: true, capabilities });
+  await client.open({ description });
+  const endpoints = await client.endpoints();
+  const follow = () => client.acknowledge(endpoints.last.version);
+  await follow();
+  const set = () => endpoints.last.put.find(({ serviceId }) => serviceId === 'shop');
+  return { endpoints, follow, set, assignments: await client.assignments() };
+}
+
+async function change(...ops) {
+  rig.fixture.change({ ops });
+  await rig.clock.settle();
+}
+
+test('a route leads to the healthy tasks, each on the port of its own spec', async () => {
+  const [node, old] = [await connect('one'), await connect('two', [])];
+  expect(node.set()).toMatchObject({ ports: [], route: { hosts: ['shop.test'] } });
+  await change(putValue('shop', { kind: 'serviceSpec', value: shop({ port: 81, sticky: true }) }));
+  expect(node.set().route.sticky).toBe(true);
+  rig.task('b', { slot: 2, status }, 'shop');
+  rig.task('starting', { slot: 3 }, 'shop');
+  await rig.clock.settle();
+  expect(node.set().endpoints).toMatchObject([
+    { taskId: 'a', routePort: 80 },
+    { taskId: 'b', routePort: 81 },
+  ]);
+  expect(old.endpoints.messages.flatMap(({ put }) => put)).toMatchObject([{ serviceId: 'web' }]);
+});
+
+test('a guarded route has no port in the field that an older node reads', async () => {
+  await change(
+    createOp({
+      kind: 'cluster',
+      value: objects.newCluster({ id: 'c', lifecycle: objects.newClusterLifecycle({ level: 3 }) }),
+    }),
+  );
+  const node = await connect('one');
+  const guards = specs.newRouteGuards({ allow: ['10.0.0.1'] });
+  await change(putValue('shop', { kind: 'serviceSpec', value: shop({ guards }) }));
+  expect(node.set().endpoints).toMatchObject([{ routePort: 0, guardedRoutePort: 80 }]);
+});
+
+test.each([
+  ['while the route stays', []],
+  ['after the route is removed', [{ ...shop(), route: undefined }]],
+])('a task stops only when no node routes to it, %s', async (_, updates) => {
+  const [one, two] = [await connect('one'), await connect('two')];
+  const told = () => one.assignments.last.assign[0].desiredState;
+  for (const value of updates) await change(putValue('shop', { kind: 'serviceSpec', value }));
+  const value = objects.newTaskDesired({ state: TaskState.shutdown });
+  await change(putValue('a', { kind: 'taskDesired', value }));
+  expect(two.set().endpoints).toEqual([]);
+  await one.follow();
+  expect(told()).toBe(TaskState.running);
+  await two.follow();
+  expect(told()).toBe(TaskState.shutdown);
+});
+
+test('the settings reach the nodes with the topology', async () => {
+  await change(createOp({ kind: 'cluster', value: objects.newCluster({ id: 'c' }) }));
+  const { endpoints } = await connect('one');
+  expect(endpoints.last.topology.routes).toMatchObject({ httpPort: 80, httpsPort: 443 });
+  const routes = specs.newRouteSettings({ httpPort: 81, accessLog: true });
+  await change(putValue('c', { kind: 'clusterSpec', value: specs.newClusterSpec({ routes }) }));
+  expect(endpoints.last.topology.routes).toEqual({ ...routes, httpsPort: 443 });
+});

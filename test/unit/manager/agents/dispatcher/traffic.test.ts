@@ -1,0 +1,238 @@
+// The traffic of routes, from a node's meter through its manager to a second manager.
+import { describe, expect, onTestFinished, test } from 'vitest';
+import { Capability } from '../../../../../common/pure/capabilities.ts';
+import { MemoryRpcServer } from '../../../../../common/run/rpc/memory-channel.ts';
+import { Wakeup } from '../../../../../common/run/wakeup.ts';
+import { TrafficExchange } from '../../../../../manager/agents/dispatcher/traffic-exchange.ts';
+import { routeFindings } from '../../../../../manager/reports/problems/routes.ts';
+import { NodeState } from '../../../../../proto/gen/objects.ts';
+import { NodeRole } from '../../../../../proto/gen/specs.ts';
+import { newTrafficReport, newVersionTraffic } from '../../../../../proto/gen/traffic.ts';
+import { trafficHandlers } from '../../../../../proto/rpc/traffic.ts';
+import { trafficReporter } from '../../../../../worker/agent/traffic-reporter.ts';
+import { TrafficMeter } from '../../../../../worker/dataplane/http/traffic-meter.ts';
+import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
+
+const web = { id: 'web', current: { version: 2, spec: { name: 'web', route: {} } } };
+
+function node(
+  id,
+  capabilities = [Capability.labels, Capability.traffic],
+  state = NodeState.nodeReady,
+) {
+  return {
+    id,
+    lifecycle: { role: NodeRole.manager },
+    status: { state, description: { capabilities } },
+  };
+}
+
+/** Node n1 has its session with the manager `near`. Everything is read on the manager `far`. */
+class Rig {
+  clock = new VirtualClock();
+  nodes = [node('n1')];
+  view = {
+    nodes: () => this.nodes,
+    node: (id) => this.nodes.find((one) => one.id === id),
+    service: (id) => (id === 'web' ? web : undefined),
+  };
+  session = new AbortController();
+  link = new AbortController();
+  parts = { view: () => this.view, clock: this.clock, sessionSignal: () => this.session.signal };
+  near = new TrafficExchange(this.parts);
+  far = new TrafficExchange(this.parts);
+  changes = [];
+  changed = new Wakeup();
+  meter = new TrafficMeter(() => this.changed.notify());
+
+  static async start() {
+    const rig = new Rig();
+    rig.far.watch((change) => rig.changes.push(change));
+    rig.connect(rig.near);
+    rig.follow();
+    onTestFinished(() => {
+      rig.session.abort();
+      rig.link.abort();
+    });
+    await rig.clock.advance(61_000);
+    return rig;
+  }
+
+  channel(manager) {
+    const server = new MemoryRpcServer(trafficHandlers(manager), this.clock);
+    return server.channel({ nodeId: 'n1', clusterId: 'c', role: 'manager' });
+  }
+
+  follow() {
+    this.link = new AbortController();
+    void this.far.follow(this.channel(this.near), this.link.signal);
+  }
+
+  connect(manager) {
+    this.session = new AbortController();
+    const nextTraffic = async (isFirst, signal) => {
+      while (!isFirst && !this.meter.hasReport) await this.changed.next(signal);
+      return this.meter.take(this.clock.nowMs(), isFirst);
+    };
+    trafficReporter({ nextTraffic }, this.clock)
+      .serve(this.channel(manager), 's', this.session.signal)
+      .catch(() => undefined);
+  }
+
+  /** Serves requests one after another. `percent` of them fail, evenly spread. */
+  async load({ seconds, perSecond = 20, percent = 0, version = 1 }) {
+    for (let count = 0; count < seconds * perSecond; count += 1) {
+      const counter = this.meter.counter('web', version);
+      counter.began(this.clock.nowMs());
+      await this.clock.advance(500 / perSecond);
+      counter.answered((count * percent) % 100 < percent ? 500 : 200, 500 / perSecond);
+      counter.ended(this.clock.nowMs());
+      await this.clock.advance(500 / perSecond);
+    }
+  }
+
+  report(fields, ...versions) {
+    const report = newTrafficReport({ ...fields, versions: versions.map(newVersionTraffic) });
+    return this.near.reportTraffic({ sessionId: 's', report }, { peer: { nodeId: 'n1' } });
+  }
+
+  read(windowMs, versions) {
+    const query = { serviceId: 'web', nowMs: this.clock.nowMs(), windowMs, versions };
+    return this.far.figures.read(this.view, query);
+  }
+
+  problems() {
+    const failingRoutes = this.far.failingRoutes();
+    return routeFindings({ view: this.view, nowMs: this.clock.nowMs(), failingRoutes });
+  }
+}
+
+describe('figures', () => {
+  test('give steady windows and exact totals by version', async () => {
+    const rig = await Rig.start();
+    await rig.load({ seconds: 70 });
+    for (const seconds of [1, 2, 30, 60]) {
+      const { sum, isComplete } = rig.read(seconds * 1000);
+      expect(sum.requests).toBeCloseTo(20 * seconds, 0);
+      expect(sum.meanInFlight).toBeCloseTo(0.5, 1);
+      expect(isComplete).toBe(true);
+    }
+    await rig.load({ seconds: 5, version: 2, percent: 50 });
+    const endMs = rig.clock.nowMs();
+    await rig.clock.advance(90_000);
+    expect(Object.fromEntries(rig.read(Infinity).byVersion)).toMatchObject({
+      1: { requests: 1400, errors: 0, latencySumMs: 35_000 },
+      2: { requests: 100, errors: 50 },
+    });
+    expect(rig.read(Infinity, (version) => version > 1).byNode.get('n1').requests).toBe(100);
+    expect(rig.read(60_000)).toMatchObject({ sum: { requests: 0 }, isComplete: true });
+    expect(rig.read(1000).lastActiveMs - endMs).toBeLessThanOrEqual(500);
+  });
+
+  test('arrive at once, and are not sent while nothing changes', async () => {
+    const rig = await Rig.start();
+    expect(rig.changes.splice(0)).toEqual(['all']);
+    rig.meter.counter('web', 1).began(rig.clock.nowMs());
+    await rig.clock.advance(0);
+    expect([rig.changes, rig.read(1000).sum.inFlight]).toEqual([[['web']], 1]);
+    await rig.clock.advance(600_000);
+    expect(rig.changes).toHaveLength(2);
+    expect(rig.read(5000)).toMatchObject({
+      sum: { meanInFlight: 1 },
+      lastActiveMs: rig.clock.nowMs(),
+      isComplete: true,
+    });
+  });
+
+  test('name the nodes that are missing, but not one that is down or serves no routes', async () => {
+    const rig = await Rig.start();
+    rig.nodes.push(node('down', undefined, NodeState.nodeDown), node('first', []));
+    expect(rig.read(1000).isComplete).toBe(true);
+    rig.nodes.push(node('older', [Capability.labels]), node('new'));
+    await rig.report({ more: true });
+    await rig.clock.advance(4000);
+    const { gaps, ...reading } = rig.read(1000);
+    expect(Object.fromEntries(gaps)).toEqual({ n1: 'late', older: 'old', new: 'silent' });
+    expect(reading).toMatchObject({ isComplete: false, completeSinceMs: undefined });
+  });
+
+  test.each([
+    ['its session', (rig) => rig.session.abort(), (rig) => rig.connect(rig.far)],
+    ['the link between the managers', (rig) => rig.link.abort(), (rig) => rig.follow()],
+  ])('are incomplete for one window after a node has lost %s', async (_name, cut, restore) => {
+    const rig = await Rig.start();
+    rig.meter.counter('web', 1).began(rig.clock.nowMs());
+    await rig.clock.advance(1000);
+    cut(rig);
+    await rig.clock.advance(100);
+    expect(rig.read(2000).gaps.get('n1')).toBe('silent');
+    restore(rig);
+    await rig.clock.advance(1000);
+    expect(rig.read(2000).gaps.get('n1')).toBe('recent');
+    await rig.clock.advance(1100);
+    expect(rig.read(2000)).toMatchObject({ isComplete: true, sum: { inFlight: 1 } });
+  });
+
+  test('are clamped, and refused when they come too often', async () => {
+    const rig = await Rig.start();
+    const huge = { requests: 1e15, errors: 1e15, inFlight: 4e9, latencySumMs: NaN, busyMs: -1 };
+    const entries = [
+      ['web', 1],
+      ['web', 1],
+      ['web', 3],
+      ['other', 1],
+    ];
+    await rig.report(
+      {},
+      ...entries.map(([serviceId, specVersion]) => ({ serviceId, specVersion, ...huge })),
+    );
+    await rig.clock.advance(0);
+    expect(rig.read(1000).sum).toMatchObject({
+      requests: 500_000,
+      errors: 500_000,
+      inFlight: 50_000,
+      latencySumMs: 0,
+    });
+    for (let count = 1; count < 10; count += 1) await rig.report({});
+    await expect(rig.report({})).rejects.toMatchObject({ code: 'tooBusy' });
+  });
+});
+
+describe('a failing route', () => {
+  test.each([
+    ['a small share', { seconds: 70, percent: 7 }],
+    ['a small sample', { seconds: 15, perSecond: 1, percent: 100 }],
+    ['requests without a task', { seconds: 10, percent: 100, version: 0 }],
+  ])('is not made by %s', async (_name, load) => {
+    const rig = await Rig.start();
+    await rig.load(load);
+    expect(rig.problems()).toEqual([]);
+  });
+
+  test('is a problem from its start until its share is well below the limit', async () => {
+    const rig = await Rig.start();
+    const startMs = rig.clock.nowMs();
+    await rig.load({ seconds: 20, percent: 50 });
+    const [{ cause, sinceMs }] = rig.problems();
+    expect(cause).toBe(
+      'the route of service web fails 50% of its requests (100 of 200 in the last 10 s)',
+    );
+    expect(sinceMs - startMs).toBeLessThan(4000);
+    await rig.load({ seconds: 20, percent: 7 });
+    expect(rig.problems()).toMatchObject([{ kind: 'route-failing', sinceMs }]);
+    await rig.load({ seconds: 11 });
+    expect(rig.problems()).toEqual([]);
+    // The old errors are still within the long window, which judges a quiet route.
+    await rig.clock.advance(12_000);
+    expect(rig.problems()).toEqual([]);
+  });
+
+  test('ends a minute after its last request', async () => {
+    const rig = await Rig.start();
+    await rig.load({ seconds: 30, perSecond: 1, percent: 100 });
+    await rig.clock.advance(50_000);
+    expect(rig.problems()).toHaveLength(1);
+    await rig.clock.advance(12_000);
+    expect(rig.problems()).toEqual([]);
+  });
+});

@@ -1,0 +1,254 @@
+import { describe, expect, test } from 'vitest';
+
+import { ShoalError } from '../../../../../common/pure/errors.ts';
+import { giveUpData } from '../../../../../manager/volumes/rules/vanished.ts';
+import { createOp, deleteOp, homeOf, putOp } from '../../../../../manager/store/ops.ts';
+import { newNetwork, newNodeLifecycle, Table } from '../../../../../proto/gen/objects.ts';
+import {
+  MountType,
+  newContainerSpec,
+  newMount,
+  newNetworkSpec,
+  NodeRole,
+} from '../../../../../proto/gen/specs.ts';
+import { riskKinds } from '../../../../../proto/http/risks.ts';
+import { admin, BackupsRig } from '../../../../lib/manager/backups-rig.ts';
+
+const minuteMs = 60_000;
+const Schedule = '0 3 * * *';
+
+/** The risks that are not accepted, as `CAUSE | REMEDY`. */
+async function open(rig, kind = '') {
+  return (await rig.api.risks.list(admin))
+    .filter(({ Kind, Accepted }) => Kind.startsWith(kind) && Accepted === undefined)
+    .map(({ Cause, Remedy }) => `${Cause} | ${Remedy}`);
+}
+const only = (text) => (text === '' ? [] : [expect.stringContaining(text)]);
+
+async function withDatabase(backup = {}, options = {}) {
+  const rig = new BackupsRig();
+  await rig.deploy(backup, { constraints: ['node.id==n2'], ...options });
+  await rig.fill('data', { database: 'PostgreSQL' });
+  return rig;
+}
+
+test('docs/reference/risks.md describes every kind', async () => {
+  const rows = Object.entries(riskKinds).map(
+    ([kind, { when, until }]) => `| \`${kind}\` | ${when} | ${until} |\n`,
+  );
+  await expect(`# Kinds of risks
+
+<!-- Generated from proto/http/risks.ts by \`vitest run test/unit/manager/reports/risks --update\`. -->
+
+The id of a [risk](../guides/risks.md) is \`KIND:NAME\` for a volume or a service, and the kind alone for the cluster. Kinds and ids do not change, and later releases add kinds.
+
+| kind | when | an acceptance lasts until |
+|---|---|---|
+${rows.join('')}`).toMatchFileSnapshot('../../../../../docs/reference/risks.md');
+});
+
+describe('a database', () => {
+  test('without a backup is a risk and no problem, until the schedule has stored it', async () => {
+    const rig = await withDatabase();
+    expect(await open(rig)).toEqual([
+      expect.stringMatching(/^volume data \(PostgreSQL\) on n2 has no backup \| .* --schedule/),
+      expect.stringMatching(/^the cluster's state .* has no backup \|/),
+    ]);
+    expect(await rig.api.problems.ofLeader()).toEqual([]);
+    await rig.setRepository({ Schedule });
+    expect(await open(rig, 'volume')).toEqual(
+      only('no backup yet | run "shoal volume backup data"'),
+    );
+    await rig.pass(2 * minuteMs);
+    expect(await open(rig)).toEqual([]);
+    await rig.setRepository({ Location: 's3:host/other' });
+    expect(await open(rig, 'volume')).toEqual(only('no backup at the present location'));
+  });
+
+  test('is not covered by a manual snapshot', async () => {
+    const rig = await withDatabase();
+    await rig.setRepository();
+    await rig.backUp();
+    expect(await open(rig, 'volume')).toEqual(only('no backup schedule, and its last snapshot'));
+  });
+
+  test('is not covered by a schedule that fails', async () => {
+    const rig = await withDatabase({ schedule: Schedule });
+    const failing = { pause: () => Promise.reject(new ShoalError('permissionDenied', 'no')) };
+    await rig.setRepository();
+    rig.hooks = failing;
+    await rig.pass(2 * minuteMs);
+    expect(await open(rig, 'volume')).toEqual(only('every attempt has failed'));
+    rig.hooks = {};
+    await rig.backUp();
+    rig.hooks = failing;
+    await rig.changeLeader(28 * 60 * minuteMs);
+    expect(await open(rig, 'volume')).toEqual(only('has had no backup since 2026-01-01'));
+  });
+
+  test("whose dump stands in for another volume's files leaves that one at risk", async () => {
+    const rig = await withDatabase({ command: 'dump' }, { mounts: ['data', 'uploads'] });
+    await rig.fill('uploads');
+    await rig.setRepository({ Schedule });
+    await rig.pass(2 * minuteMs);
+    expect(await open(rig)).toEqual(only('volume uploads on n2 has no backup of its files'));
+  });
+
+  test.each([
+    ['no known database', {}, { mounts: ['data', 'more'] }, ['data', 'more'], 2],
+    ['two databases', { database: 'SQLite' }, { mounts: ['data', 'more'] }, ['data', 'more'], 2],
+    ['one volume each', {}, { mounts: ['d{{.Task.Slot}}'], replicas: 2 }, ['d1', 'd2'], 0],
+  ])('is dumped by tasks with %s', async (_, copy, options, names, count) => {
+    const rig = new BackupsRig();
+    await rig.deploy({ command: 'dump' }, { constraints: ['node.id==n2'], ...options });
+    for (const name of names) await rig.fill(name, copy);
+    await rig.setRepository({ Schedule });
+    await rig.pass(2 * minuteMs);
+    const risk = expect.stringContaining('has no backup of its files');
+    expect(await open(rig)).toEqual(Array.from({ length: count }, () => risk));
+  });
+
+  test('with a long pause is a risk until it has a command', async () => {
+    const rig = await withDatabase();
+    await rig.setRepository();
+    rig.reported = { pausedMs: 900 };
+    await rig.backUp();
+    expect(await open(rig, 'long-pause')).toEqual([]);
+    rig.reported = { pausedMs: 22_000 };
+    await rig.backUp();
+    expect(await open(rig, 'long-pause')).toEqual([
+      expect.stringMatching(/paused service db for 22 s.*'shoal.backup.command=pg_dumpall/),
+    ]);
+    await rig.deploy({ command: 'dump' });
+    expect(await open(rig, 'long-pause')).toEqual([]);
+  });
+
+  const at = (target, source = 'data', type = MountType.volume) => [
+    newMount({ type, source, target }),
+  ];
+  test.each([
+    [{ image: 'postgres:17' }, 'target=/var/lib/postgresql/data db'],
+    [{ image: 'postgres', mounts: at('/data') }, 'target=/var/lib/postgresql db'],
+    [{ image: 'mariadb', mounts: at('/var/lib/mysql', '') }, 'MySQL data in no volume'],
+    [{ image: 'postgres', mounts: at('/var/lib/postgresql'), env: ['PGDATA=/pg'] }, 'target=/pg '],
+    [{ image: 'postgres:17', mounts: at('/var/lib/postgresql/data') }, ''],
+    [{ image: 'postgres:17', args: ['sh', '-c', 'pg_dump -h db'] }, ''],
+    [{ image: 'redis', mounts: at('/own'), args: ['--dir', '/own'] }, ''],
+    [{ image: 'redis', mounts: at('/data', '', MountType.tmpfs) }, ''],
+    [{ image: 'nginx' }, ''],
+  ])('needs a volume for its directory: case %#', async (container, text) => {
+    const rig = new BackupsRig();
+    await rig.deploy({}, { task: { container: newContainerSpec(container) } });
+    expect(await open(rig, 'database')).toEqual(only(text));
+  });
+});
+
+test.each([
+  [{ replicas: 2 }, 'it is per-node, with data on n2, n3 | save each copy'],
+  [{ labels: { 'shoal.volumes': 'per-node' } }, '--label-add shoal.volumes=exclusive db'],
+  [{ mounts: ['/srv/my pg'] }, "--label-add 'shoal.volumes.paths=/srv/my pg' db"],
+  [{ mounts: ['/', '/var/log', '/var/run/docker.sock', '/tmp/x', '/srv:ro', 'conf:ro'] }, ''],
+])('data without a home: %j', async (options, text) => {
+  const rig = new BackupsRig();
+  await rig.deploy({}, options);
+  expect(await open(rig, 'volume')).toEqual(only(text));
+});
+
+describe('the repository', () => {
+  test.each([
+    ['/backups', 'localhost', 'a local directory on n2'],
+    ['/backups', '', 'no backup has yet found to be a remote mount'],
+    ['/backups', '192.0.2.3', 'node n3'],
+    ['/backups', '192.0.2.9', ''],
+    ['s3:http://127.0.0.1:9000/b', '', 'loopback'],
+    ['rest:https://ada:p@ss@[::1]:8000', '', 'loopback'],
+    ['sftp:ada@N3:/srv', '', 'node n3'],
+    ['s3:192.0.2.3:9000/b', '', 'node n3'],
+    ['s3:store.example.com/b', '192.0.2.3', 'node n3'],
+    ['s3:store.example.com/n3', '192.0.2.9', ''],
+    ['b2:n3:path', '', ''],
+  ])('%s on the host "%s"', async (Location, storageHost, text) => {
+    const rig = await withDatabase();
+    rig.nodeDescription('n3', { dataPathAddress: '192.0.2.3' });
+    rig.reported = { storageHost };
+    await rig.setRepository({ Location });
+    await rig.backUp();
+    expect(await open(rig, 'repository')).toEqual(only(text));
+  });
+
+  test('behind an own route is a risk, and is not backed up into itself', async () => {
+    const labels = { 'shoal.http.host': 's3.example.com', 'shoal.http.port': '9000' };
+    const rig = await withDatabase();
+    const value = newNetwork({
+      id: 'in',
+      spec: newNetworkSpec({ name: 'ingress', ingress: true }),
+    });
+    rig.fixture.change({ ops: [createOp({ kind: 'network', value })] });
+    await rig.deploy({}, { labels });
+    const { Default } = await rig.setRepository({
+      Location: 's3:https://s3.example.com/b',
+      Schedule,
+    });
+    expect(Default.Volumes).toMatchObject([{ LeftOut: 'it holds the backup repository' }]);
+    expect(await open(rig, 'repository')).toEqual(only('service db of this cluster'));
+  });
+});
+
+test('three nodes need three managers, and accepting one manager does not accept two', async () => {
+  const rig = new BackupsRig();
+  const ids = ['n1', 'n2', 'n3'];
+  const texts = ['"shoal node promote n2 n3"', '"shoal node promote n3"', ''];
+  for (const id of ids) rig.nodeDescription(id, { levelMax: rig.view.level });
+  for (const [at, key] of ids.entries()) {
+    const value = newNodeLifecycle({ role: NodeRole.manager });
+    const op = putOp({ ...homeOf.nodeLifecycle, key }, { kind: 'nodeLifecycle', value });
+    rig.fixture.change({ ops: [op] });
+    expect(await open(rig, 'few-managers')).toEqual(only(texts[at]));
+    if (at === 0) await rig.api.risks.accept(admin, ['few-managers']);
+  }
+});
+
+describe('accepting', () => {
+  const id = 'volume-no-backup:data';
+
+  test('hides only the named risk, until it is undone', async () => {
+    const rig = await withDatabase({}, { mounts: ['data', 'data2'] });
+    await rig.fill('data2');
+    await expect(rig.api.risks.accept(admin, [id, 'typo'])).rejects.toThrow('id or kind "typo"');
+    await expect(rig.api.risks.unaccept(admin, [id])).rejects.toThrow('no accepted risk');
+    await rig.api.risks.accept(admin, [id]);
+    expect(await open(rig, 'volume')).toEqual(only('volume data2'));
+    expect(await rig.api.risks.accept(admin, ['volume-no-backup'])).toEqual([id, `${id}2`]);
+    await rig.api.risks.unaccept(admin, [id]);
+    expect(await open(rig, 'volume')).toEqual(only('volume data '));
+  });
+
+  test.each([
+    ['its home', () => ({ ops: [deleteOp(Table.volumes, 'data')] })],
+    ['only its data', (rig) => giveUpData(rig.view, rig.volume())],
+  ])('does not pass to a later volume after the removal of %s', async (_, removal) => {
+    const rig = await withDatabase();
+    await rig.api.risks.accept(admin, [id]);
+    rig.remove('db');
+    await rig.pass(minuteMs);
+    rig.fixture.change(removal(rig));
+    await rig.deploy({});
+    await rig.fill('data');
+    expect(await open(rig, 'volume')).toEqual(only('volume data '));
+  });
+});
+
+test('beside a manager of 0.3.0, risks are listed and nothing new is stored', async () => {
+  const rig = new BackupsRig(3);
+  await rig.deploy({});
+  expect(await open(rig, 'volume')).toEqual(only('has no backup | upgrade all managers, then'));
+  const refusal = 'a newer version of Shoal on every manager';
+  await expect(rig.setRepository({ Schedule })).rejects.toThrow(refusal);
+  await expect(rig.deploy({ schedule: 'none' })).rejects.toThrow(refusal);
+  await expect(rig.api.risks.accept(admin, ['cluster-no-backup'])).rejects.toThrow(refusal);
+  expect(rig.repositories.size).toBe(0);
+  rig.reported = { storageHost: 'localhost' };
+  await rig.setRepository();
+  await rig.backUp();
+  expect(rig.volume().backups.success.storageHost).toBe('');
+});
