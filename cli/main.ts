@@ -1,18 +1,18 @@
 import { isShoalError } from '../common/pure/errors.ts';
-import { ApiClient } from './api-client.ts';
+import { ApiClient } from './platform/api-client.ts';
 import {
   CliError,
   type CommandContext,
   exitCodes,
   type ProgressScreen,
 } from './commands/context.ts';
-import type { Target } from './contexts.ts';
-import { readFile, readLine, readSecret, readVariable } from './input.ts';
-import { Output } from './output.ts';
-import { writePrivateFile } from './private-file.ts';
+import type { Target } from './platform/contexts.ts';
+import { readFile, readLine, readSecret, readVariable } from './platform/input.ts';
+import { Output } from './platform/output.ts';
+import { writePrivateFile } from './platform/private-file.ts';
 import { buildProgram } from './program.ts';
-import { TerminalScreen } from './terminal-screen.ts';
-import { userTerminal } from './user-terminal.ts';
+import { TerminalScreen } from './platform/terminal-screen.ts';
+import { userTerminal } from './platform/user-terminal.ts';
 import type { CommandBody } from './verbs.ts';
 
 const stdout = new Output(1);

@@ -1,32 +1,32 @@
-import { addImportVerbs } from './import-verbs.ts';
-import { addStackVerbs } from './stack-verbs.ts';
+import { addImportVerbs } from './commands/import/options.ts';
+import { addStackVerbs } from './commands/stack/options.ts';
 import { Command, CommanderError, Option } from 'commander';
 
 import { packageCommit, packageVersion } from '../common/platform/package-version.ts';
-import { addAccessVerbs } from './access-verbs.ts';
+import { addAccessVerbs } from './commands/access/options.ts';
 import { decodeArguments } from './arguments.ts';
-import { addBackupVerbs } from './backup-verbs.ts';
-import { addClusterVerbs } from './cluster-verbs.ts';
-import { addComposeVerbs } from './compose-verbs.ts';
+import { addBackupVerbs } from './commands/backup/options.ts';
+import { addClusterVerbs } from './commands/cluster/options.ts';
+import { addComposeVerbs } from './commands/compose/options.ts';
 import { describeCommand } from './describe-command.ts';
 import { decoded, exitCodes } from './commands/context.ts';
-import { defaultHost, type Target } from './contexts.ts';
-import { addDataVerbs } from './data-verbs.ts';
-import { addExecVerb } from './exec-verb.ts';
-import { addExplainVerbs } from './explain-verbs.ts';
-import { addImageVerbs } from './image-verbs.ts';
-import { addJobVerbs } from './job-verbs.ts';
-import { addNetworkVerbs } from './network-verbs.ts';
-import { addNodeVerbs } from './node-verbs.ts';
-import { addNotifyVerbs } from './notify-verbs.ts';
-import { addRiskVerbs } from './risk-verbs.ts';
+import { defaultHost, type Target } from './platform/contexts.ts';
+import { addDataVerbs } from './commands/secret/options.ts';
+import { addExecVerb } from './commands/task/exec-options.ts';
+import { addExplainVerbs } from './commands/explain/options.ts';
+import { addImageVerbs } from './commands/image/options.ts';
+import { addJobVerbs } from './commands/job/options.ts';
+import { addNetworkVerbs } from './commands/network/options.ts';
+import { addNodeVerbs } from './commands/node/options.ts';
+import { addNotifyVerbs } from './commands/notify/options.ts';
+import { addRiskVerbs } from './commands/risk/options.ts';
 import type { CommandInfo } from './render/command-info.ts';
-import { addRouteVerbs } from './route-verbs.ts';
-import { addServiceVerbs } from './service-verbs.ts';
-import { addCompletionVerb, addSwarmVerbs } from './swarm-verbs.ts';
-import { addTaskVerbs } from './task-verbs.ts';
+import { addRouteVerbs } from './commands/route/options.ts';
+import { addServiceVerbs } from './commands/service/options.ts';
+import { addCompletionVerb, addSwarmVerbs } from './commands/swarm/options.ts';
+import { addTaskVerbs } from './commands/task/options.ts';
 import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
-import { addVolumeVerbs } from './volume-verbs.ts';
+import { addVolumeVerbs } from './commands/volume/options.ts';
 
 /** The output streams and daemon access that the CLI gets from its process. */
 export interface ProgramPorts {
@@ -195,7 +195,7 @@ async function complete(
   words: readonly string[],
   { out, run }: ProgramPorts,
 ): Promise<number> {
-  const { runComplete } = await import('./commands/completion.ts');
+  const { runComplete } = await import('./commands/completion/completion.ts');
   await runComplete(tree, words, { out, run: (host, body) => run({ host }, body) });
   return exitCodes.ok;
 }

@@ -1,6 +1,6 @@
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { usageError } from './context.ts';
-import { parseDurationNanoseconds } from './spec/quantities.ts';
+import { parseDurationNanoseconds } from './service/spec/quantities.ts';
 
 /** Converts `--since` or `--until` to the API's format: fractional seconds since the Unix epoch. */
 export function sinceText(text: string, nowMs: number, flag = '--since'): string {

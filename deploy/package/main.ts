@@ -5,7 +5,11 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
-import { buildDeb, debianArchitecture, debianVersion } from '../../cli/deb.ts';
+import {
+  buildDeb,
+  debianArchitecture,
+  debianVersion,
+} from '../../cli/commands/cluster/platform/deb.ts';
 import { packageVersion } from '../../common/platform/package-version.ts';
 
 const root = resolve(import.meta.dirname, '..', '..');

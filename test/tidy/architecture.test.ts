@@ -75,6 +75,8 @@ const breaches: readonly (readonly [file: string, specifier: string, complaint: 
   ['worker/agent/a.ts', '../../manager/store/rows.ts', /may not import manager\/store/],
   ['manager/agents/dispatcher/a.ts', '../../../worker/task/step.ts', /may not import worker\/task/],
   ['cli/main-verb.ts', '../node/httpapi/handle.ts', /may not import node\/httpapi/],
+  ['cli/commands/node/a.ts', './options.ts', /shell code never imports edge code/],
+  ['cli/commands/node/render/a.ts', '../ls.ts', /pure code imports only pure code/],
   ['cli/commands/a.ts', '../../manager/store/rows.ts', /may not import manager\/store/],
   ['common/run/a.ts', '../../test/lib/fake.ts', /production never imports test/],
   ['node/daemon/a.ts', '../../cli/main.ts', /nothing imports a main\.ts/],

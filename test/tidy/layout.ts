@@ -1,3 +1,5 @@
+import { matchesGlob } from 'node:path';
+
 /**
  * The class of a source folder: pure, shell, edge or browser code, or tests, which have no
  * restrictions.
@@ -5,7 +7,7 @@
 export type CodeClass = 'pure' | 'shell' | 'edge' | 'browser' | 'test';
 
 export interface Folder {
-  /** The folder's path from the repository root, with forward slashes; '.' is the root. */
+  /** The folder's path from the repository root, with forward slashes; '.' is the root. It may be a glob, also of files. */
   readonly path: string;
   readonly codeClass: CodeClass;
   /** Folders whose every file may be imported, besides its own. */
@@ -259,6 +261,9 @@ function edgeOf(path: string, parentMayImport: readonly string[]): Folder {
   });
 }
 
+const cliRender = ['cli/render', 'cli/commands/*/render'];
+const cliEdge = ['cli', 'cli/platform', 'cli/commands/*/*options.ts', 'cli/commands/*/platform'];
+
 function nodeAndClient(): Folder[] {
   return [
     folder('pure', 'node/lifecycle', shapes),
@@ -273,15 +278,18 @@ function nodeAndClient(): Folder[] {
       folder('edge', path, wholeNode, { packages: edgePackages[path] ?? [] }),
     ),
     folder('edge', 'node/daemon', wholeNode),
-    folder('pure', 'cli/render', shapes),
+    ...cliRender.map((path) => folder('pure', path, [...shapes, ...cliRender])),
     folder('pure', 'cli/compose', shapes, { packages: ['yaml'] }),
-    folder('shell', 'cli/commands', [...shared, 'cli/render', 'cli/compose'], {
+    folder('shell', 'cli/commands', [...shared, ...cliRender, 'cli/compose'], {
       packages: ['commander', 'age-encryption'],
     }),
-    folder('edge', 'cli', [...edgeBase, 'cli/commands', 'cli/render', 'cli/compose'], {
-      packages: ['commander'],
-    }),
-    folder('edge', 'deploy', [...edgeBase, 'cli', 'cli/render'], { packages: ['rolldown'] }),
+    ...cliEdge.map((path) =>
+      folder('edge', path, [...edgeBase, ...cliEdge, 'cli/commands', ...cliRender, 'cli/compose'], {
+        packages: ['commander'],
+        flat: path === 'cli',
+      }),
+    ),
+    folder('edge', 'deploy', [...edgeBase, ...cliEdge, ...cliRender], { packages: ['rolldown'] }),
   ];
 }
 
@@ -309,20 +317,26 @@ export function globsOf(codeClass: CodeClass): { include: string[]; exclude: str
       each.codeClass !== codeClass &&
       own.some((outer) => !outer.flat && each.path.startsWith(`${outer.path}/`)),
   );
-  const globs = (folders: readonly Folder[]): string[] =>
-    folders.map(({ path, flat }) => (flat ? `${path}/*.ts` : `${path}/**/*.ts`)).sort();
-  return { include: globs(own), exclude: globs(nested) };
+  return { include: own.map(globOf).sort(), exclude: nested.map(globOf).sort() };
+}
+
+function globOf({ path, flat }: Folder): string {
+  if (path.endsWith('.ts')) return path;
+  return flat ? `${path}/*.ts` : `${path}/**/*.ts`;
 }
 
 /** The deepest folder of the table that contains `file`. */
 export function folderOf(file: string): Folder | undefined {
   const directory = file.includes('/') ? file.slice(0, file.lastIndexOf('/')) : '.';
+  const holds = (candidate: Folder): boolean => {
+    const { path, flat } = candidate;
+    if (path.includes('*')) return matchesGlob(file, globOf(candidate));
+    return flat ? directory === path : `${directory}/`.startsWith(`${path}/`);
+  };
   let deepest: Folder | undefined;
   for (const candidate of layout) {
-    const holds = candidate.flat
-      ? directory === candidate.path
-      : `${directory}/`.startsWith(`${candidate.path}/`);
-    if (holds && candidate.path.length > (deepest?.path.length ?? -1)) deepest = candidate;
+    if (holds(candidate) && candidate.path.length > (deepest?.path.length ?? -1))
+      deepest = candidate;
   }
   return deepest;
 }

@@ -1,4 +1,4 @@
-import { drainProgress, moveProgress } from '../../render/moves.ts';
+import { drainProgress, moveProgress } from '../node/render/moves.ts';
 import { isJob } from '../../render/views.ts';
 import { CliError } from '../context.ts';
 import { getNode, listServices, listTasks } from '../resources.ts';

@@ -1,7 +1,7 @@
 /** The progress of `cluster reboot`, which is stored in node labels so that any machine can continue an interrupted run. */
 import { keepVolumesLabel, rebootLabel } from '../../../common/pure/labels.ts';
 import type { CommandContext } from '../context.ts';
-import { changeNode } from '../node-update.ts';
+import { changeNode } from '../node/update.ts';
 import type { RollNode } from './roll-nodes.ts';
 
 /** The label `shoal.reboot=BOOT-ID[,AVAILABILITY]` of a node whose reboot is due. */

@@ -1,10 +1,10 @@
 import { decodeText } from '../../../common/pure/text.ts';
-import { counted } from '../../render/moves.ts';
+import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import type { ServiceView } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { nodeVersions } from '../node-ls.ts';
+import { nodeVersions } from '../node/ls.ts';
 import { listServices } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { orFailure } from './node-hosts.ts';

@@ -3,7 +3,7 @@ import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
 import { askList, filterQuery, getNode, isNotFound, getDocker } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { parseDurationNanoseconds } from '../spec/quantities.ts';
+import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import { parseDestination } from '../ssh-port.ts';
 import { askInfo, NodeHosts, orFailure } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';

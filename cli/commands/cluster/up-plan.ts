@@ -2,7 +2,7 @@
 import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
 import { formatIpv4, type Ipv4Cidr, subnetContains } from '../../../common/pure/ipv4.ts';
 import { defaultManagerPort } from '../../../common/pure/node-address.ts';
-import { counted } from '../../render/moves.ts';
+import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';

@@ -8,10 +8,10 @@ import {
   resumeRestore,
   startRestore,
   watchRestore,
-} from '../cluster-restore.ts';
+} from '../backup/cluster-restore.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
-import { runDoctor } from '../doctor.ts';
+import { runDoctor } from '../swarm/doctor.ts';
 import { callRoute } from '../shoal-api.ts';
 import { readCluster, type RunningCluster } from './membership.ts';
 import type { ClusterPorts } from './ports.ts';

@@ -1,10 +1,10 @@
 import { parseCidr } from '../../../common/pure/ipv4.ts';
 import { printable } from '../../render/text.ts';
-import type { LocationFlags } from '../cluster-restore.ts';
+import type { LocationFlags } from '../backup/cluster-restore.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
-import { runDoctor } from '../doctor.ts';
-import { parseCount } from '../spec/quantities.ts';
+import { runDoctor } from '../swarm/doctor.ts';
+import { parseCount } from '../service/spec/quantities.ts';
 import { parseDestination } from '../ssh-port.ts';
 import type { ClusterPorts } from './ports.ts';
 import { type Survey, surveyHosts } from './survey.ts';

@@ -1,8 +1,8 @@
-import { counted } from '../../render/moves.ts';
+import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { nodeVersions } from '../node-ls.ts';
+import { nodeVersions } from '../node/ls.ts';
 import { installShoal } from './install.ts';
 import type { ClusterPorts } from './ports.ts';
 import { compareVersions, inOrder, roleOf, type RollNode } from './roll-nodes.ts';

@@ -1,11 +1,11 @@
 import type { Node, Swarm } from '../../../proto/http/docker-objects.ts';
 import type { Info } from '../../../proto/http/docker-responses.ts';
 import { printable } from '../../render/text.ts';
-import { getJson } from '../build/engine.ts';
-import type { DockerHost } from '../build/host.ts';
+import { getJson } from '../image/build/engine.ts';
+import type { DockerHost } from '../image/build/host.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, exitCodes, usageError, type CommandContext } from '../context.ts';
-import { parseDurationNanoseconds } from '../spec/quantities.ts';
+import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import { groupOf, type Import } from './cluster.ts';
 import { joined } from './findings.ts';
 import { checkHandBack, handBack } from './hand-back.ts';

@@ -2,11 +2,11 @@ import type { DeployRequest, Stack, StackPlan } from '../../../proto/http/stacks
 import type { ComposeOptions } from '../../compose/load/discover.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
-import { renderPlan } from '../../render/stacks.ts';
+import { renderPlan } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
-import type { ArchiveHost } from '../archives/port.ts';
-import type { DockerHost } from '../build/host.ts';
-import { loadProject } from '../compose-project.ts';
+import type { ArchiveHost } from '../volume/archives/port.ts';
+import type { DockerHost } from '../image/build/host.ts';
+import { loadProject } from '../compose/project.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import { isNotFound, printJson } from '../resources.ts';

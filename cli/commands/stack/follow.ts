@@ -5,7 +5,7 @@ import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/
 import { printable, printableLog, shortId } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes } from '../context.ts';
 import { getObject } from '../resources.ts';
-import { runServiceLogs } from '../service-logs.ts';
+import { runServiceLogs } from '../service/logs.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
 

@@ -3,9 +3,9 @@ import { missingImageIn } from '../../../common/pure/older-texts.ts';
 import type { DeployRequest, PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { Recipe } from '../../compose/build/recipes.ts';
 import { printable } from '../../render/text.ts';
-import { buildImages, type BuildParts, type BuiltImage } from '../build/build-images.ts';
-import { findCopy, findOwnImage, portableId } from '../build/engine.ts';
-import { pushImage, uploadImage } from '../build/push-image.ts';
+import { buildImages, type BuildParts, type BuiltImage } from '../image/build/build-images.ts';
+import { findCopy, findOwnImage, portableId } from '../image/build/engine.ts';
+import { pushImage, uploadImage } from '../image/build/push-image.ts';
 import { CliError, type DaemonApi, DaemonError } from '../context.ts';
 import { callRoute } from '../shoal-api.ts';
 

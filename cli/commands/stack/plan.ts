@@ -1,9 +1,9 @@
 import type { StackPlan } from '../../../proto/http/stacks.ts';
-import { noteText } from '../../render/stacks.ts';
+import { noteText } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, usageError } from '../context.ts';
-import { parseDurationNanoseconds } from '../spec/quantities.ts';
+import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import type { FollowFlags } from './follow.ts';
 
 /** The flags of the commands that start a release. */

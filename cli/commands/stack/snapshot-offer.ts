@@ -5,12 +5,12 @@ import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
 import { operationName } from '../../../proto/http/volumes.ts';
 import type { ProjectPath } from '../../compose/paths/project-paths.ts';
 import { printable } from '../../render/text.ts';
-import { shortSnapshot, timeWithAge } from '../../render/volume-backups.ts';
+import { shortSnapshot, timeWithAge } from '../volume/render/volume-backups.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { isNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { followRestore } from '../volume-restore.ts';
-import { getVolume } from '../volumes.ts';
+import { followRestore } from '../volume/restore.ts';
+import { getVolume } from '../volume/volumes.ts';
 import { findSnapshots } from './find-snapshots.ts';
 import type { ReleaseFlags } from './plan.ts';
 

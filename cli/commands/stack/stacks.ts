@@ -1,13 +1,13 @@
 /** The verbs of `shoal stack`. */
-import { renderPlan, renderReleases, renderStackList } from '../../render/stacks.ts';
+import { renderPlan, renderReleases, renderStackList } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import { printJson } from '../resources.ts';
-import { runServicePs, type ServicePsFlags } from '../service-ps.ts';
+import { runServicePs, type ServicePsFlags } from '../service/ps.ts';
 import { callRoute } from '../shoal-api.ts';
-import { parseCount } from '../spec/quantities.ts';
+import { parseCount } from '../service/spec/quantities.ts';
 import { followRelease } from './follow.ts';
 import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 

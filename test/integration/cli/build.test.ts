@@ -7,9 +7,9 @@ import { connect, createServer } from 'node:net';
 import { dirname, join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { openRelay } from '../../../cli/api-relay.ts';
-import { openTransport } from '../../../cli/transport.ts';
-import { dockerHost } from '../../../cli/docker-host.ts';
+import { openRelay } from '../../../cli/platform/api-relay.ts';
+import { openTransport } from '../../../cli/platform/transport.ts';
+import { dockerHost } from '../../../cli/platform/docker-host.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { runShoal } from './lib/run.ts';
 

@@ -3,8 +3,8 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
-import { buildDeb, debianArchitecture } from '../../../cli/deb.ts';
-import { openPackages } from '../../../cli/shoal-packages.ts';
+import { buildDeb, debianArchitecture } from '../../../cli/commands/cluster/platform/deb.ts';
+import { openPackages } from '../../../cli/commands/cluster/platform/shoal-packages.ts';
 import { packageVersion } from '../../../common/platform/package-version.ts';
 import { outputOf, runCommand } from '../../e2e/lib/clients.ts';
 import { root } from '../../tidy/repository.ts';

@@ -9,10 +9,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { ApiClient } from '../../../cli/api-client.ts';
+import { ApiClient } from '../../../cli/platform/api-client.ts';
 import { DaemonError } from '../../../cli/commands/context.ts';
-import { runPortForward } from '../../../cli/commands/port-forward.ts';
-import { listenOnLoopback } from '../../../cli/loopback-listener.ts';
+import { runPortForward } from '../../../cli/commands/task/port-forward.ts';
+import { listenOnLoopback } from '../../../cli/commands/task/platform/loopback-listener.ts';
 import { NodeClock } from '../../../common/platform/clock.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';

@@ -5,7 +5,7 @@ import { dirname, join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
 import { lostData } from '../../../cli/compose/paths/classify.ts';
 import { readProjectPaths } from '../../../cli/compose/paths/project-paths.ts';
-import { projectDisk } from '../../../cli/project-disk.ts';
+import { projectDisk } from '../../../cli/commands/stack/platform/project-disk.ts';
 import { decodeTree, maxTreeBytes } from '../../../common/pure/file-tree.ts';
 
 /** Writes a project with a space in its path. A name that ends in a slash is a directory. */

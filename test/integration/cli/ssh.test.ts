@@ -7,11 +7,11 @@ import { buffer } from 'node:stream/consumers';
 
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { ApiClient } from '../../../cli/api-client.ts';
+import { ApiClient } from '../../../cli/platform/api-client.ts';
 import { shellWord } from '../../../cli/commands/ssh-port.ts';
-import { SshLogins } from '../../../cli/ssh-logins.ts';
-import { sshTransport } from '../../../cli/transport.ts';
-import { openSsh } from '../../../cli/ssh.ts';
+import { SshLogins } from '../../../cli/platform/ssh-logins.ts';
+import { sshTransport } from '../../../cli/platform/transport.ts';
+import { openSsh } from '../../../cli/commands/cluster/platform/ssh.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { launcher, runShoal } from './lib/run.ts';
 

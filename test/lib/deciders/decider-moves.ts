@@ -1,4 +1,8 @@
-import { drainProgress, renderDrainPlan, renderPlan } from '../../../cli/render/moves.ts';
+import {
+  drainProgress,
+  renderDrainPlan,
+  renderPlan,
+} from '../../../cli/commands/node/render/moves.ts';
 import { runSteps } from '../../../common/pure/steps.ts';
 import { rebalanceChange } from '../../../manager/controlapi/moves/move-control.ts';
 import { drainedTasks } from '../../../manager/controlapi/moves/move-views.ts';

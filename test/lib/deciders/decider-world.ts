@@ -1,5 +1,5 @@
 import { systemCalendar } from '../../../common/platform/calendar.ts';
-import { renderExplanation } from '../../../cli/render/explanation.ts';
+import { renderExplanation } from '../../../cli/commands/explain/render/explanation.ts';
 import { explainService } from '../../../manager/reports/explain/explain-service.ts';
 import { Allocator } from '../../../manager/allocator/allocator.ts';
 import { GlobalDecider } from '../../../manager/orchestrator/global/global.ts';

@@ -1,7 +1,7 @@
 /** Checks the escape sequences with which the CLI redraws lines on a terminal. */
 import { expect, test } from 'vitest';
 
-import { TerminalScreen } from '../../../cli/terminal-screen.ts';
+import { TerminalScreen } from '../../../cli/platform/terminal-screen.ts';
 
 const esc = '\u001b';
 

@@ -5,8 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
-import { archiveHost } from '../../../../cli/archive-host.ts';
-import { runVolumeExport } from '../../../../cli/commands/archives/export.ts';
+import { archiveHost } from '../../../../cli/commands/volume/platform/archive-host.ts';
+import { runVolumeExport } from '../../../../cli/commands/volume/archives/export.ts';
 import { FramedStream } from '../../../../proto/streams/framed-stream.ts';
 import { memoryConnection } from '../../../../common/run/rpc/memory-connection.ts';
 import { NodeBackupClient } from '../../../../manager/volumes/backup/node-client.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { runNotifyAdd } from '../../../../cli/commands/notifiers.ts';
+import { runNotifyAdd } from '../../../../cli/commands/notify/notifiers.ts';
 
 const url = 'https://a.test/hush';
 

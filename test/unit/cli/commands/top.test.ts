@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { DaemonError } from '../../../../cli/commands/context.ts';
-import { runTop } from '../../../../cli/commands/top.ts';
+import { runTop } from '../../../../cli/commands/task/top.ts';
 
 const idle = { Tasks: 1, Unmeasured: 0, CPUPercent: 0, MemoryBytes: 0 };
 const usage = {

@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 
-import { runBackup } from '../../../../cli/commands/backup.ts';
-import { runVolumeBackup, runVolumeSnapshots } from '../../../../cli/commands/volume-backups.ts';
-import { runVolumeRecover } from '../../../../cli/commands/volume-home.ts';
-import { runRepositorySet } from '../../../../cli/commands/volume-repository.ts';
-import { followRestore } from '../../../../cli/commands/volume-restore.ts';
+import { runBackup } from '../../../../cli/commands/backup/backup.ts';
+import { runVolumeBackup, runVolumeSnapshots } from '../../../../cli/commands/volume/backups.ts';
+import { runVolumeRecover } from '../../../../cli/commands/volume/home.ts';
+import { runRepositorySet } from '../../../../cli/commands/volume/repository.ts';
+import { followRestore } from '../../../../cli/commands/volume/restore.ts';
 
 const { signal } = new AbortController();
 const snapshot = {

@@ -7,7 +7,7 @@ import {
   type CommandContext,
   DaemonError,
 } from '../../../../cli/commands/context.ts';
-import { waitForService, type WaitOptions } from '../../../../cli/commands/wait.ts';
+import { waitForService, type WaitOptions } from '../../../../cli/commands/service/wait.ts';
 import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli/cli-objects.ts';
 
 interface Look {

@@ -2,10 +2,10 @@
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
 
-import { loadProject } from '../../../../cli/commands/compose-project.ts';
+import { loadProject } from '../../../../cli/commands/compose/project.ts';
 import { prepareProject } from '../../../../cli/commands/stack/project.ts';
-import { composeHost } from '../../../../cli/compose-host.ts';
-import { projectDisk } from '../../../../cli/project-disk.ts';
+import { composeHost } from '../../../../cli/commands/compose/platform/compose-host.ts';
+import { projectDisk } from '../../../../cli/commands/stack/platform/project-disk.ts';
 
 const directory = join(import.meta.dirname, '../../../../deploy/examples/visits');
 

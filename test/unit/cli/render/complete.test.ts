@@ -2,7 +2,11 @@
 import { expect, test } from 'vitest';
 
 import { buildProgram } from '../../../../cli/program.ts';
-import { candidateLines, completeWords, nameCandidates } from '../../../../cli/render/complete.ts';
+import {
+  candidateLines,
+  completeWords,
+  nameCandidates,
+} from '../../../../cli/commands/completion/render/complete.ts';
 
 const ignore = (): void => undefined;
 const tree = buildProgram({ out: ignore, err: ignore, run: () => Promise.resolve() }).describe();

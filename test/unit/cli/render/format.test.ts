@@ -1,13 +1,13 @@
 // Tests the `--format` flag of the list and inspect commands.
 import { expect, test } from 'vitest';
 
-import { dataKinds } from '../../../../cli/render/data-kinds.ts';
-import { renderDataList } from '../../../../cli/render/data-objects.ts';
+import { dataKinds } from '../../../../cli/commands/secret/render/data-kinds.ts';
+import { renderDataList } from '../../../../cli/commands/secret/render/data-objects.ts';
 import { formatObjects } from '../../../../cli/render/format.ts';
-import { renderNetworkList } from '../../../../cli/render/network-list.ts';
-import { renderNodeList } from '../../../../cli/render/node-list.ts';
-import { renderServiceList } from '../../../../cli/render/service-list.ts';
-import { renderTaskList } from '../../../../cli/render/task-list.ts';
+import { renderNetworkList } from '../../../../cli/commands/network/render/network-list.ts';
+import { renderNodeList } from '../../../../cli/commands/node/render/node-list.ts';
+import { renderServiceList } from '../../../../cli/commands/service/render/service-list.ts';
+import { renderTaskList } from '../../../../cli/commands/task/render/task-list.ts';
 import { readNode, readService, readTask } from '../../../../cli/render/views.ts';
 import { parseExactJson } from '../../../../common/pure/json.ts';
 import { nodeJson, nowMs, serviceJson, taskJson } from '../../../lib/cli/cli-objects.ts';

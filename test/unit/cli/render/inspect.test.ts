@@ -1,8 +1,8 @@
 /** Compares the output of `inspect --pretty` with golden files; `vitest -u` rewrites them. */
 import { expect, test } from 'vitest';
 
-import { renderNode } from '../../../../cli/render/node-text.ts';
-import { renderService } from '../../../../cli/render/service-text.ts';
+import { renderNode } from '../../../../cli/commands/node/render/node-text.ts';
+import { renderService } from '../../../../cli/commands/service/render/service-text.ts';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { formatDuration } from '../../../../common/pure/duration.ts';
 import { nodeJson, nowMs, portJson, serviceJson } from '../../../lib/cli/cli-objects.ts';

@@ -1,10 +1,13 @@
 /** Compares the tables and the `status` screen with golden files; `vitest -u` rewrites them. */
 import { expect, test } from 'vitest';
 
-import { renderNodeList } from '../../../../cli/render/node-list.ts';
-import { portsText, renderServiceList } from '../../../../cli/render/service-list.ts';
-import { renderStatus, type StatusView } from '../../../../cli/render/status.ts';
-import { renderTaskList } from '../../../../cli/render/task-list.ts';
+import { renderNodeList } from '../../../../cli/commands/node/render/node-list.ts';
+import {
+  portsText,
+  renderServiceList,
+} from '../../../../cli/commands/service/render/service-list.ts';
+import { renderStatus, type StatusView } from '../../../../cli/commands/swarm/render/status.ts';
+import { renderTaskList } from '../../../../cli/commands/task/render/task-list.ts';
 import { readInfo, readNode, readService, readTask } from '../../../../cli/render/views.ts';
 import {
   infoJson,

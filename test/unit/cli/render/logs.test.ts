@@ -1,7 +1,11 @@
 /** Shows how the CLI parses log lines with arbitrary content. */
 import { describe, expect, test } from 'vitest';
 
-import { detailsText, parseLogLine, sourceOf } from '../../../../cli/render/log-line.ts';
+import {
+  detailsText,
+  parseLogLine,
+  sourceOf,
+} from '../../../../cli/commands/service/render/log-line.ts';
 import { printableLog } from '../../../../cli/render/text.ts';
 
 const text = (bytes: Uint8Array): string => Buffer.from(bytes).toString();

@@ -4,8 +4,8 @@
  */
 import { expect, test } from 'vitest';
 
-import { progressScreen } from '../../../../cli/render/progress-screen.ts';
-import { startProgress, stepProgress } from '../../../../cli/render/progress.ts';
+import { progressScreen } from '../../../../cli/commands/service/render/progress-screen.ts';
+import { startProgress, stepProgress } from '../../../../cli/commands/service/render/progress.ts';
 import { readService, readTask } from '../../../../cli/render/views.ts';
 import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli/cli-objects.ts';
 

@@ -6,7 +6,7 @@ import {
   startProgress,
   stepProgress,
   type Verdict,
-} from '../../../../cli/render/progress.ts';
+} from '../../../../cli/commands/service/render/progress.ts';
 import { readService, readTask } from '../../../../cli/render/views.ts';
 import { serviceJson, taskJson, type TaskFacts } from '../../../lib/cli/cli-objects.ts';
 

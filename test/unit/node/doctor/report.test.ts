@@ -1,7 +1,7 @@
 /** How gathered facts become findings, and how the command prints them. */
 import { describe, expect, test } from 'vitest';
 
-import { renderDoctor } from '../../../../cli/render/doctor.ts';
+import { renderDoctor } from '../../../../cli/commands/swarm/render/doctor.ts';
 import type { NodeObservation, Observation } from '../../../../node/doctor/judge/observation.ts';
 import { reportOf } from '../../../../node/doctor/judge/report.ts';
 import {

@@ -1,7 +1,7 @@
 /** Shows that `--env-file` reads files as editors save them, and that its errors name the line without quoting it. */
 import { expect, test } from 'vitest';
 
-import { parseEnvFile as parseText } from '../../../../../cli/commands/spec/env-file.ts';
+import { parseEnvFile as parseText } from '../../../../../cli/commands/service/spec/env-file.ts';
 import { decodeText } from '../../../../../common/pure/text.ts';
 
 const parseEnvFile = (path: string, bytes: Uint8Array) => parseText(path, decodeText(bytes));

@@ -6,15 +6,19 @@ import { describe, expect, test } from 'vitest';
 
 import { CliError, exitCodes } from '../../../../../cli/commands/context.ts';
 import { sinceText } from '../../../../../cli/commands/since.ts';
-import { parseMount } from '../../../../../cli/commands/spec/mount.ts';
-import { parsePublish } from '../../../../../cli/commands/spec/publish.ts';
+import { parseMount } from '../../../../../cli/commands/service/spec/mount.ts';
+import { parsePublish } from '../../../../../cli/commands/service/spec/publish.ts';
 import {
   parseCount,
   parseDurationNanoseconds,
   parseMemoryBytes,
   parseNanoCpus,
-} from '../../../../../cli/commands/spec/quantities.ts';
-import { parseEnv, parsePairs, splitWords } from '../../../../../cli/commands/spec/shell-words.ts';
+} from '../../../../../cli/commands/service/spec/quantities.ts';
+import {
+  parseEnv,
+  parsePairs,
+  splitWords,
+} from '../../../../../cli/commands/service/spec/shell-words.ts';
 
 function refusalOf(read: () => unknown): string {
   try {

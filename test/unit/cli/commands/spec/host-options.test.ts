@@ -1,8 +1,8 @@
 /** Shows which `shoal.container.*` labels the flags of `service create` and `service update` set. */
 import { expect, test } from 'vitest';
 
-import { editServiceSpec } from '../../../../../cli/commands/spec/service-edit.ts';
-import { buildServiceSpec } from '../../../../../cli/commands/spec/service-spec.ts';
+import { editServiceSpec } from '../../../../../cli/commands/service/spec/service-edit.ts';
+import { buildServiceSpec } from '../../../../../cli/commands/service/spec/service-spec.ts';
 
 const variable = () => undefined;
 

@@ -1,9 +1,9 @@
 /** Shows the syntax of `--secret`, `--config` and `--network`, and the flags of `network create`. */
 import { expect, test } from 'vitest';
 
-import { parseFileReference } from '../../../../../cli/commands/spec/file-reference.ts';
-import { parseNetworkReference } from '../../../../../cli/commands/spec/network-reference.ts';
-import { buildNetworkSpec } from '../../../../../cli/commands/spec/network-spec.ts';
+import { parseFileReference } from '../../../../../cli/commands/service/spec/file-reference.ts';
+import { parseNetworkReference } from '../../../../../cli/commands/service/spec/network-reference.ts';
+import { buildNetworkSpec } from '../../../../../cli/commands/service/spec/network-spec.ts';
 
 test.each([
   ['db', { Name: 'db', UID: '0', GID: '0', Mode: 0o444 }],

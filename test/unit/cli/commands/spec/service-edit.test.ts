@@ -2,7 +2,10 @@
 import { describe, expect, test } from 'vitest';
 
 import { CliError, exitCodes } from '../../../../../cli/commands/context.ts';
-import { type EditFlags, editServiceSpec } from '../../../../../cli/commands/spec/service-edit.ts';
+import {
+  type EditFlags,
+  editServiceSpec,
+} from '../../../../../cli/commands/service/spec/service-edit.ts';
 
 const spec = {
   Name: 'web',

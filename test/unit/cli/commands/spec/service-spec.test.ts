@@ -4,7 +4,7 @@ import { expect, test } from 'vitest';
 import {
   buildServiceSpec,
   type ServiceFlags,
-} from '../../../../../cli/commands/spec/service-spec.ts';
+} from '../../../../../cli/commands/service/spec/service-spec.ts';
 
 function build(flags: ServiceFlags, args: readonly string[] = []): unknown {
   return buildServiceSpec({ flags, image: 'nginx:1', args, variable: () => undefined });

@@ -1,6 +1,6 @@
 // A stack's life through the control API and all deciders, as `shoal timeline` tells it.
 import { expect, test } from 'vitest';
-import { renderTimeline } from '../../../../../cli/render/timeline.ts';
+import { renderTimeline } from '../../../../../cli/commands/explain/render/timeline.ts';
 import { marksOf } from '../../../../../manager/controlapi/usage/history-marks.ts';
 import { StatusWriter } from '../../../../../manager/agents/dispatcher/status-writer.ts';
 import { putOperation, setHome } from '../../../../../manager/volumes/rules/changes.ts';

@@ -1,6 +1,6 @@
 // Plays a cluster's life through the control API, the deciders and the nodes' reports, and shows what `shoal timeline` prints.
 import { beforeAll, expect, test } from 'vitest';
-import { renderTimeline } from '../../../../../cli/render/timeline.ts';
+import { renderTimeline } from '../../../../../cli/commands/explain/render/timeline.ts';
 import { Allocator } from '../../../../../manager/allocator/allocator.ts';
 import { StatusWriter } from '../../../../../manager/agents/dispatcher/status-writer.ts';
 import { ReaperDecider } from '../../../../../manager/orchestrator/reaper/reaper.ts';

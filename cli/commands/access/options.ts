@@ -1,0 +1,109 @@
+import type { Command } from 'commander';
+
+import { apiRoles } from '../../../common/pure/api-roles.ts';
+import type { OutputFlags } from '../context.ts';
+import type { TokenCreateFlags } from './tokens.ts';
+import type { ContextFlags } from './platform/context-commands.ts';
+import { writePrivateFiles as writeFiles } from '../../platform/contexts.ts';
+import {
+  addRemoveVerb,
+  choiceOption,
+  jsonOption,
+  listFormatOption,
+  type RunBody,
+  type VerbPorts,
+} from '../../verbs.ts';
+
+/** Adds `token`, `context` and `system`, the verbs of remote access. */
+export function addAccessVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const token = program.command('token').description('manage the tokens of the remote API');
+  lazy.add(program, token, () => {
+    addTokenVerbs(token, run);
+  });
+  const context = program.command('context').description('manage the clusters that you connect to');
+  lazy.add(program, context, () => {
+    addContextVerbs(context, run);
+  });
+  const system = program.command('system').description('commands that other programs run');
+  lazy.add(program, system, () => {
+    system
+      .command('dial-stdio')
+      .description("join standard input and output to the daemon's socket; ssh:// addresses use it")
+      .action(async () => {
+        const { runDialStdio } = await import('./platform/dial-stdio.ts');
+        await run(({ api }, signal) => runDialStdio(api, signal));
+      });
+  });
+}
+
+function addTokenVerbs(group: Command, run: RunBody): void {
+  group
+    .command('create')
+    .description('create a token and print it once')
+    .argument('<name>', 'name of the caller, as the timeline shows it')
+    .addOption(choiceOption('--role <role>', 'what it may do', apiRoles).makeOptionMandatory())
+    .option('--ttl <duration>', 'lifetime, such as 12h or 90d; unlimited by default')
+    .option('--bundle <directory>', 'write a client certificate instead, as docker needs one')
+    .option('-q, --quiet', 'print only the token')
+    .action(async (name: string, flags: TokenCreateFlags) => {
+      const { runTokenCreate } = await import('./tokens.ts');
+      await run((context, signal) => runTokenCreate(context, { name, flags, writeFiles }, signal));
+    });
+  group
+    .command('ls')
+    .alias('list')
+    .description('list tokens')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags) => {
+      const { runTokenLs } = await import('./tokens.ts');
+      await run((context, signal) => runTokenLs(context, flags, signal));
+    });
+  addRemoveVerb(group, '/shoal/tokens', run);
+}
+
+function addContextVerbs(group: Command, run: RunBody): void {
+  group
+    .command('create')
+    .description("save a daemon's address and your credentials under a name")
+    .argument('<name>', 'name of the context')
+    .argument(
+      '<address>',
+      'ssh://[USER@]HOST[:PORT] of a manager, tcp://HOST:PORT of its --api-addr, or unix:///PATH',
+    )
+    .option('--token-file <file>', 'file with a bearer token, or - for standard input')
+    .option('--bundle <directory>', 'what "shoal token create --bundle" wrote')
+    .option('--ca <file>', 'root CA that "shoal ca" prints; the public CAs by default')
+    .action(async (name: string, host: string, flags: ContextFlags) => {
+      const { runContextCreate } = await import('./platform/context-commands.ts');
+      await run((context, signal) => runContextCreate(context, { name, host, flags }, signal));
+    });
+  group
+    .command('ls')
+    .alias('list')
+    .description('list contexts')
+    .addOption(listFormatOption())
+    .action(async ({ format }: OutputFlags) => {
+      const { runContextLs } = await import('./platform/context-commands.ts');
+      await run(async (context) => {
+        runContextLs(context, format);
+      });
+    });
+  group
+    .command('use')
+    .description('make a context the current one')
+    .argument('<name>', 'name of the context; "default" is the local daemon')
+    .action(async (name: string) => {
+      const { runContextUse } = await import('./platform/context-commands.ts');
+      await run((context) => runContextUse(context, name));
+    });
+  group
+    .command('rm')
+    .alias('remove')
+    .description('remove a context')
+    .argument('<name>', 'name of the context')
+    .action(async (name: string) => {
+      const { runContextRm } = await import('./platform/context-commands.ts');
+      await run((context) => runContextRm(context, name));
+    });
+}

@@ -1,0 +1,122 @@
+import { type Command, Option } from 'commander';
+
+import { addLocationOptions } from '../backup/options.ts';
+import type { ClusterPorts } from './ports.ts';
+import type { RollFlags, RollRequest } from './roll.ts';
+import type { UpFlags } from './up.ts';
+import { type CommandContext, usageError } from '../context.ts';
+import { resolveEndpoint, type Target } from '../../platform/contexts.ts';
+import { collect, type RunBody, type VerbPorts, yesOption } from '../../verbs.ts';
+
+type ClusterBody = (
+  context: CommandContext,
+  ports: ClusterPorts,
+  signal: AbortSignal,
+) => Promise<void>;
+
+/** Adds the verbs that work on whole machines over ssh. */
+export function addClusterVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const cluster = program.command('cluster').description('set up and maintain machines over ssh');
+  lazy.add(program, cluster, () => {
+    addUp(cluster, run);
+    addRolls(cluster, run);
+  });
+}
+
+function packageOption(): Option {
+  const description = "Shoal's .deb for hosts of another architecture (repeatable)";
+  return new Option('--package <file>', description).argParser(collect);
+}
+
+/** Runs a verb with the `ClusterPorts`. @param packageFiles the values of `--package` */
+async function runOverSsh(
+  run: RunBody,
+  packageFiles: readonly string[] | undefined,
+  body: ClusterBody,
+): Promise<void> {
+  const { openSsh } = await import('./platform/ssh.ts');
+  const { openPackages } = await import('./platform/shoal-packages.ts');
+  const { openSettings } = await import('./platform/cluster-settings.ts');
+  await run(async (context, signal) => {
+    const packages = await openPackages(packageFiles ?? [], signal);
+    using ssh = openSsh();
+    using settings = openSettings();
+    await body(context, { ssh, packages, settings }, signal);
+  });
+}
+
+function addUp(cluster: Command, run: RunBody): void {
+  const up = cluster
+    .command('up')
+    .description('make a cluster of machines, or add machines to one')
+    .argument('<host...>', 'ssh destinations, as [USER@]HOST[:PORT]; the first become managers')
+    .option(
+      '--context <name>',
+      "context to save, or whose cluster gets the hosts (default: the first host's name)",
+    )
+    .option('--managers <count>', 'number of managers (default: 1; 3 from 3 nodes; 5 from 20)')
+    .option(
+      '--node-subnet <cidr>',
+      'subnet of the addresses that nodes use among themselves (repeatable; default: a private one that all share)',
+      collect,
+    )
+    .addOption(packageOption())
+    .option('--restore <location>', 'bring back a lost cluster from its backup location');
+  addLocationOptions(up)
+    .option('--plan', 'check the hosts and print the plan, and change nothing')
+    .option('--dry-run', 'the same as --plan')
+    .addOption(yesOption())
+    .action(async (hosts: string[], own: UpFlags & { readonly package?: readonly string[] }) => {
+      const target = cluster.optsWithGlobals<Target>();
+      if (target.host !== undefined)
+        throw usageError('"cluster up" does not take --host; name the cluster with --context');
+      const flags = { ...own, context: own.context ?? target.context };
+      const { runClusterUp } = await import('./up.ts');
+      await runOverSsh(run, own.package, (context, ports, signal) =>
+        runClusterUp(context, ports, { hosts, flags }, signal),
+      );
+    });
+}
+
+/** Adds `upgrade` and `reboot`, which take one node at a time. */
+function addRolls(cluster: Command, run: RunBody): void {
+  const add = (name: string, description: string): Command =>
+    cluster
+      .command(name)
+      .description(description)
+      .argument(
+        '[host...]',
+        'ssh destinations of nodes that "cluster up" has not recorded (default: their addresses)',
+      )
+      .option('--node <node>', 'take only this node (repeatable)', collect)
+      .option('--skip <node>', 'leave this node out (repeatable)', collect)
+      .option(
+        '--ssh-user <user>',
+        "user for the nodes' addresses (default: that of the first host or the context)",
+      )
+      .option('--timeout <duration>', 'limit of each wait for a node or its tasks', '10m')
+      .option('--plan', 'check the nodes and print the plan, and change nothing')
+      .addOption(yesOption());
+  const requestOf = (hosts: readonly string[], flags: RollFlags): RollRequest => {
+    const { host } = resolveEndpoint(cluster.optsWithGlobals<Target>());
+    return { hosts, flags, entry: /^ssh:\/\/([^/]+)/.exec(host)?.[1] };
+  };
+  add('upgrade', 'install this version on the managers and then the workers, one at a time')
+    .addOption(packageOption())
+    .action(
+      async (hosts: string[], flags: RollFlags & { readonly package?: readonly string[] }) => {
+        const { runClusterUpgrade } = await import('./upgrade.ts');
+        await runOverSsh(run, flags.package, (context, ports, signal) =>
+          runClusterUpgrade(context, ports, requestOf(hosts, flags), signal),
+        );
+      },
+    );
+  add('reboot', 'drain, reboot and reactivate the nodes, one at a time').action(
+    async (hosts: string[], flags: RollFlags) => {
+      const { runClusterReboot } = await import('./reboot.ts');
+      await runOverSsh(run, [], (context, ports, signal) =>
+        runClusterReboot(context, ports, requestOf(hosts, flags), signal),
+      );
+    },
+  );
+}

@@ -1,0 +1,155 @@
+/** Writes and reads Shoal's Debian package. `cluster up` runs this on machines without dpkg, so it needs only tar and gzip. */
+import { runProgram } from '../../../../common/platform/programs.ts';
+import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { completionScript } from '../../completion/render/completion-scripts.ts';
+
+const fs = process.getBuiltinModule('node:fs/promises');
+const { existsSync } = process.getBuiltinModule('node:fs');
+const paths = process.getBuiltinModule('node:path');
+const zlib = process.getBuiltinModule('node:zlib');
+
+const home = 'usr/lib/shoal';
+const docs = 'usr/share/doc/shoal';
+const monitoring = 'usr/share/shoal/monitoring';
+const arSignature = '!<arch>\n';
+const arHeaderBytes = 60;
+
+/** Where each part of the npm package goes. What stays in `home` suffices to build the Debian package again. */
+const places: Readonly<Record<string, string>> = {
+  build: `${home}/build`,
+  'cli/shoal': `${home}/cli/shoal`,
+  'package.json': `${home}/package.json`,
+  LICENSE: `${home}/LICENSE`,
+  'deploy/systemd': `${home}/deploy/systemd`,
+  'deploy/package/debian': `${home}/deploy/package/debian`,
+  'deploy/monitoring': monitoring,
+  'deploy/examples': `${docs}/deploy/examples`,
+  docs: `${docs}/docs`,
+  'README.md': `${docs}/README.md`,
+  'CHANGELOG.md': `${docs}/CHANGELOG.md`,
+};
+
+export interface DebSource {
+  /** The directory of an unpacked npm package, or the `/usr/lib/shoal` of an installed Debian package. */
+  readonly root: string;
+  /** The Node.js program to include, for this machine's architecture. */
+  readonly node: string;
+  readonly version: string;
+  /** The level of gzip, which every dpkg reads. */
+  readonly compression: number;
+}
+
+/** Debian's name of this machine's architecture. */
+export function debianArchitecture(): string {
+  return process.arch === 'x64' ? 'amd64' : process.arch;
+}
+
+/** Debian sorts `~` before the release, as Semantic Versioning does with `-`. */
+export function debianVersion(version: string): string {
+  return version.replace('-', '~');
+}
+
+/** Builds the Debian package for this machine's architecture. */
+export async function buildDeb(source: DebSource): Promise<Uint8Array> {
+  const temporaryRoot = process.getBuiltinModule('node:os').tmpdir();
+  await using temporary = await fs.mkdtempDisposable(paths.join(temporaryRoot, 'shoal-deb-'));
+  const [tree, control] = [
+    paths.join(temporary.path, 'data'),
+    paths.join(temporary.path, 'control'),
+  ];
+  await addProgram(tree, source);
+  await addHostFiles(tree, source.root);
+  const data = await archive(tree, source.compression);
+  await fs.cp(paths.join(source.root, 'deploy/package/debian'), control, { recursive: true });
+  const fields = [
+    `Version: ${debianVersion(source.version)}`,
+    `Architecture: ${debianArchitecture()}`,
+    // A gzip stream ends with the size of its content.
+    `Installed-Size: ${String(Math.ceil(data.readUInt32LE(data.length - 4) / 1024))}`,
+  ];
+  await fs.appendFile(paths.join(control, 'control'), `${fields.join('\n')}\n`);
+  return Buffer.concat([
+    Buffer.from(arSignature),
+    ...arMember('debian-binary', Buffer.from('2.0\n')),
+    ...arMember('control.tar.gz', await archive(control, source.compression)),
+    ...arMember('data.tar.gz', data),
+  ]);
+}
+
+/** The control fields of a package that `buildDeb` wrote. Undefined for any other file, and for a truncated one. */
+export function readDebFields(bytes: Uint8Array): ReadonlyMap<string, string> | undefined {
+  const text = (start: number, length: number): string =>
+    decodeUtf8(bytes.subarray(start, start + length));
+  try {
+    if (text(0, arSignature.length) !== arSignature) return undefined;
+    const members: Uint8Array[] = [];
+    for (let at = arSignature.length; members.length < 3;) {
+      const [start, size] = [at + arHeaderBytes, Number.parseInt(text(at + 48, 10), 10)];
+      if (!(start + size <= bytes.length)) return undefined;
+      members.push(bytes.subarray(start, start + size));
+      at = start + size + (size % 2);
+    }
+    const files = zlib.gunzipSync(members[1] ?? '', { maxOutputLength: 1 << 20 });
+    const control = /\0(Package: [^\0]*)/.exec(files.toString())?.[1] ?? '';
+    return new Map([...control.matchAll(/^([\w-]+): (.*)$/gm)].map(([, k = '', v = '']) => [k, v]));
+  } catch {
+    return undefined;
+  }
+}
+
+async function addProgram(tree: string, { root, node }: DebSource): Promise<void> {
+  const installedRoot = root.endsWith(`/${home}`) ? root.slice(0, -home.length) : root;
+  for (const [part, place] of Object.entries(places)) {
+    const from = [paths.join(root, part), paths.join(installedRoot, place)].find((path) =>
+      existsSync(path),
+    );
+    // Minimal systems do not install /usr/share/doc.
+    if (from === undefined && !place.startsWith(home)) continue;
+    // The example tells its users to write a password into .env.
+    const filter = (path: string): boolean => !path.endsWith('/.env');
+    await fs.cp(from ?? paths.join(root, part), paths.join(tree, place), {
+      recursive: true,
+      filter,
+    });
+  }
+  await fs.cp(node, paths.join(tree, home, 'runtime/node'));
+  const license = paths.join(
+    paths.dirname(node),
+    node.endsWith('/bin/node') ? '../../../../LICENSE' : 'LICENSE',
+  );
+  await fs.cp(license, paths.join(tree, home, 'runtime/LICENSE'));
+  await fs.mkdir(paths.join(tree, 'usr/bin'));
+  await fs.symlink('../lib/shoal/cli/shoal', paths.join(tree, 'usr/bin/shoal'));
+}
+
+async function addHostFiles(tree: string, root: string): Promise<void> {
+  const read = (path: string): Promise<Uint8Array> => fs.readFile(paths.join(root, path));
+  const files = {
+    'lib/systemd/system/shoal.service': await read('deploy/systemd/shoal.service'),
+    'usr/lib/sysctl.d/99-zz-shoal.conf': await read('deploy/systemd/shoal.sysctl'),
+    'etc/default/shoal': await read('deploy/systemd/shoal.default'),
+    [`${docs}/copyright`]: await read('LICENSE'),
+    'usr/share/bash-completion/completions/shoal': completionScript('bash'),
+    'usr/share/zsh/vendor-completions/_shoal': completionScript('zsh'),
+    'usr/share/fish/vendor_completions.d/shoal.fish': completionScript('fish'),
+    'usr/share/man/man1/shoal.1.gz': zlib.gzipSync(await read('build/shoal.1')),
+  };
+  for (const [path, content] of Object.entries(files)) {
+    await fs.mkdir(paths.dirname(paths.join(tree, path)), { recursive: true });
+    await fs.writeFile(paths.join(tree, path), content);
+  }
+}
+
+async function archive(directory: string, level: number): Promise<Buffer> {
+  const owners = ['--owner=root:0', '--group=root:0', '--mode=u=rwX,go=rX,a-s'];
+  const format = ['--format=gnu', '--sort=name', `--use-compress-program=gzip -${String(level)}`];
+  await runProgram('tar', [...owners, ...format, '-C', directory, '-cf', `${directory}.tgz`, '.']);
+  return await fs.readFile(`${directory}.tgz`);
+}
+
+/** A file of an `ar` archive: name, time, owner, group, mode and size, then the content at an even length. */
+function arMember(name: string, content: Uint8Array): readonly Uint8Array[] {
+  const size = String(content.length).padEnd(10);
+  const header = `${name.padEnd(16)}${'0'.padEnd(12)}0     0     100644  ${size}\`\n`;
+  return [Buffer.from(header), content, Buffer.from('\n'.repeat(content.length % 2))];
+}

@@ -1,0 +1,47 @@
+import type { Command } from 'commander';
+
+import type { ComposeConfigFlags } from './project.ts';
+import type { CommandContext } from '../context.ts';
+import { choiceOption, collect, type LazyCommands } from '../../verbs.ts';
+
+/** Adds the flags that choose a Compose project. Their values are `ComposeOptions`. */
+export function addComposeOptions(command: Command): Command {
+  return command
+    .option(
+      '-f, --file <file>',
+      'Compose file, or - for standard input; later ones override earlier ones',
+      collect,
+    )
+    .option(
+      '-p, --project-name <name>',
+      'name of the project; else that in the file, or the directory',
+    )
+    .option('--env-file <file>', 'file of variables to read instead of .env', collect)
+    .option('--profile <name>', 'also enable the services of this profile', collect)
+    .option(
+      '--project-directory <path>',
+      "where relative paths start; else the first file's directory",
+    );
+}
+
+/** Adds `compose`, which needs no daemon. */
+export function addComposeVerbs(
+  program: Command,
+  { lazy, ...output }: Pick<CommandContext, 'out' | 'err'> & { readonly lazy: LazyCommands },
+): void {
+  const compose = program.command('compose').description('read Compose files');
+  lazy.add(program, compose, () => {
+    addComposeOptions(compose)
+      .command('config')
+      .description('check a Compose project and print it merged, with its variables filled in')
+      .addOption(
+        choiceOption('--format <format>', 'format of the output (default: yaml)', ['yaml', 'json']),
+      )
+      .option('-q, --quiet', 'only check')
+      .action(async (flags: ComposeConfigFlags) => {
+        const { runComposeConfig } = await import('./project.ts');
+        const { composeHost } = await import('./platform/compose-host.ts');
+        runComposeConfig(output, { ...compose.opts(), ...flags }, composeHost());
+      });
+  });
+}

@@ -1,0 +1,49 @@
+import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { renderExplanation } from './render/explanation.ts';
+import { renderTimeline } from './render/timeline.ts';
+import { type CommandContext, CliError, DaemonError } from '../context.ts';
+import { printJson } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { sinceText } from '../since.ts';
+
+export interface TimelineFlags {
+  readonly since?: string;
+  readonly json?: boolean;
+}
+
+/** `explain` @throws CliError after printing, unless the service has converged */
+export async function runExplain(
+  context: CommandContext,
+  { service, json = false }: { readonly service: string; readonly json?: boolean },
+  signal: AbortSignal,
+): Promise<void> {
+  const call = callRoute(context, 'GET /shoal/services/:id/explain', { id: service }, signal);
+  const explanation = await call.catch(explainMissing);
+  if (json) printJson(context, explanation);
+  else context.out(renderExplanation(explanation, context.clock.wallMs()));
+  if (explanation.State !== 'converged') throw new CliError('');
+}
+
+/** `timeline` */
+export async function runTimeline(
+  context: CommandContext,
+  { service = '', since, json = false }: TimelineFlags & { readonly service: string | undefined },
+  signal: AbortSignal,
+): Promise<void> {
+  const seconds = since === undefined ? '' : sinceText(since, context.clock.wallMs());
+  const query = { service, since: seconds };
+  const call = callRoute(context, 'GET /shoal/timeline', { query }, signal);
+  const report = await call.catch(explainMissing);
+  if (json) {
+    printJson(context, report);
+    return;
+  }
+  context.out(renderTimeline(report.Entries));
+  if (since !== undefined && Number(seconds) * 1000 < (parseRfc3339(report.Start) ?? 0))
+    context.err(`The timeline begins at ${report.Start.replace(/\.\d+/, '')}.\n`);
+}
+
+function explainMissing(error: unknown): never {
+  if (!(error instanceof DaemonError) || error.detail !== 'page not found') throw error;
+  throw new CliError('the daemon lacks this command: it is of an older release, or not Shoal');
+}

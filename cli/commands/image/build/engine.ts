@@ -1,0 +1,191 @@
+import { isShoalError } from '../../../../common/pure/errors.ts';
+import { keeperTag } from '../../../../common/pure/image-reference.ts';
+import {
+  archiveAbove,
+  countHeldLayers,
+  usesContainerdStore,
+} from '../../../../common/run/image-archive/layers.ts';
+import { loadImage } from '../../../../common/run/image-archive/load.ts';
+import { readerOf } from '../../../../common/run/image-archive/tar.ts';
+import { configDigest } from '../../../../common/run/image-archive/untagged-archive.ts';
+import type { Image, Version } from '../../../../proto/http/docker-responses.ts';
+import type { Sparse } from '../../../../proto/http/sparse.ts';
+import { printable } from '../../../render/text.ts';
+import { CliError, type DaemonApi, DaemonError } from '../../context.ts';
+import { isNotFound } from '../../resources.ts';
+
+export interface EngineImage {
+  readonly id: string;
+  readonly layers: readonly string[];
+  readonly isTagged: boolean;
+  /** True if it may hold several platforms. */
+  readonly isIndex: boolean;
+  /** Equal for the same image in both kinds of image store, which compute different ids. */
+  readonly content: string;
+}
+
+/** Reads a path of the Engine API. Undefined for status 404. */
+export async function getJson<Body = object>(
+  api: DaemonApi,
+  path: string,
+  signal: AbortSignal,
+): Promise<Sparse<Body>> {
+  try {
+    return (await api.call({ method: 'GET', path }, signal)) as Sparse<Body>;
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
+}
+
+function imagePath(reference: string): string {
+  return `/images/${reference.split('/').map(encodeURIComponent).join('/')}`;
+}
+
+export async function findImage(
+  api: DaemonApi,
+  reference: string,
+  signal: AbortSignal,
+): Promise<EngineImage | undefined> {
+  const image = await getJson<Image>(api, `${imagePath(reference)}/json`, signal);
+  if (image === undefined) return undefined;
+  const layers = image?.RootFS?.Layers ?? [];
+  // Engines differ in the empty settings that they list, and in the classic builder's records.
+  const settings = Object.entries(image?.Config ?? {})
+    .filter(([key]) => key !== 'Image' && key !== 'Hostname')
+    .map(([key, value]) => `${key}=${JSON.stringify(value)}`)
+    .filter((setting) => !/^\w+=(?:null|false|""|\[\]|\{\})$/.test(setting));
+  const content = JSON.stringify([image?.Architecture ?? '', layers, settings.toSorted()]);
+  const isTagged = (image?.RepoTags ?? []).length > 0;
+  const isIndex = /index|list/.test(image?.Descriptor?.mediaType ?? '');
+  return { id: image?.Id ?? '', layers, isTagged, isIndex, content };
+}
+
+/** Finds an image by its id, or as the copy of the pushed image with that id. */
+export async function findCopy(
+  api: DaemonApi,
+  id: string,
+  signal: AbortSignal,
+): Promise<EngineImage | undefined> {
+  return (await findImage(api, id, signal)) ?? (await findImage(api, keeperTag(id), signal));
+}
+
+/** Like `findImage`, but an engine that refuses the request has no such image. */
+export async function findOwnImage(
+  api: DaemonApi,
+  reference: string,
+  signal: AbortSignal,
+): Promise<EngineImage | undefined> {
+  try {
+    return await findImage(api, reference, signal);
+  } catch (error) {
+    if (error instanceof DaemonError) return undefined;
+    throw error;
+  }
+}
+
+/** The id that a push gives an image. With the containerd image store, it reads the whole image. */
+export async function portableId(
+  api: DaemonApi,
+  { id }: EngineImage,
+  signal: AbortSignal,
+): Promise<string> {
+  if (!(await usesContainerdStore((path) => getJson(api, path, signal)))) return id;
+  const request = { method: 'GET', path: `${imagePath(id)}/get`, isSlow: true } as const;
+  await using archive = readerOf(await api.stream(request, signal));
+  try {
+    return await configDigest(archive.reader);
+  } catch (error) {
+    throw isShoalError(error) ? new CliError(printable(error.message)) : error;
+  }
+}
+
+/** The engine's platform, such as `linux/amd64`. */
+export async function platformOf(api: DaemonApi, signal: AbortSignal): Promise<string> {
+  const version = await getJson<Version>(api, '/version', signal);
+  return `${version?.Os ?? ''}/${version?.Arch ?? ''}`;
+}
+
+export async function* jsonLines(chunks: AsyncIterable<Uint8Array>): AsyncGenerator {
+  const decoder = new TextDecoder();
+  let rest = '';
+  for await (const chunk of chunks) {
+    const lines = (rest + decoder.decode(chunk, { stream: true })).split('\n');
+    rest = lines.pop() ?? '';
+    for (const line of lines) if (line.startsWith('{')) yield JSON.parse(line);
+  }
+}
+
+/** Copies an image without its tags, and without the layers that `to` has. Returns its id there, and the bytes sent. */
+export async function copyImage(
+  { from, to }: { readonly from: DaemonApi; readonly to: DaemonApi },
+  image: EngineImage,
+  signal: AbortSignal,
+): Promise<{ readonly id: string; readonly bytes: number }> {
+  let bytes = 0;
+  const copy = await findCopy(to, image.id, signal);
+  // An untagged image may be what a failed load left behind.
+  if (copy?.isTagged === true) return { id: copy.id, bytes };
+  async function* save(): AsyncGenerator<Uint8Array> {
+    yield* await saveFor({ from, to }, image, signal);
+  }
+  async function* archive(held: number): AsyncGenerator<Uint8Array> {
+    try {
+      for await (const chunk of archiveAbove(save, held)) {
+        bytes += chunk.length;
+        yield chunk;
+      }
+    } catch (error) {
+      throw isShoalError(error) ? new CliError(printable(error.message)) : error;
+    }
+  }
+  const held = await countHeldLayers((path) => getJson(to, path, signal), image.layers);
+  try {
+    const id = await load(to, archive(held), signal);
+    return { id, bytes };
+  } catch (error) {
+    if (held === 0 || !(error instanceof DaemonError)) throw error;
+    const id = await load(to, archive(0), signal);
+    return { id, bytes };
+  }
+}
+
+/** An engine saves an image of several platforms as one of its own platform, unless it is asked for another. */
+async function saveFor(
+  { from, to }: { readonly from: DaemonApi; readonly to: DaemonApi },
+  { id, isIndex }: EngineImage,
+  signal: AbortSignal,
+): Promise<AsyncIterable<Uint8Array>> {
+  const request = { method: 'GET', path: `${imagePath(id)}/get`, isSlow: true } as const;
+  const wanted = isIndex ? await platformOf(to, signal) : undefined;
+  if (wanted !== undefined && wanted !== (await platformOf(from, signal))) {
+    const [os, architecture] = wanted.split('/');
+    const query = { platform: JSON.stringify({ os, architecture }) };
+    try {
+      return await from.stream({ ...request, query }, signal);
+    } catch (error) {
+      // The image may be meant for nodes of another platform than the manager's.
+      if (!isNotFound(error)) throw error;
+    }
+  }
+  return await from.stream(request, signal);
+}
+
+async function load(
+  api: DaemonApi,
+  upload: AsyncIterable<Uint8Array>,
+  signal: AbortSignal,
+): Promise<string> {
+  const request = { path: '/images/load', query: { quiet: '1' }, upload, isSlow: true };
+  return await loadImage({
+    get: (path) => getJson(api, path, signal),
+    load: async () => {
+      const lines: unknown[] = [];
+      for await (const line of jsonLines(await api.stream({ method: 'POST', ...request }, signal)))
+        lines.push(line);
+      return lines;
+    },
+    remove: (id) => api.call({ method: 'DELETE', path: imagePath(id) }, signal),
+    failure: (message) => new DaemonError(500, printable(`the manager's engine: ${message}`)),
+  });
+}

@@ -1,0 +1,25 @@
+import type { DaemonApi } from '../../context.ts';
+
+/** One run of the `docker` program. */
+export interface DockerRun {
+  readonly args: readonly string[];
+  /** Added to the environment. */
+  readonly env: Readonly<Record<string, string>>;
+  readonly input: string;
+  /** The engine to use instead of the client's own. */
+  readonly through: DaemonApi | undefined;
+  /** Receives standard output and standard error. */
+  readonly output: (text: string) => void;
+}
+
+/** The client's Docker installation. */
+export interface DockerHost {
+  /** Connects to the engine that `docker` would use. Undefined if that does not respond. */
+  openEngine(signal: AbortSignal): Promise<(DaemonApi & Disposable) | undefined>;
+  /** Runs `docker`, and resolves to true if it succeeds. Undefined if the program is not installed. */
+  readonly run: ((run: DockerRun, signal: AbortSignal) => Promise<boolean>) | undefined;
+  /** The logins of `docker login` that need no credential helper, as a value of `X-Registry-Config`. */
+  logins(): string;
+  /** Reads a file of a build context. @throws ShoalError */
+  readChunks(path: string): AsyncIterable<Uint8Array>;
+}

@@ -1,0 +1,82 @@
+import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import type { Job } from '../../../../proto/http/jobs.ts';
+import { humanAgo, humanDuration } from '../../../render/age.ts';
+import { renderList } from '../../../render/format.ts';
+import { compareNatural, shortId } from '../../../render/text.ts';
+import type { TaskView } from '../../../render/views.ts';
+
+interface ListOptions {
+  /** Wall time. */
+  readonly nowMs: number;
+  /** The value of `--format`. */
+  readonly format?: string | undefined;
+}
+
+/** The tasks of one run, newest first. */
+export function tasksOfRun(tasks: readonly TaskView[], iteration: number): readonly TaskView[] {
+  return tasks
+    .filter((task) => task.jobIteration === iteration)
+    .toSorted((left, right) => right.createdMs - left.createdMs);
+}
+
+/** Counts the slots of `tasks`; for a global job, their nodes. */
+export function countSlots({ Mode }: Job, tasks: readonly TaskView[]): number {
+  return new Set(tasks.map((task) => (Mode === 'global-job' ? task.nodeId : task.slot))).size;
+}
+
+/** The table of `job ls`. */
+export function renderJobList(jobs: readonly Job[], { nowMs, format }: ListOptions): string {
+  const rows = jobs
+    .toSorted((left, right) => compareNatural(left.Name, right.Name))
+    .map(({ Name, Mode, Cron, Runs }) => {
+      const last = Runs.at(-1);
+      return [
+        Name,
+        Mode === 'global-job' ? 'global job' : 'replicated job',
+        Cron ? `${Cron.Schedule} (${Cron.TimeZone})` : '',
+        nextRunText(msOf(Cron?.NextRunAt), nowMs),
+        last === undefined ? 'never' : humanAgo(msOf(last.StartedAt), nowMs),
+        last?.State ?? '',
+        Cron ? String(Cron.SkippedRuns) : '',
+      ];
+    });
+  return renderList(
+    ['Name', 'Mode', 'Schedule', 'NextRun', 'LastRun', 'State', 'Skipped'],
+    rows,
+    format,
+  );
+}
+
+function msOf(time = ''): number {
+  return parseRfc3339(time) ?? 0;
+}
+
+function nextRunText(atMs: number, nowMs: number): string {
+  if (atMs === 0) return '';
+  return atMs <= nowMs ? 'due' : `in ${humanDuration(atMs - nowMs).toLowerCase()}`;
+}
+
+/** The table of `job history`. Each run names the task whose log to read first: the last with an error, or else the last. */
+export function renderJobHistory(
+  job: Job,
+  allTasks: readonly TaskView[],
+  { nowMs, format }: ListOptions,
+): string {
+  const rows = job.Runs.toReversed().map((run) => {
+    const tasks = tasksOfRun(allTasks, run.Iteration);
+    const complete = tasks.filter((task) => task.state === 'complete');
+    const shown = tasks.find((task) => task.error !== '') ?? tasks[0];
+    return [
+      String(run.Iteration),
+      run.Trigger,
+      run.State,
+      humanAgo(msOf(run.StartedAt), nowMs),
+      humanDuration((msOf(run.EndedAt) || nowMs) - msOf(run.StartedAt)).toLowerCase(),
+      String(countSlots(job, complete)),
+      shortId(shown?.id ?? ''),
+      shown?.error ?? '',
+    ];
+  });
+  const fields = ['Run', 'Trigger', 'State', 'Started', 'Duration', 'Completed', 'Task', 'Error'];
+  return renderList(fields, rows, format);
+}

@@ -1,0 +1,96 @@
+import type { DrainedVolume } from '../../../proto/http/volumes.ts';
+import { drainedVolumeLine } from './render/moves.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { OperationLines } from '../volume/follow-volume.ts';
+import { isNotFound } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { getVolume } from '../volume/volumes.ts';
+
+/** Follows the volumes of a node that is being drained. */
+export class DrainVolumes {
+  readonly #context: CommandContext;
+  readonly #id: string;
+  readonly #progress: OperationLines;
+  readonly #lines = new Map<string, string>();
+  #volumes: readonly DrainedVolume[] = [];
+
+  private constructor(context: CommandContext, nodeId: string) {
+    this.#context = context;
+    this.#id = nodeId;
+    this.#progress = new OperationLines(context.clock);
+  }
+
+  /**
+   * Asks what a drain would do. A daemon of an older release has no volumes.
+   * @throws CliError if such a daemon is asked to keep them, because its tasks would leave their data
+   */
+  static async before(
+    context: CommandContext,
+    { nodeId, keep }: { readonly nodeId: string; readonly keep: boolean },
+    signal: AbortSignal,
+  ): Promise<DrainVolumes> {
+    const drain = new DrainVolumes(context, nodeId);
+    try {
+      drain.#volumes = await drain.#ask(keep, signal);
+    } catch (error) {
+      if (!isNotFound(error)) throw error;
+      if (keep) throw new CliError('--keep-volumes needs a newer release of Shoal on the managers');
+    }
+    return drain;
+  }
+
+  /** The volumes that are still on the node. */
+  get volumes(): readonly DrainedVolume[] {
+    return this.#volumes;
+  }
+
+  /** The latest progress of each volume that moves or has moved, by name. */
+  get lines(): ReadonlyMap<string, string> {
+    return this.#lines;
+  }
+
+  get isMoving(): boolean {
+    return this.#volumes.some(({ Fate }) => Fate === 'moves');
+  }
+
+  /** Describes the volumes that cannot move. */
+  get failures(): readonly string[] {
+    return this.#volumes.filter(({ Fate }) => Fate === 'blocked').map(drainedVolumeLine);
+  }
+
+  /** True when the task waits for a volume that `--keep-volumes` keeps. */
+  isHeld(taskName: string): boolean {
+    // A service's name has no dot. The rest is a slot, or the node of a job's first task.
+    const service = taskName.replace(/\..*/s, '');
+    return this.#volumes.some(
+      ({ Fate, Services }) => Fate === 'kept' && Services.includes(service),
+    );
+  }
+
+  async read(signal: AbortSignal): Promise<void> {
+    if (this.#volumes.length === 0) return;
+    const volumes = await this.#ask(undefined, signal);
+    for (const { Name, Fate } of this.#volumes) {
+      if (Fate !== 'stays' && !volumes.some((volume) => volume.Name === Name))
+        this.#lines.set(Name, `volume ${Name}: ${await this.#whereabouts(Name, signal)}`);
+    }
+    for (const { Name, Busy } of volumes)
+      if (Busy !== undefined) this.#lines.set(Name, `volume ${this.#progress.lineOf(Busy)}`);
+    this.#volumes = volumes;
+  }
+
+  async #whereabouts(name: string, signal: AbortSignal): Promise<string> {
+    try {
+      const { Home } = await getVolume(this.#context, { name, measure: false }, signal);
+      return Home === undefined ? 'removed' : `now on ${Home.Node}`;
+    } catch (error) {
+      if (isNotFound(error)) return 'removed';
+      throw error;
+    }
+  }
+
+  #ask(keep: boolean | undefined, signal: AbortSignal): Promise<readonly DrainedVolume[]> {
+    const input = { id: this.#id, query: { keep } };
+    return callRoute(this.#context, 'GET /shoal/nodes/:id/volumes', input, signal);
+  }
+}

@@ -1,0 +1,139 @@
+import type { Command } from 'commander';
+
+import type { InspectFlags } from '../inspect.ts';
+import type { NodeLsFlags } from './ls.ts';
+import type { NodeRoleName, NodeUpdateFlags } from './update.ts';
+import type { RebalanceFlags } from './rebalance.ts';
+import type { ServicePsFlags } from '../service/ps.ts';
+import {
+  choiceOption,
+  collect,
+  inspectFormatOption,
+  jsonOption,
+  listFormatOption,
+  type RunBody,
+  type VerbPorts,
+} from '../../verbs.ts';
+
+/** Adds the verbs about nodes. */
+export function addNodeVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const node = program.command('node').description('manage nodes');
+  lazy.add(program, node, () => {
+    addListing(node, run);
+    addUpdate(node, run);
+    addDrain(node, run);
+    addRoleChange(
+      node.command('promote').description('promote workers to managers'),
+      'manager',
+      run,
+    );
+    addRoleChange(node.command('demote').description('demote managers to workers'), 'worker', run);
+    addRemove(node, run);
+  });
+  addRebalance(program, run);
+}
+
+function addListing(node: Command, run: RunBody): void {
+  node
+    .command('ls')
+    .alias('list')
+    .description('list nodes')
+    .option('-q, --quiet', 'print ids only')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (flags: NodeLsFlags) => {
+      const { runNodeLs } = await import('./ls.ts');
+      await run((context, signal) => runNodeLs(context, flags, signal));
+    });
+  node
+    .command('inspect')
+    .description('show the details of nodes, as JSON unless --pretty')
+    .argument('<node...>', 'host names or ids; self is this node')
+    .option('--pretty', 'print human-readable text')
+    .addOption(jsonOption('print JSON, which is the default'))
+    .addOption(inspectFormatOption())
+    .action(async (nodes: string[], flags: InspectFlags) => {
+      const { runNodeInspect } = await import('./inspect.ts');
+      await run((context, signal) => runNodeInspect(context, { nodes, flags }, signal));
+    });
+  node
+    .command('ps')
+    .description('list the tasks of nodes')
+    .argument('[node...]', 'host names or ids (default: this node)')
+    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
+    .option('-q, --quiet', 'print ids only')
+    .option('--no-trunc', 'do not truncate ids, images and errors')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (nodes: string[], flags: ServicePsFlags) => {
+      const { runNodePs } = await import('./ps.ts');
+      await run((context, signal) => runNodePs(context, { nodes, flags }, signal));
+    });
+}
+
+function addUpdate(group: Command, run: RunBody): void {
+  const states = ['active', 'pause', 'drain'];
+  group
+    .command('update')
+    .description('change the availability, role or labels of a node')
+    .argument('<node>', 'host name or id; self is this node')
+    .addOption(choiceOption('--availability <state>', 'whether the node takes tasks', states))
+    .addOption(choiceOption('--role <role>', 'role of the node', ['worker', 'manager']))
+    .option('--label-add <key=value>', 'add or change: label of the node (repeatable)', collect)
+    .option('--label-rm <key>', 'remove: label of the node (repeatable)', collect)
+    .action(async (node: string, flags: NodeUpdateFlags) => {
+      const { runNodeUpdate } = await import('./update.ts');
+      await run((context, signal) => runNodeUpdate(context, { node, flags }, signal));
+    });
+}
+
+function addDrain(group: Command, run: RunBody): void {
+  group
+    .command('drain')
+    .description('move the tasks and volumes of a node to other nodes, and give it no new ones')
+    .argument('<node>', 'host name or id; self is this node')
+    .option('--wait', 'show progress until the volumes have moved and the replacements run')
+    .option(
+      '--keep-volumes',
+      'move no volume: its tasks stop and wait for the node, as for a reboot',
+    )
+    .action(async (node: string, flags: { wait?: boolean; keepVolumes?: boolean }) => {
+      const { runNodeDrain } = await import('./drain.ts');
+      await run((context, signal) => runNodeDrain(context, { node, flags }, signal));
+    });
+}
+
+function addRebalance(program: Command, run: RunBody): void {
+  program
+    .command('rebalance')
+    .description('move tasks, start-first, until they are spread evenly over the nodes')
+    .argument('[service...]', 'names or ids (default: all services)')
+    .option('--dry-run', 'print the plan and move nothing')
+    .option('-d, --detach', 'do not wait for the moves')
+    .addOption(jsonOption('print the plan as JSON'))
+    .action(async (services: string[], flags: RebalanceFlags) => {
+      const { runRebalance } = await import('./rebalance.ts');
+      await run((context, signal) => runRebalance(context, { services, flags }, signal));
+    });
+}
+
+function addRoleChange(verb: Command, role: NodeRoleName, run: RunBody): void {
+  verb.argument('<node...>', 'host names or ids').action(async (nodes: string[]) => {
+    const { runNodeRole } = await import('./update.ts');
+    await run((context, signal) => runNodeRole(context, { nodes, role }, signal));
+  });
+}
+
+function addRemove(node: Command, run: RunBody): void {
+  node
+    .command('rm')
+    .alias('remove')
+    .description('remove workers that are down from the swarm')
+    .argument('<node...>', 'host names or ids')
+    .option('-f, --force', 'remove a worker even if it is ready')
+    .action(async (refs: string[], flags: { force?: boolean }) => {
+      const { runRemove } = await import('../remove.ts');
+      const query = flags.force === true ? { force: 'true' } : {};
+      await run((context, signal) => runRemove(context, { path: '/nodes', refs, query }, signal));
+    });
+}

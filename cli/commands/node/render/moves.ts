@@ -1,0 +1,69 @@
+import type { DrainedTask, RebalanceMove, RebalanceReport } from '../../../../proto/http/moves.ts';
+import type { DrainedVolume } from '../../../../proto/http/volumes.ts';
+import { printable } from '../../../render/text.ts';
+
+/** Renders a rebalance plan: the tasks per node, each move, and what stays and why. */
+export function renderPlan({ Moves, NotMoved, Nodes }: RebalanceReport): string {
+  const column = (key: keyof (typeof Nodes)[number]): string =>
+    Nodes.map((node) => node[key]).join('/');
+  const spread = `spread ${column('Before')} (${column('Node')})`;
+  const summary =
+    Moves.length === 0
+      ? `${spread}: nothing to move`
+      : `${spread} -> ${column('After')} with ${counted(Moves.length, 'move')}, start-first`;
+  return asLines([
+    summary,
+    ...Moves.map((move) => `  ${describeMove(move)}`),
+    ...NotMoved.map(({ Service, Reason }) => `not moved: ${Service} (${Reason})`),
+  ]);
+}
+
+/** Describes the progress of one move, such as `web.3 n1 -> n3: done`. */
+export function moveProgress(move: RebalanceMove): string {
+  const message = move.Message === '' ? '' : ` (${move.Message})`;
+  return `${describeMove(move)}: ${move.State}${message}`;
+}
+
+function describeMove({ Service, Slot, From, To }: RebalanceMove): string {
+  return `${Service}.${Slot} ${From} -> ${To}`;
+}
+
+/** Renders what a drain is going to do with the node's tasks. */
+export function renderDrainPlan(node: string, tasks: readonly DrainedTask[]): string {
+  const orderOf = ({ StopsFirst }: DrainedTask): string =>
+    StopsFirst === '' ? 'stops once its replacement runs' : `stops first (${StopsFirst})`;
+  return asLines([
+    `${node}: ${counted(tasks.length, 'task')}`,
+    ...tasks.map((task) => `  ${task.Name} ${orderOf(task)}`),
+  ]);
+}
+
+/** Renders what a drain is going to do with the node's volumes; empty if it has none. */
+export function renderDrainedVolumes(node: string, volumes: readonly DrainedVolume[]): string {
+  if (volumes.length === 0) return '';
+  const lines = volumes.map((volume) => `  ${drainedVolumeLine(volume)}`);
+  return asLines([`${node}: ${counted(volumes.length, 'volume')}`, ...lines]);
+}
+
+/** Such as `pgdata (db) moves to another node`. */
+export function drainedVolumeLine({ Name, Services, Text }: DrainedVolume): string {
+  return `${Name}${Services.length === 0 ? '' : ` (${Services.join(', ')})`} ${Text}`;
+}
+
+/** Describes the progress of one task, such as `web.2: stopping, replacement running on n4`. */
+export function drainProgress({ Name, State, Replacement }: DrainedTask): string {
+  const own = `${Name}: ${State === 'unknown' ? 'node is down' : State}`;
+  if (Replacement === undefined) return own;
+  const node = Replacement.Node === '' ? '' : ` on ${Replacement.Node}`;
+  const error = Replacement.Error === '' ? '' : ` (${Replacement.Error})`;
+  return `${own}, replacement ${Replacement.State}${node}${error}`;
+}
+
+/** `1 move`, `2 moves`. */
+export function counted(count: number, noun: string): string {
+  return `${count} ${noun}${count === 1 ? '' : 's'}`;
+}
+
+function asLines(lines: readonly string[]): string {
+  return lines.map((line) => `${printable(line)}\n`).join('');
+}

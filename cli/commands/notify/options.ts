@@ -1,0 +1,60 @@
+import { Option, type Command } from 'commander';
+
+import { notifierTypes } from '../../../proto/http/notifiers.ts';
+import type { OutputFlags } from '../context.ts';
+import type { NotifyFlags } from './notifiers.ts';
+import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+
+/** Adds `notify`. */
+export function addNotifyVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const group = program.command('notify').description('send problems and releases to webhooks');
+  lazy.add(program, group, () => {
+    addVerbs(group, run);
+  });
+}
+
+function addVerbs(group: Command, run: RunBody): void {
+  group
+    .command('add')
+    .description('add a webhook, or a heartbeat URL that is called every minute')
+    .argument('<name>', 'name of the notifier')
+    .argument('[url]', 'without it and --url-file, a prompt asks for the URL')
+    .addOption(
+      new Option('--type <type>', 'what the URL expects').choices(notifierTypes).default('json'),
+    )
+    .option('--url-file <file>', 'read the URL from a file, or from standard input for -')
+    .option('--hold <duration>', 'how long a problem must last, or stay away; 1m by default')
+    .action(async (name: string, url: string | undefined, flags: NotifyFlags) => {
+      const { runNotifyAdd } = await import('./notifiers.ts');
+      await run((context, signal) => runNotifyAdd(context, { name, url, flags }, signal));
+    });
+  group
+    .command('ls')
+    .alias('list')
+    .description('list notifiers, with only the scheme and host of their URLs')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags) => {
+      const { runNotifyLs } = await import('./notifiers.ts');
+      await run((context, signal) => runNotifyLs(context, flags, signal));
+    });
+  group
+    .command('rm')
+    .alias('remove')
+    .description('remove notifiers, with the messages that wait for them')
+    .argument('<notifier...>', 'names')
+    .action(async (refs: string[]) => {
+      const { runRemove } = await import('../remove.ts');
+      await run((context, signal) =>
+        runRemove(context, { path: '/shoal/notifiers', refs }, signal),
+      );
+    });
+  group
+    .command('test')
+    .description('have the leader send a test message, and wait for the result')
+    .argument('<notifier>', 'name')
+    .action(async (name: string) => {
+      const { runNotifyTest } = await import('./notifiers.ts');
+      await run((context, signal) => runNotifyTest(context, name, signal));
+    });
+}

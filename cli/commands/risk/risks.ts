@@ -1,0 +1,38 @@
+import { formatRisks, renderAllRisks } from './render/risks.ts';
+import { printable } from '../../render/text.ts';
+import { CliError, type CommandContext, DaemonError, type OutputFlags } from '../context.ts';
+import { printJson } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+
+/** `risk ls` */
+export async function runRiskLs(
+  context: CommandContext,
+  flags: OutputFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const risks = await callRoute(context, 'GET /shoal/risks', {}, signal).catch(needsUpgrade);
+  if (flags.json === true) printJson(context, risks);
+  else if (flags.format === undefined) context.out(renderAllRisks(risks));
+  else context.out(formatRisks(risks, flags.format));
+}
+
+/** `risk accept` and `risk unaccept` */
+export async function runRiskChange(
+  context: CommandContext,
+  { verb, IDs }: { readonly verb: 'accept' | 'unaccept'; readonly IDs: readonly string[] },
+  signal: AbortSignal,
+): Promise<void> {
+  const changed = await callRoute(
+    context,
+    `POST /shoal/risks/${verb}`,
+    { body: { IDs } },
+    signal,
+  ).catch(needsUpgrade);
+  for (const id of changed.IDs) context.out(`${printable(id)}\n`);
+}
+
+/** Explains the error of a daemon that lacks the routes of risks. */
+export function needsUpgrade(error: unknown): never {
+  if (!(error instanceof DaemonError) || error.detail !== 'page not found') throw error;
+  throw new CliError('the manager runs an older release of Shoal: upgrade it for this command');
+}

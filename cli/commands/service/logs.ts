@@ -1,0 +1,244 @@
+import { type LogFrame, LogFrames } from '../../../common/pure/log-frames.ts';
+import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import type { Task } from '../../../proto/http/docker-objects.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
+import { detailsText, type LogLine, parseLogLine, sourceOf } from './render/log-line.ts';
+import { printable, printableLog } from '../../render/text.ts';
+import { type ByteSink, CliError, type CommandContext, exitCodes } from '../context.ts';
+import { LogNames } from './log-names.ts';
+import { apiPath, getService, isNotFound, getObject } from '../resources.ts';
+import { sinceText } from '../since.ts';
+import { parseCount } from './spec/quantities.ts';
+
+/** Size of one log line that the CLI reassembles. */
+const maxClientLogFrameBytes = 4_194_304;
+
+export interface ServiceLogsFlags {
+  readonly follow?: boolean;
+  readonly since?: string;
+  /** Only `stack logs` has `until` and `grep`. */
+  readonly until?: string;
+  readonly grep?: string;
+  readonly tail?: string;
+  readonly timestamps?: boolean;
+  readonly details?: boolean;
+  /** False for `--no-resolve`. */
+  readonly resolve?: boolean;
+  /** False for `--no-task-ids`. */
+  readonly taskIds?: boolean;
+  readonly trunc?: boolean;
+  /** Print only the containers' output, without task prefixes. */
+  readonly raw?: boolean;
+  readonly json?: boolean;
+}
+
+export interface ServiceLogsArgs {
+  /** A service name or id, or a task id if no service matches. */
+  readonly target: string;
+  readonly flags: ServiceLogsFlags;
+}
+
+/**
+ * `service logs`: prints the logs of a service's tasks, each line prefixed with its task and node
+ * as in the Docker CLI. Pipes get the original bytes. On a terminal, control sequences other than
+ * colours are escaped unless `--raw` is given.
+ */
+export async function runServiceLogs(
+  context: CommandContext,
+  { target, flags }: ServiceLogsArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  await printLogs(context, () => findTarget(context, target, signal), flags, signal);
+}
+
+export interface StackLogsArgs {
+  readonly name: string;
+  readonly services: readonly string[];
+  readonly flags: ServiceLogsFlags;
+}
+
+/** `stack logs`: like `service logs`. The manager also sends the output of a terminal as lines. */
+export async function runStackLogs(
+  context: CommandContext,
+  { name, services, flags }: StackLogsArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  const path = `/shoal${apiPath('stacks', name)}`;
+  const target = { path, hasTerminal: false, query: { services: services.join(',') } };
+  await printLogs(context, () => Promise.resolve(target), flags, signal);
+}
+
+async function printLogs(
+  context: CommandContext,
+  find: () => Promise<LogTarget>,
+  flags: ServiceLogsFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const options = logsQuery(flags, context.clock.wallMs());
+  try {
+    const found = await find();
+    const query = { ...options, ...found.query };
+    if (found.hasTerminal && flags.raw !== true) {
+      throw new CliError('logs of services with a terminal have no lines: use --raw');
+    }
+    const path = `${found.path}/logs`;
+    const pieces = await context.api.stream({ method: 'GET', path, query }, signal);
+    if (found.hasTerminal) await copy(pieces, context.sinks.out);
+    else await printFrames(context, pieces, new LogPrinter(context, flags), signal);
+  } catch (error) {
+    if (signal.aborted) throw new CliError('', exitCodes.interrupted);
+    if (error instanceof LogStreamError) throw new CliError(printable(error.message));
+    throw error;
+  }
+}
+
+function logsQuery(flags: ServiceLogsFlags, nowMs: number): Readonly<Record<string, string>> {
+  return {
+    stdout: '1',
+    stderr: '1',
+    // Request details, because they identify the task that wrote each line.
+    ...(flags.raw === true ? {} : { details: '1' }),
+    ...(flags.follow === true ? { follow: '1' } : {}),
+    ...(flags.timestamps === true || flags.json === true ? { timestamps: '1' } : {}),
+    ...(flags.since === undefined ? {} : { since: sinceText(flags.since, nowMs) }),
+    ...(flags.until === undefined ? {} : { until: sinceText(flags.until, nowMs, '--until') }),
+    ...(flags.grep === undefined ? {} : { grep: flags.grep }),
+    tail: tailText(flags.tail ?? 'all'),
+  };
+}
+
+function tailText(text: string): string {
+  return text === 'all' ? text : String(parseCount('--tail', text, Number.MAX_SAFE_INTEGER));
+}
+
+interface LogTarget {
+  readonly path: string;
+  readonly hasTerminal: boolean;
+  readonly query?: Readonly<Record<string, string>>;
+}
+
+async function findTarget(
+  context: CommandContext,
+  target: string,
+  signal: AbortSignal,
+): Promise<LogTarget> {
+  try {
+    const service = await getService(context, target, signal);
+    const hasTerminal = service?.Spec?.TaskTemplate?.ContainerSpec?.TTY === true;
+    return { path: apiPath('services', target), hasTerminal };
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+  }
+  const task = await findTask(context, target, signal);
+  const hasTerminal = task?.Spec?.ContainerSpec?.TTY === true;
+  return { path: apiPath('tasks', target), hasTerminal };
+}
+
+async function findTask(
+  context: CommandContext,
+  target: string,
+  signal: AbortSignal,
+): Promise<Sparse<Task>> {
+  try {
+    return await getObject(context.api, '/tasks', target, signal);
+  } catch (error) {
+    if (isNotFound(error)) throw new CliError(`no such task or service: ${target}`);
+    throw error;
+  }
+}
+
+async function copy(pieces: AsyncIterable<Uint8Array>, sink: ByteSink): Promise<void> {
+  for await (const piece of pieces) await sink.write(piece);
+}
+
+async function printFrames(
+  context: CommandContext,
+  pieces: AsyncIterable<Uint8Array>,
+  printer: LogPrinter,
+  signal: AbortSignal,
+): Promise<void> {
+  const frames = new LogFrames(maxClientLogFrameBytes);
+  for await (const piece of pieces) {
+    const found = frames.push(piece);
+    if (found === undefined) throw new LogStreamError('the daemon sent something else than logs');
+    for (const frame of found) {
+      if (frame.source === 'failure') throw new LogStreamError(failureText(frame));
+      const sink = frame.source === 'stderr' ? context.sinks.err : context.sinks.out;
+      await printer.print(frame, sink, signal);
+    }
+  }
+  if (!frames.isWhole) throw new LogStreamError('the logs ended in the middle of a line');
+}
+
+function failureText({ bytes }: LogFrame): string {
+  const text = new TextDecoder().decode(bytes).trim();
+  return text === '' ? 'the daemon ended the logs with an error' : text;
+}
+
+/** The daemon ended the log stream with an error, or sent malformed log data. */
+class LogStreamError extends Error {}
+
+class LogPrinter {
+  readonly #context: CommandContext;
+  readonly #flags: ServiceLogsFlags;
+  readonly #names: LogNames;
+  readonly #decoder = new TextDecoder();
+
+  constructor(context: CommandContext, flags: ServiceLogsFlags) {
+    this.#context = context;
+    this.#flags = flags;
+    this.#names = new LogNames(context, {
+      isResolved: flags.resolve !== false,
+      hasTaskIds: flags.taskIds !== false,
+      isWhole: flags.trunc === false,
+    });
+  }
+
+  async print(frame: LogFrame, sink: ByteSink, signal: AbortSignal): Promise<void> {
+    if (this.#flags.raw === true) {
+      await sink.write(frame.bytes);
+      return;
+    }
+    const line = parseLogLine(frame.bytes, this.#hasTime());
+    if (line === undefined)
+      throw new LogStreamError('a line of the logs does not say where it is from');
+    if (this.#flags.json === true) await this.#printJson(frame, line);
+    else await this.#printText(line, sink, signal);
+  }
+
+  #hasTime(): boolean {
+    return this.#flags.timestamps === true || this.#flags.json === true;
+  }
+
+  #printJson(frame: LogFrame, line: LogLine): Promise<void> {
+    const { taskId, nodeId, serviceId } = sourceOf(line);
+    const object = {
+      Time: line.time,
+      ServiceID: serviceId,
+      TaskID: taskId,
+      NodeID: nodeId,
+      Stream: frame.source,
+      Message: this.#decoder.decode(line.message).replace(/\r?\n$/, ''),
+    };
+    const { out } = this.#context.sinks;
+    const json = JSON.stringify(object);
+    return out.write(encodeUtf8(`${out.isTerminal ? printable(json) : json}\n`));
+  }
+
+  async #printText(line: LogLine, sink: ByteSink, signal: AbortSignal): Promise<void> {
+    const time = line.time === '' ? '' : `${line.time} `;
+    const details = this.#flags.details === true ? `${detailsText(line)} ` : '';
+    const name = await this.#names.prefix(sourceOf(line), signal);
+    const head = `${time}${name}    | ${details}`;
+    if (sink.isTerminal) {
+      const message = printableLog(this.#decoder.decode(line.message));
+      await sink.write(encodeUtf8(printable(head) + message));
+    } else {
+      const headBytes = encodeUtf8(printable(head));
+      const bytes = new Uint8Array(headBytes.length + line.message.length);
+      bytes.set(headBytes);
+      bytes.set(line.message, headBytes.length);
+      await sink.write(bytes);
+    }
+  }
+}

@@ -1,0 +1,160 @@
+import type { Command } from 'commander';
+
+import type { InspectFlags } from '../inspect.ts';
+import type { ServiceCreateFlags } from './create.ts';
+import type { ServiceLogsFlags } from './logs.ts';
+import type { ListFlags } from './ls.ts';
+import type { ServicePsFlags } from './ps.ts';
+import type { ServiceUpdateFlags } from './update.ts';
+import type { WaitFlags } from './wait.ts';
+import {
+  addCreateOptions,
+  addLogOptions,
+  addUpdateOptions,
+  addWaitOptions,
+} from './spec-options.ts';
+import {
+  addRemoveVerb,
+  collect,
+  inspectFormatOption,
+  jsonOption,
+  listFormatOption,
+  type RunBody,
+  type VerbPorts,
+} from '../../verbs.ts';
+
+/** Adds the verbs about services. */
+export function addServiceVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const service = program.command('service').description('manage services');
+  lazy.add(program, service, () => {
+    addCreate(service, { run, lazy });
+    addLists(service, run);
+    addInspect(service, run);
+    addLogs(service, run);
+    addUpdate(service, { run, lazy });
+    addPromote(service, run);
+    addRollback(service, run);
+    addScale(service, run);
+    addRemoveVerb(service, '/services', run);
+  });
+}
+
+function addCreate(service: Command, { run, lazy }: VerbPorts): void {
+  const create = service
+    .command('create')
+    .description('create a service and wait until its tasks run')
+    .passThroughOptions()
+    .argument('<image>', 'image of the containers, such as nginx:1.27')
+    .argument('[command...]', 'arguments for the entry point of the image');
+  addWaitOptions(create);
+  lazy.add(service, create, () => {
+    addCreateOptions(create);
+  });
+  create.action(async (image: string, args: string[], flags: ServiceCreateFlags) => {
+    const { runServiceCreate } = await import('./create.ts');
+    await run((context, signal) => runServiceCreate(context, { image, args, flags }, signal));
+  });
+}
+
+function addLists(service: Command, run: RunBody): void {
+  service
+    .command('ls')
+    .alias('list')
+    .description('list services')
+    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
+    .option('-q, --quiet', 'print ids only')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (flags: ListFlags) => {
+      const { runServiceLs } = await import('./ls.ts');
+      await run((context, signal) => runServiceLs(context, flags, signal));
+    });
+  service
+    .command('ps')
+    .description('list the tasks of services')
+    .argument('<service...>', 'names or ids')
+    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
+    .option('-q, --quiet', 'print ids only')
+    .option('--no-trunc', 'do not truncate ids, images and errors')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (services: string[], flags: ServicePsFlags) => {
+      const { runServicePs } = await import('./ps.ts');
+      await run((context, signal) => runServicePs(context, { services, flags }, signal));
+    });
+}
+
+function addInspect(service: Command, run: RunBody): void {
+  service
+    .command('inspect')
+    .description('show the details of services, as JSON unless --pretty')
+    .argument('<service...>', 'names or ids')
+    .option('--pretty', 'print human-readable text')
+    .addOption(jsonOption('print JSON, which is the default'))
+    .addOption(inspectFormatOption())
+    .action(async (services: string[], flags: InspectFlags) => {
+      const { runServiceInspect } = await import('./inspect.ts');
+      await run((context, signal) => runServiceInspect(context, { services, flags }, signal));
+    });
+}
+
+function addLogs(service: Command, run: RunBody): void {
+  addLogOptions(service.command('logs'))
+    .description('show the logs of a service or task')
+    .argument('<service|task>', 'name or id')
+    .action(async (target: string, flags: ServiceLogsFlags) => {
+      const { runServiceLogs } = await import('./logs.ts');
+      await run((context, signal) => runServiceLogs(context, { target, flags }, signal));
+    });
+}
+
+function addUpdate(service: Command, { run, lazy }: VerbPorts): void {
+  const update = service
+    .command('update')
+    .description('change a service and wait until it has converged')
+    .argument('<service>', 'name or id');
+  addWaitOptions(update);
+  lazy.add(service, update, () => {
+    addUpdateOptions(update);
+  });
+  update.action(async (name: string, flags: ServiceUpdateFlags) => {
+    const { runServiceUpdate } = await import('./update.ts');
+    await run((context, signal) => runServiceUpdate(context, { service: name, flags }, signal));
+  });
+}
+
+function addRollback(service: Command, run: RunBody): void {
+  const rollback = service
+    .command('rollback')
+    .description('roll a service back to its previous spec')
+    .argument('<service>', 'name or id');
+  addWaitOptions(rollback);
+  rollback.action(async (name: string, flags: WaitFlags) => {
+    const { runServiceRollback } = await import('./update.ts');
+    await run((context, signal) => runServiceRollback(context, { service: name, flags }, signal));
+  });
+}
+
+function addPromote(service: Command, run: RunBody): void {
+  const promote = service
+    .command('promote')
+    .description('end the canary of a service and continue its update')
+    .argument('<service>', 'name or id');
+  addWaitOptions(promote);
+  promote.action(async (name: string, flags: WaitFlags) => {
+    const { runServicePromote } = await import('./update.ts');
+    await run((context, signal) => runServicePromote(context, { service: name, flags }, signal));
+  });
+}
+
+function addScale(service: Command, run: RunBody): void {
+  const scale = service
+    .command('scale')
+    .description('set the number of replicas of services')
+    .argument('<service=replicas...>', 'such as web=6');
+  addWaitOptions(scale);
+  scale.action(async (targets: string[], flags: WaitFlags) => {
+    const { runServiceScale } = await import('./scale.ts');
+    await run((context, signal) => runServiceScale(context, { targets, flags }, signal));
+  });
+}

@@ -1,0 +1,129 @@
+import type { Command } from 'commander';
+
+import type { OutputFlags } from '../context.ts';
+import type { ServiceLogsFlags } from '../service/logs.ts';
+import type { ServicePsFlags } from '../service/ps.ts';
+import type { DeployFlags } from './deploy.ts';
+import type { ReleaseFlags } from './plan.ts';
+import type { StackRmFlags } from './stacks.ts';
+import { addComposeOptions } from '../compose/options.ts';
+import { addLogOptions } from '../service/spec-options.ts';
+import {
+  collect,
+  jsonOption,
+  listFormatOption,
+  type RunBody,
+  type VerbPorts,
+  yesOption,
+} from '../../verbs.ts';
+
+/** Adds `deploy` and the verbs of `stack`. */
+export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const deploy = program
+    .command('deploy')
+    .description('build a Compose project and release it as a stack')
+    .argument('[stack]', "name of the stack; else the project's");
+  lazy.add(program, deploy, () => {
+    addReleaseOptions(addComposeOptions(deploy))
+      .option('--prune', "remove the stack's services that the project no longer has")
+      .option('--pull', "look every image's tag up again")
+      .option('--restore', 'first restore the volumes that would start empty from their snapshots')
+      .option('--no-restore', 'start such volumes empty, without looking for snapshots')
+      .action(async (stack: string | undefined, flags: DeployFlags) => {
+        const { runDeploy } = await import('./deploy.ts');
+        const { composeHost } = await import('../compose/platform/compose-host.ts');
+        const { projectDisk: disk } = await import('./platform/project-disk.ts');
+        const { archiveHost: archives } = await import('../volume/platform/archive-host.ts');
+        const { dockerHost } = await import('../../platform/docker-host.ts');
+        await run((context, signal) =>
+          runDeploy(
+            context,
+            { stack, flags, host: composeHost(), disk, archives, docker: dockerHost() },
+            signal,
+          ),
+        );
+      });
+  });
+  const stack = program.command('stack').description('list, roll back and remove stacks');
+  lazy.add(program, stack, () => {
+    addReadVerbs(stack, run);
+    addWriteVerbs(stack, run);
+  });
+}
+
+function addReleaseOptions(command: Command): Command {
+  return command
+    .option('--plan', 'print the plan and change nothing')
+    .option('-d, --detach', 'do not wait for the verdict')
+    .option('--timeout <duration>', 'fail the release after this time (default 10m)')
+    .addOption(yesOption())
+    .addOption(jsonOption('print the verdict, or with --plan the plan, as JSON'));
+}
+
+function addReadVerbs(stack: Command, run: RunBody): void {
+  stack
+    .command('ls')
+    .alias('list')
+    .description('list stacks with their latest release')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags) => {
+      const { runStackLs } = await import('./stacks.ts');
+      await run((context, signal) => runStackLs(context, flags, signal));
+    });
+  stack
+    .command('ps')
+    .description("list a stack's tasks")
+    .argument('<stack>', 'name of the stack')
+    .option('-f, --filter <key=value>', 'filter the list (repeatable)', collect)
+    .option('-q, --quiet', 'print ids only')
+    .option('--no-trunc', 'do not truncate ids, images and errors')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (name: string, flags: ServicePsFlags) => {
+      const { runStackPs } = await import('./stacks.ts');
+      await run((context, signal) => runStackPs(context, { name, flags }, signal));
+    });
+  addLogOptions(stack.command('logs'))
+    .description("show the logs of a stack's services, merged by time")
+    .argument('<stack>', 'name of the stack')
+    .argument('[service...]', 'names of its services; else all')
+    .option('--until <time>', 'only lines up to this time, in the form of --since')
+    .option('--grep <text>', 'only lines that contain this plain text, in any case')
+    .action(async (name: string, services: string[], flags: ServiceLogsFlags) => {
+      const { runStackLogs } = await import('../service/logs.ts');
+      await run((context, signal) => runStackLogs(context, { name, services, flags }, signal));
+    });
+  stack
+    .command('history')
+    .description("list a stack's releases, newest first")
+    .argument('<stack>', 'name of the stack')
+    .addOption(jsonOption())
+    .addOption(listFormatOption())
+    .action(async (name: string, flags: OutputFlags) => {
+      const { runStackHistory } = await import('./stacks.ts');
+      await run((context, signal) => runStackHistory(context, { name, flags }, signal));
+    });
+}
+
+function addWriteVerbs(stack: Command, run: RunBody): void {
+  addReleaseOptions(stack.command('rollback'))
+    .description('return to an earlier release, or roll back the one in progress')
+    .argument('<stack>', 'name of the stack')
+    .argument('[release]', 'number of the release; else the last one that succeeded before')
+    .action(async (name: string, to: string | undefined, flags: ReleaseFlags) => {
+      const { runStackRollback } = await import('./stacks.ts');
+      await run((context, signal) => runStackRollback(context, { name, to, flags }, signal));
+    });
+  stack
+    .command('rm')
+    .alias('remove')
+    .description('remove a stack, and keep its volumes')
+    .argument('<stack>', 'name of the stack')
+    .option('--volumes', 'also delete its volumes and their data')
+    .addOption(yesOption())
+    .action(async (name: string, flags: StackRmFlags) => {
+      const { runStackRm } = await import('./stacks.ts');
+      await run((context, signal) => runStackRm(context, { name, flags }, signal));
+    });
+}

@@ -1,0 +1,115 @@
+import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import type {
+  PlannedPath,
+  PlannedService,
+  PlanNote,
+  ReleaseSummary,
+  StackPlan,
+  StackSummary,
+} from '../../../../proto/http/stacks.ts';
+import { humanAgo } from '../../../render/age.ts';
+import { renderList } from '../../../render/format.ts';
+import { compareNatural, printable } from '../../../render/text.ts';
+
+interface ListOptions {
+  /** Wall time. */
+  readonly nowMs: number;
+  /** The value of `--format`. */
+  readonly format?: string | undefined;
+}
+
+const signs: Readonly<Record<PlannedService['Action'], string>> = {
+  create: '+',
+  update: '~',
+  replace: '~',
+  restart: '~',
+  unchanged: '=',
+  remove: '-',
+  orphan: '?',
+};
+
+const downtimes: Readonly<Record<PlannedService['Downtime'], string>> = {
+  none: 'no downtime',
+  rolling: 'replicas restart in turn',
+  brief: 'down until the new task has started',
+};
+
+/** One line a service, then the plan's warnings. */
+export function renderPlan({ Services, Creates, HostPaths = [], Warnings }: StackPlan): string {
+  const width = Math.max(0, ...Services.map(({ Name }) => Name.length));
+  const lines = [
+    ...Services.map((one) => `${signs[one.Action]} ${one.Name.padEnd(width)}  ${serviceText(one)}`),
+    ...Creates.map(({ Kind, Name }) => `+ ${Kind} ${Name}`),
+    ...HostPaths.map(hostPathText),
+    ...Warnings.map((warning) => `! ${noteText(warning)}`),
+  ];
+  return lines.map((line) => `${printable(line)}\n`).join('');
+}
+
+function hostPathText({ Path, Node, State }: PlannedPath): string {
+  if (State === 'missing') return `+ directory ${Path} on ${Node}, empty`;
+  return `  ${Path} ${State === 'data' ? 'has its data' : 'is an empty directory'} on ${Node}`;
+}
+
+export function noteText({ Service, Message }: PlanNote): string {
+  return Service ? `${Service}: ${Message}` : Message;
+}
+
+function serviceText(service: PlannedService): string {
+  const { Action, Job, Changes, Node, SharesNodeWith, Downtime } = service;
+  if (Action === 'orphan') return 'not in the project; it stays without --prune';
+  if (Action === 'remove')
+    return `${['remove', ...Changes].join(' ')}${Downtime === 'none' ? '' : `; ${downtimes[Downtime]}`}; its volumes stay`;
+  const restarts = !Job && Action !== 'create' && Action !== 'unchanged';
+  return [
+    `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(', ')}` : ''}`,
+    Node ? `on ${Node}` : '',
+    SharesNodeWith.length > 0 ? `shares a node with ${SharesNodeWith.join(', ')}` : '',
+    restarts ? downtimes[Downtime] : '',
+  ]
+    .filter(Boolean)
+    .join('; ');
+}
+
+/** The table of `stack ls`. */
+export function renderStackList(
+  stacks: readonly StackSummary[],
+  { nowMs, format }: ListOptions,
+): string {
+  const rows = stacks
+    .toSorted((left, right) => compareNatural(left.Name, right.Name))
+    .map(({ Name, Services, Release }) => [
+      Name,
+      String(Services.length),
+      String(Release?.Number ?? ''),
+      Release?.State ?? '',
+      Release ? humanAgo(parseRfc3339(Release.StartedAt) ?? 0, nowMs) : '',
+    ]);
+  return renderList(['Name', 'Services', 'Release', 'State', 'Started'], rows, format);
+}
+
+/** The table of `stack history`. */
+export function renderReleases(
+  releases: readonly ReleaseSummary[],
+  { nowMs, format }: ListOptions,
+): string {
+  const rows = releases.map((release) => [
+    String(release.Number),
+    release.State,
+    release.Current ? 'current' : keptText(release),
+    humanAgo(parseRfc3339(release.StartedAt) ?? 0, nowMs),
+    release.Actor,
+    release.Origin?.Commit?.slice(0, 8) ?? '',
+    release.Summary,
+    release.Failure?.Cause ?? '',
+  ]);
+  return renderList(
+    ['Release', 'State', 'Kept', 'Started', 'By', 'Commit', 'Changes', 'Error'],
+    rows,
+    format,
+  );
+}
+
+function keptText({ Kept }: ReleaseSummary): string {
+  return Kept ? 'yes' : 'no';
+}

@@ -1,0 +1,59 @@
+import { rotateLogsLabel } from '../../../common/pure/labels.ts';
+import type { CommandContext } from '../context.ts';
+import { parseCertExpiry, parseCount } from '../service/spec/quantities.ts';
+import { given } from '../service/spec/template.ts';
+import { runUnlockKey } from './unlock.ts';
+
+export interface InitFlags {
+  readonly advertiseAddr?: string;
+  readonly listenAddr: string;
+  readonly dataPathAddr?: string;
+  readonly dataPathPort?: string;
+  readonly defaultAddrPool?: readonly string[];
+  readonly taskHistoryLimit?: string;
+  readonly certExpiry?: string;
+  readonly availability: string;
+  readonly forceNewCluster?: boolean;
+  readonly autolock?: boolean;
+  readonly rotateLogs?: string;
+}
+
+/** Prefix length of the subnets that are allocated from the address pools (Docker's default). */
+const subnetMaskBits = 24;
+
+/** `init`: starts a swarm whose first manager is this node. */
+export async function runInit(
+  context: CommandContext,
+  flags: InitFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const body = buildInit(flags);
+  const nodeId = await context.api.call({ method: 'POST', path: '/swarm/init', body }, signal);
+  const id = typeof nodeId === 'string' ? nodeId : '';
+  context.out(`Swarm initialized: current node (${id}) is now a manager.\n`);
+  if (flags.autolock === true) await runUnlockKey(context, {}, signal);
+}
+
+function buildInit(flags: InitFlags): Readonly<Record<string, unknown>> {
+  const history = flags.taskHistoryLimit;
+  const retention =
+    history === undefined
+      ? {}
+      : { TaskHistoryRetentionLimit: parseCount('--task-history-limit', history, 2 ** 31 - 1) };
+  return {
+    ListenAddr: flags.listenAddr,
+    AdvertiseAddr: flags.advertiseAddr ?? '',
+    DataPathAddr: flags.dataPathAddr,
+    DataPathPort: given(flags.dataPathPort, (text) => parseCount('--data-path-port', text, 65_535)),
+    Availability: flags.availability,
+    DefaultAddrPool: flags.defaultAddrPool ?? [],
+    SubnetSize: subnetMaskBits,
+    ForceNewCluster: flags.forceNewCluster === true,
+    AutoLockManagers: flags.autolock === true,
+    Spec: {
+      Labels: given(flags.rotateLogs, (services) => ({ [rotateLogsLabel]: services })),
+      Orchestration: retention,
+      CAConfig: given(flags.certExpiry, (text) => ({ NodeCertExpiry: parseCertExpiry(text) })),
+    },
+  };
+}

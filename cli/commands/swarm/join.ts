@@ -1,0 +1,30 @@
+import { readInfo } from '../../render/views.ts';
+import type { CommandContext } from '../context.ts';
+import { getDocker } from '../resources.ts';
+
+export interface JoinFlags {
+  readonly token: string;
+  readonly advertiseAddr?: string;
+  readonly listenAddr: string;
+  readonly dataPathAddr?: string;
+  readonly availability: string;
+}
+
+/** `join`: joins this node to a swarm and prints its role. */
+export async function runJoin(
+  context: CommandContext,
+  { managers, flags }: { readonly managers: readonly string[]; readonly flags: JoinFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const body = {
+    ListenAddr: flags.listenAddr,
+    AdvertiseAddr: flags.advertiseAddr ?? '',
+    DataPathAddr: flags.dataPathAddr,
+    RemoteAddrs: managers,
+    JoinToken: flags.token,
+    Availability: flags.availability,
+  };
+  await context.api.call({ method: 'POST', path: '/swarm/join', body }, signal);
+  const info = readInfo(await getDocker(context.api, '/info', signal));
+  context.out(`This node joined a swarm as a ${info.isManager ? 'manager' : 'worker'}.\n`);
+}

@@ -1,0 +1,143 @@
+import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import type { Problem } from '../../../../proto/http/problems.ts';
+import type { Risk } from '../../../../proto/http/risks.ts';
+import type { VolumeProblem } from '../../../../proto/http/volume-problem.ts';
+import { humanAgo } from '../../../render/age.ts';
+import { managerText, sortNodes } from '../../node/render/node-list.ts';
+import { renderRisks } from '../../risk/render/risks.ts';
+import { portsText, replicasText, sortServices } from '../../service/render/service-list.ts';
+import { renderTable } from '../../../render/table.ts';
+import { familiarImage, printable } from '../../../render/text.ts';
+import type { InfoView, NodeView, ServiceView, TaskView } from '../../../render/views.ts';
+import { copyFacts } from '../../volume/render/volume-changes.ts';
+
+/** Maximum number of problems that `status` lists; the rest are only counted. */
+const problemsMax = 20;
+
+const rehearsalNote =
+  'This cluster is a rehearsal: it takes no backups, and runs no cron job, notifier or ACME order.\n';
+
+/**
+ * The data that `status` fetches from the daemon. The lists are empty on a node that is not a
+ * manager.
+ */
+export interface StatusView {
+  readonly info: InfoView;
+  readonly nodes: readonly NodeView[];
+  readonly services: readonly ServiceView[];
+  /** At least the tasks of the services whose update is unfinished. */
+  readonly tasks: readonly TaskView[];
+  readonly isRehearsal: boolean | undefined;
+  readonly problems: readonly Problem[];
+  readonly risks: readonly Risk[] | undefined;
+  /** They have the sizes of the copies that a user has to choose from. */
+  readonly volumeProblems: readonly VolumeProblem[];
+  /** Whether a manager listed the problems, so that an empty list really means that there are none. */
+  readonly isKnown: boolean;
+  /** Wall time, in milliseconds since the Unix epoch. */
+  readonly nowMs: number;
+}
+
+/** The screen of `status`: this node, the swarm, its managers, its services, and what is wrong. */
+export function renderStatus(status: StatusView): string {
+  const sections = [
+    renderFacts(status),
+    status.isRehearsal === true ? rehearsalNote : '',
+    status.services.length === 0 ? '' : renderServices(status),
+    renderProblems(status),
+    renderRisks(status.risks ?? []),
+  ];
+  return sections.filter((section) => section !== '').join('\n');
+}
+
+function renderFacts({ info, nodes }: StatusView): string {
+  const facts = [
+    ['Node', nodeText(info)],
+    ['Engine', info.engineVersion || 'unavailable'],
+    ['Swarm', swarmText(info)],
+    ...managerLines(info, nodes).map(
+      (line, index) => [index === 0 ? 'Managers' : '', line] as const,
+    ),
+  ] as const;
+  return facts.map(([name, text]) => `${name.padEnd(10)}${printable(text)}\n`).join('');
+}
+
+function nodeText(info: InfoView): string {
+  const details = [info.nodeId, info.nodeAddress].filter((text) => text !== '');
+  return details.length === 0 ? info.hostname : `${info.hostname} (${details.join(', ')})`;
+}
+
+function swarmText(info: InfoView): string {
+  if (info.swarmState === 'inactive') return 'inactive: start one with "shoal init"';
+  if (info.swarmState !== 'active') return info.swarmState;
+  if (!info.isManager) return 'active, this node is a worker: ask a manager for more';
+  const cluster = info.clusterId === '' ? '' : ` ${info.clusterId}`;
+  return `active${cluster}, ${countText(info.nodes, 'node')}, ${countText(info.managers, 'manager')}`;
+}
+
+function managerLines(info: InfoView, nodes: readonly NodeView[]): readonly string[] {
+  const managers = sortNodes(nodes).filter((node) => node.manager !== undefined);
+  if (managers.length === 0) return info.remoteManagers;
+  return managers.map((node) => {
+    const self = node.id === info.nodeId ? ', this node' : '';
+    const address = node.manager?.address ?? '';
+    return `${node.hostname} ${address} (${managerText(node).toLowerCase()}${self})`;
+  });
+}
+
+function renderServices({ services, nodes, tasks }: StatusView): string {
+  const down = new Set(nodes.filter(({ state }) => state === 'down').map(({ id }) => id));
+  const running = Map.groupBy(
+    tasks.filter(({ state, nodeId }) => state === 'running' && !down.has(nodeId)),
+    ({ serviceId }) => serviceId,
+  );
+  return renderTable(
+    ['SERVICE', 'MODE', 'REPLICAS', 'IMAGE', 'PORTS'],
+    sortServices(services).map((service) => [
+      service.name,
+      service.mode,
+      service.isAsleep ? 'asleep' : replicasText(service),
+      imageText(service, running.get(service.id) ?? []),
+      portsText(service.ports),
+    ]),
+  );
+}
+
+/** The images that run. The image of an unfinished update is named as wanted. */
+function imageText(service: ServiceView, running: readonly TaskView[]): string {
+  const wanted = familiarImage(service.image);
+  const images = [...new Set(running.map(({ image }) => familiarImage(image)))].toSorted();
+  if (images.every((image) => image === wanted)) return wanted;
+  return `${images.join(', ')} (wanted: ${wanted})`;
+}
+
+function renderProblems(status: StatusView): string {
+  const { problems, isKnown } = status;
+  if (problems.length === 0) return isKnown ? 'No problems.\n' : '';
+  const shown = problems
+    .slice(0, problemsMax)
+    .map((problem) => `  ${problemLines(problem, status).map(printable).join('\n    ')}\n`);
+  const hidden = problems.length - shown.length;
+  const rest = hidden === 0 ? '' : `  … and ${String(hidden)} more: see "shoal status --json"\n`;
+  return `Problems:\n${shown.join('')}${rest}`;
+}
+
+function problemLines(
+  { Kind, Subject, Cause, Since, Remedy }: Problem,
+  { volumeProblems, nowMs }: StatusView,
+): readonly string[] {
+  const ofVolume = volumeProblems.find(
+    (one) => Kind === `volume-${one.Kind}` && one.Volume === Subject.Name,
+  );
+  const copies = (ofVolume?.Copies ?? []).map((copy) => {
+    const state = copy.State === 'local' ? '' : ` (${copy.State})`;
+    return `${copy.Node}${state}: ${copyFacts(copy, nowMs)}`;
+  });
+  const sinceMs = parseRfc3339(Since) ?? nowMs;
+  const since = nowMs - sinceMs < 1000 ? '' : ` (since ${humanAgo(sinceMs, nowMs)})`;
+  return [`${Cause}${since}`, ...copies, Remedy].filter((line) => line !== '');
+}
+
+function countText(count: number, word: string): string {
+  return `${String(count)} ${word}${count === 1 ? '' : 's'}`;
+}

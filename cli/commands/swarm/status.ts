@@ -1,0 +1,175 @@
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { Node, Service, Task } from '../../../proto/http/docker-objects.ts';
+import { problemId, problemKinds, type Problem } from '../../../proto/http/problems.ts';
+import type { Risk } from '../../../proto/http/risks.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
+import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
+import { renderStatus } from './render/status.ts';
+import { printable } from '../../render/text.ts';
+import { readInfo, readNode, readService, readTask, type InfoView } from '../../render/views.ts';
+import { CliError, type CommandContext, DaemonError } from '../context.ts';
+import { askList, isNotFound, printJson, getDocker } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+
+interface StatusFlags {
+  readonly json?: boolean;
+  readonly check?: boolean;
+}
+
+interface Lists {
+  readonly nodes: readonly Sparse<Node>[];
+  readonly services: readonly Sparse<Service>[];
+  readonly tasks: readonly Sparse<Task>[];
+  readonly volumeProblems: readonly VolumeProblem[];
+}
+
+const noLists: Lists = { nodes: [], services: [], tasks: [], volumeProblems: [] };
+
+/** The most services that one request names in its filter, which is part of the URL. */
+const filterServicesMax = 100;
+
+const tooOld = 'this daemon is too old to list the problems of the swarm: upgrade it';
+
+/**
+ * `status`: prints a summary of this node, its swarm, the services and the manager's list of
+ * problems and risks. With `--json` it prints the API's responses.
+ *
+ * If the swarm cannot be queried, as when it has no leader, the node's status and the problems are
+ * still printed.
+ * @throws DaemonError after printing, if the swarm returned an error; CliError if `--check` fails.
+ */
+export async function runStatus(
+  context: CommandContext,
+  flags: StatusFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const answer = await getDocker(context.api, '/info', signal);
+  const info = readInfo(answer);
+  const isAsked = info.swarmState === 'active' && info.isManager;
+  const [lists, listed, risks, isRehearsal] = isAsked
+    ? await Promise.all([
+        orRefusal(askSwarm(context, flags, signal)),
+        orRefusal(unlessOld(callRoute(context, 'GET /shoal/problems', {}, signal))),
+        askRisks(context, signal),
+        askRehearsal(context, signal),
+      ])
+    : [noLists, undefined, undefined, undefined];
+  const { nodes, services, tasks, volumeProblems } = lists instanceof DaemonError ? noLists : lists;
+  const refusal = [lists, listed].find((one) => one instanceof DaemonError);
+  const known = listed instanceof DaemonError ? undefined : listed;
+  const nowMs = context.clock.wallMs();
+  const problems = known ?? ownProblems(info, nowMs);
+  if (flags.json === true) {
+    printJson(context, {
+      Info: answer,
+      Nodes: nodes,
+      Services: services,
+      Tasks: tasks,
+      VolumeProblems: volumeProblems,
+      Problems: problems,
+      Risks: risks,
+      Rehearsal: isRehearsal,
+    });
+  } else {
+    const views = {
+      nodes: nodes.map(readNode),
+      services: services.map(readService),
+      tasks: tasks.map(readTask),
+      isRehearsal,
+    };
+    const isKnown = known !== undefined && refusal === undefined;
+    context.out(renderStatus({ info, ...views, problems, risks, volumeProblems, nowMs, isKnown }));
+  }
+  if (refusal !== undefined) throw refusal;
+  const isOld = isAsked && known === undefined;
+  if (flags.check === true) check(info, problems, isOld);
+  else if (isOld) context.err(`${tooOld}\n`);
+}
+
+/** A node that cannot tell whether its swarm works fails the check too. A worker checks only itself. */
+function check(info: InfoView, problems: readonly Problem[], isOld: boolean): void {
+  if (isOld) throw new CliError(tooOld);
+  const { length } = problems;
+  if (length > 0) throw new CliError(`${String(length)} ${length === 1 ? 'problem' : 'problems'}`);
+  if (info.swarmState !== 'active') throw new CliError(`the swarm state is ${info.swarmState}`);
+}
+
+/** The error and the warnings that a node reports of itself, for when no manager lists the problems. */
+function ownProblems(info: InfoView, nowMs: number): readonly Problem[] {
+  const Subject = { Type: 'node', ID: info.nodeId, Name: info.hostname } as const;
+  const causes = [
+    ['node-error', info.error],
+    ['node-warning', info.warnings.join('; ')],
+  ] as const;
+  return causes
+    .filter(([, Cause]) => Cause !== '')
+    .map(([Kind, Cause]) => ({
+      ID: problemId(Kind, Subject),
+      Kind,
+      Severity: problemKinds[Kind],
+      Subject,
+      Cause,
+      Since: formatRfc3339(nowMs),
+      Remedy: '',
+    }));
+}
+
+async function askSwarm(
+  context: CommandContext,
+  { json = false }: StatusFlags,
+  signal: AbortSignal,
+): Promise<Lists> {
+  const [nodes, services, volumeProblems = []] = await Promise.all([
+    askList(context, '/nodes', {}, signal),
+    askList(context, '/services', {}, signal),
+    unlessOld(callRoute(context, 'GET /shoal/volumes/problems', {}, signal)),
+  ]);
+  // The screen needs tasks only to show which images run during an update.
+  const service = services
+    .map(readService)
+    .filter(({ updateState }) => updateState !== '' && !updateState.endsWith('completed'))
+    .map(({ id }) => id);
+  if (!json && service.length === 0) return { nodes, services, tasks: [], volumeProblems };
+  const filters = json || service.length > filterServicesMax ? {} : { service };
+  const tasks = await askList(context, '/tasks', filters, signal);
+  return { nodes, services, tasks, volumeProblems };
+}
+
+/** Undefined if the daemon cannot list them, which changes no exit code. */
+async function askRisks(
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<readonly Risk[] | undefined> {
+  const answer = await orRefusal(unlessOld(callRoute(context, 'GET /shoal/risks', {}, signal)));
+  if (!(answer instanceof DaemonError)) return answer;
+  context.err(`cannot list the risks: ${printable(answer.message)}\n`);
+  return undefined;
+}
+
+/** Undefined unless the cluster comes from a restore. */
+async function askRehearsal(
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<boolean | undefined> {
+  const answer = await orRefusal(callRoute(context, 'GET /shoal/restore', {}, signal));
+  return answer instanceof DaemonError ? undefined : answer.Rehearsal;
+}
+
+/** Returns undefined if the daemon is of an older release and lacks the route. */
+async function unlessOld<Answer>(answer: Promise<Answer>): Promise<Answer | undefined> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
+}
+
+async function orRefusal<Answer>(answer: Promise<Answer>): Promise<Answer | DaemonError> {
+  try {
+    return await answer;
+  } catch (error) {
+    if (error instanceof DaemonError) return error;
+    throw error;
+  }
+}

@@ -1,0 +1,34 @@
+import type { Command } from 'commander';
+
+import type { ExecFlags } from './exec.ts';
+import { collect, type RunBody } from '../../verbs.ts';
+
+/** Adds `exec` and `port-forward`. */
+export function addExecVerb(program: Command, run: RunBody): void {
+  program
+    .command('exec')
+    .description("run a command in a task on any node; exits with the command's code")
+    .argument('<service>', 'SERVICE for its first running task, SERVICE.SLOT or SERVICE.NODE')
+    .argument('[command...]', 'an interactive sh by default')
+    .option('-i, --interactive', 'send standard input to the command')
+    .option('-t, --tty', 'give the command a terminal')
+    .option('-u, --user <user>', 'run as NAME or UID[:GID]')
+    .option('-w, --workdir <directory>', 'run in this directory')
+    .option('-e, --env <name=value>', 'set a variable; repeatable', collect)
+    .passThroughOptions()
+    .action(async (target: string, words: string[], flags: ExecFlags) => {
+      const { runExec } = await import('./exec.ts');
+      const command = words[0] === '--' ? words.slice(1) : words;
+      await run((context, signal) => runExec(context, { ...flags, target, command }, signal));
+    });
+  program
+    .command('port-forward')
+    .description("reach a TCP port of a task from this machine's loopback address, until Ctrl-C")
+    .argument('<service>', 'SERVICE for its first running task, SERVICE.SLOT or SERVICE.NODE')
+    .argument('<port>', 'PORT of the task, LOCAL:PORT, or :PORT for a free local port')
+    .action(async (target: string, ports: string) => {
+      const { runPortForward } = await import('./port-forward.ts');
+      const { listenOnLoopback: listen } = await import('./platform/loopback-listener.ts');
+      await run((context, signal) => runPortForward(context, { target, ports, listen }, signal));
+    });
+}

@@ -1,0 +1,97 @@
+import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { isShoalError } from '../../../../common/pure/errors.ts';
+import { tarRecordBytes } from '../../../../common/pure/tar-options.ts';
+import { decodeUtf8, encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import { piecesOf } from '../../../../proto/streams/join.ts';
+import { MoveChannel } from '../../../../proto/streams/move-channel.ts';
+import type { ExportNote } from '../../../../proto/http/volume-archives.ts';
+import { printable } from '../../../render/text.ts';
+import { type ByteSink, CliError, type CommandContext, usageError } from '../../context.ts';
+import { routeRequest } from '../../shoal-api.ts';
+import { type ArchiveArgs, explainOldDaemon } from './import.ts';
+import { TransferProgress } from './progress.ts';
+
+/** `volume export` */
+export async function runVolumeExport(
+  context: CommandContext,
+  args: ArchiveArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  const { name, path, flags, host } = args;
+  if (path === '-' && context.sinks.out.isTerminal)
+    throw usageError('an archive is not written to a terminal: redirect the output');
+  using progress = new TransferProgress(context);
+  const archive = download(context, args, progress, signal);
+  if (path === '-') return await writeWhole(archive, context.sinks.out);
+  for (const warning of await host.save({ path, overwrite: flags.overwrite === true }, archive))
+    context.err(`WARNING: ${warning}\n`);
+  context.out(
+    `${printable(`Exported ${humanBytes(progress.bytes)} of volume ${name} to ${path}`)}.\n`,
+  );
+}
+
+/** Yields the archive, and throws at its end unless the node says that it counts. */
+async function* download(
+  context: CommandContext,
+  { name, flags: { node, live } }: ArchiveArgs,
+  progress: TransferProgress,
+  signal: AbortSignal,
+): AsyncGenerator<Uint8Array> {
+  const request = routeRequest('POST /shoal/volumes/export', { query: { name, node } });
+  const response = await context.api
+    .stream({ ...request, isSlow: true }, signal)
+    .catch(explainOldDaemon);
+  const frames = response[Symbol.asyncIterator]();
+  const read = async (): Promise<Uint8Array | undefined> =>
+    (await frames.next()).value as Uint8Array | undefined;
+  const channel = new MoveChannel({ read, write: () => Promise.resolve() });
+  const note = async (): Promise<ExportNote> =>
+    JSON.parse(decodeUtf8(await channel.nextMessage())) as ExportNote;
+  let verdict: ExportNote;
+  try {
+    const { Size = 0 } = await note();
+    yield* progress.count(`${name}: downloading`, Size, piecesOf(channel.beginPass()));
+    verdict = await note();
+  } catch (error) {
+    if (!isShoalError(error) && !(error instanceof CliError)) throw error;
+    verdict = {
+      Error: 'the connection to its node was lost, or a move or restore took the volume over',
+    };
+  } finally {
+    await frames.return?.();
+  }
+  if (verdict.Error !== undefined)
+    throw new CliError(printable(`the export of ${name} failed: ${verdict.Error}`));
+  if (verdict.Changed === false) return;
+  const changed = `volume ${printable(name)} was written to during the export, so the copy is not consistent`;
+  if (live !== true)
+    throw new CliError(
+      `${changed}: scale its services to 0 first, or accept such a copy with --live`,
+    );
+  context.err(`WARNING: ${changed}\n`);
+}
+
+/** Holds the archive's end back until it counts. A broken one ends in text instead, because tar accepts a cut between entries. */
+async function writeWhole(archive: AsyncIterable<Uint8Array>, sink: ByteSink): Promise<void> {
+  const held: Uint8Array[] = [];
+  let heldBytes = 0;
+  try {
+    for await (const chunk of archive) {
+      held.push(chunk);
+      heldBytes += chunk.length;
+      for (
+        let [first] = held;
+        first && heldBytes - first.length >= 2 * tarRecordBytes;
+        [first] = held
+      ) {
+        held.shift();
+        heldBytes -= first.length;
+        await sink.write(first);
+      }
+    }
+  } catch (error) {
+    if (heldBytes > 0) await sink.write(encodeUtf8('This export is incomplete.\n'.repeat(1000)));
+    throw error;
+  }
+  for (const chunk of held) await sink.write(chunk);
+}

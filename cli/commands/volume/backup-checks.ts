@@ -1,0 +1,103 @@
+import type { OutcomeLine, RepairResult, VerifyResult } from '../../../proto/http/backup-checks.ts';
+import { renderVerified } from './render/backup-checks.ts';
+import { printable } from '../../render/text.ts';
+import { shortSnapshot } from './render/volume-backups.ts';
+import { jsonLines } from '../image/build/engine.ts';
+import { confirm } from '../confirm.ts';
+import { CliError, ConnectionError, usageError, type CommandContext } from '../context.ts';
+import { adviseOnOutage } from '../outage.ts';
+import { printJson } from '../resources.ts';
+import { routeRequest } from '../shoal-api.ts';
+import { type Observation, waitFor } from '../waiter.ts';
+
+export interface CheckFlags {
+  readonly cluster?: boolean;
+  readonly json?: boolean;
+  readonly yes?: boolean;
+}
+
+interface CheckArguments {
+  readonly name: string | undefined;
+  readonly snapshot?: string | undefined;
+  readonly flags: CheckFlags;
+}
+
+/** `volume verify` */
+export async function runVolumeVerify(
+  context: CommandContext,
+  given: CheckArguments,
+  signal: AbortSignal,
+): Promise<void> {
+  const { name, shown } = targetOf(given);
+  const request = routeRequest('POST /shoal/volumes/verify', {
+    query: { name, snapshot: given.snapshot ?? '' },
+  });
+  const first = await context.api.stream(request, signal);
+  context.err(`Checking the backups of ${shown}, and restoring one into scratch space...\n`);
+  // A check ends with its connection. It changes no data, so it starts again after an outage.
+  const observe = async (isResumed: boolean): Promise<Observation<VerifyResult>> => ({
+    result: await outcomeOf<VerifyResult>(
+      isResumed ? await context.api.stream(request, signal) : first,
+    ),
+  });
+  const advice = (): string => 'The check has not finished: run the command again.';
+  const result = await waitFor(context, { observe, advice }, signal);
+  if (result.Damage !== '')
+    context.err(`WARNING: ${printable(result.Damage)}: see "shoal status"\n`);
+  if (given.flags.json === true) printJson(context, result);
+  else context.out(renderVerified(result, context.clock.wallMs()));
+}
+
+/** `volume repair` */
+export async function runVolumeRepair(
+  context: CommandContext,
+  given: CheckArguments,
+  signal: AbortSignal,
+): Promise<void> {
+  const { name: Name, shown } = targetOf(given);
+  const repair = async (Remove?: readonly string[]): Promise<RepairResult> => {
+    const request = routeRequest('POST /shoal/volumes/repair', { body: { Name, Remove } });
+    const result = await context.api
+      .stream(request, signal)
+      .then(outcomeOf<RepairResult>)
+      .catch(adviseOnOutage('The repair may be incomplete: run the command again.'));
+    if (result.Snapshot !== '')
+      context.out(`Stored snapshot ${printable(shortSnapshot(result.Snapshot))} of ${shown}.\n`);
+    return result;
+  };
+  context.err(`Checking the backups of ${shown}...\n`);
+  const { Damage, Damaged } = await repair();
+  if (Damage !== '') {
+    const removal = `These snapshots will be removed, including their intact files: ${Damaged.join(', ')}.`;
+    const consequences = [
+      `The latest backup is intact, but ${Damage}.`,
+      ...(Damaged.length > 0 ? [removal] : []),
+    ];
+    const question = Damaged.length > 0 ? 'Remove them?' : 'Accept the loss?';
+    await confirm(context, { consequences, question, yes: given.flags.yes }, signal);
+    const { Damage: left } = await repair(Damaged);
+    if (left !== '')
+      throw new CliError(printable(`there is more damage, so run the command again: ${left}`));
+  }
+  context.out(`The backups of ${shown} have no known damage.\n`);
+}
+
+function targetOf({ name, flags }: CheckArguments): {
+  readonly name: string;
+  readonly shown: string;
+} {
+  if ((name === undefined) !== (flags.cluster === true))
+    throw usageError('give either a volume or --cluster');
+  return name === undefined
+    ? { name: ':cluster', shown: 'the cluster' }
+    : { name, shown: printable(name) };
+}
+
+async function outcomeOf<Result>(response: AsyncIterable<Uint8Array>): Promise<Result> {
+  const lines = jsonLines(response) as AsyncIterable<OutcomeLine<Result>>;
+  for await (const line of lines) {
+    if (line.Error !== undefined) throw new CliError(printable(line.Error));
+    if (line.Result !== undefined) return line.Result;
+  }
+  throw new ConnectionError('the connection ended before the result');
+}

@@ -1,0 +1,95 @@
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import type { BackupStatus } from '../../../proto/http/volume-backups.ts';
+import { renderBackupCheck } from './render/backup-checks.ts';
+import { printable } from '../../render/text.ts';
+import { renderSnapshots, shortSnapshot } from './render/volume-backups.ts';
+import { catchUpState } from '../backup/cluster-backup.ts';
+import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
+import { printJson } from '../resources.ts';
+import { callRoute, routeRequest } from '../shoal-api.ts';
+import { getVolume } from './volumes.ts';
+import { checkWith, type Observation, waitFor } from '../waiter.ts';
+
+/** After this long, `volume backup` asks the nodes whether the backup is waiting. */
+const slowMs = 10_000;
+
+interface SnapshotRef {
+  readonly name: string;
+  readonly snapshot: string | undefined;
+}
+
+/** `volume backup` */
+export async function runVolumeBackup(
+  context: CommandContext,
+  { name, flags }: { readonly name: string; readonly flags: { readonly detach?: boolean } },
+  signal: AbortSignal,
+): Promise<void> {
+  const query = { name };
+  const { Requested } = await callRoute(context, 'POST /shoal/volumes/backup', { query }, signal);
+  if (flags.detach === true) return;
+  const startedMs = context.clock.nowMs();
+  const observe = async (): Promise<Observation<BackupStatus>> => {
+    const status = await callRoute(context, 'GET /shoal/volumes/backup', { query }, signal);
+    const isSlow = status.Served < Requested && context.clock.nowMs() - startedMs >= slowMs;
+    const wait = isSlow ? await waitOf(context, name, signal) : undefined;
+    const lines = new Map([[name, printable(`${name}: ${wait ?? 'backing up'}`)]]);
+    return { lines, result: status.Served >= Requested ? status : undefined };
+  };
+  const {
+    Failed,
+    Last,
+    StateBehind,
+    NotPruned,
+    Verification,
+    Error: error,
+  } = await waitFor(
+    context,
+    { observe, advice: () => checkWith(`volume inspect ${name}`) },
+    signal,
+  );
+  if (Failed || Last === undefined)
+    throw new CliError(printable(`the backup of ${name} failed: ${error}`));
+  if (error !== '') context.err(`WARNING: ${printable(error)}\n`);
+  else if (NotPruned !== undefined)
+    context.err(`NOTE: old snapshots and unused data were not removed: ${printable(NotPruned)}\n`);
+  const stored = `Stored snapshot ${shortSnapshot(Last.Snapshot)} of ${name}`;
+  context.out(`${printable(stored)} (${humanBytes(Last.Size)}).\n`);
+  if (Last.Pause !== undefined)
+    context.out(`The containers were paused for ${printable(Last.Pause.Text)}.\n`);
+  context.err(renderBackupCheck(Verification, name));
+  if (StateBehind === true) await catchUpState(context, signal);
+}
+
+async function waitOf(
+  context: CommandContext,
+  name: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { Copies } = await getVolume(context, { name, measure: false }, signal);
+  return Copies.map(({ Activity }) => Activity?.Text).find((text) => text?.startsWith('waiting'));
+}
+
+/** `volume snapshots` */
+export async function runVolumeSnapshots(
+  context: CommandContext,
+  { name, flags }: { readonly name: string; readonly flags: OutputFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const query = { name };
+  const snapshots = await callRoute(context, 'GET /shoal/volumes/snapshots', { query }, signal);
+  if (flags.json === true) printJson(context, snapshots);
+  else context.out(renderSnapshots(snapshots, context.clock.wallMs(), flags.format));
+}
+
+/** `volume dump` */
+export async function runVolumeDump(
+  context: CommandContext,
+  { name, snapshot = '' }: SnapshotRef,
+  signal: AbortSignal,
+): Promise<void> {
+  if (context.sinks.out.isTerminal)
+    throw new CliError('a snapshot is not written to a terminal: redirect the output');
+  const request = routeRequest('POST /shoal/volumes/dump', { query: { name, snapshot } });
+  for await (const bytes of await context.api.stream(request, signal))
+    await context.sinks.out.write(bytes);
+}

@@ -1,0 +1,60 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import { operationName, type ClusterVolume } from '../../../proto/http/volumes.ts';
+import { printable } from '../../render/text.ts';
+import { operationProgress } from './render/volumes.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { getVolume } from './volumes.ts';
+import { checkWith, type Observation, waitFor } from '../waiter.ts';
+
+/** Shortest time between two lines that differ only in their byte counts. */
+const bytesEveryMs = 2000;
+
+/**
+ * Shows the progress of a volume's operation until it ends.
+ *
+ * @returns the volume after the operation has succeeded
+ * @throws CliError with the cause if it fails; with exit code 130 if `signal` aborts
+ */
+export function followVolumeOperation(
+  context: CommandContext,
+  { name, operationId }: { readonly name: string; readonly operationId: string },
+  signal: AbortSignal,
+): Promise<ClusterVolume> {
+  const progress = new OperationLines(context.clock);
+  const observe = async (): Promise<Observation<ClusterVolume>> => {
+    const volume = await getVolume(context, { name, measure: false }, signal);
+    const { Operation: operation } = volume;
+    if (operation?.ID !== operationId)
+      throw new CliError(
+        printable(
+          `the operation on ${name} was withdrawn or replaced: see "shoal volume inspect ${name}"`,
+        ),
+      );
+    const kind = operationName(operation);
+    if (operation.State === 'failed')
+      throw new CliError(printable(`the ${kind} of ${name} failed: ${operation.Error}`));
+    if (operation.State === 'done') return { result: volume };
+    return { lines: new Map([[name, progress.lineOf(volume)]]), result: undefined };
+  };
+  return waitFor(context, { observe, advice: () => checkWith(`volume inspect ${name}`) }, signal);
+}
+
+/** The progress lines of operations, with the byte counts rate-limited. */
+export class OperationLines {
+  readonly #clock: Clock;
+  readonly #shown = new Map<string, { step: string; line: string; atMs: number }>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  lineOf(volume: ClusterVolume): string {
+    const { step, bytes } = operationProgress(volume);
+    const atMs = this.#clock.nowMs();
+    const shown = this.#shown.get(volume.Name);
+    if (shown?.step === step && atMs - shown.atMs < bytesEveryMs) return shown.line;
+    const line = `${volume.Name}: ${step}${bytes}`;
+    this.#shown.set(volume.Name, { step, line, atMs });
+    return line;
+  }
+}

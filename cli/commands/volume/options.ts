@@ -1,0 +1,151 @@
+import { type Command, Option } from 'commander';
+
+import { archiveHost as host } from './platform/archive-host.ts';
+import type { ArchiveArgs } from './archives/import.ts';
+import type { OutputFlags } from '../context.ts';
+import type { RecoverFlags } from './home.ts';
+import type { VolumeMoveFlags } from './move.ts';
+import {
+  choiceOption,
+  inspectFormatOption,
+  jsonOption,
+  listFormatOption,
+  type RunBody,
+  type VerbPorts,
+  yesOption,
+} from '../../verbs.ts';
+import { addVolumeBackupVerbs } from './backup-options.ts';
+
+/** Adds `volume`. */
+export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const group = program.command('volume').description('manage the local volumes of all nodes');
+  lazy.add(program, group, () => {
+    addListVerbs(group, run);
+    addMoveVerb(group, run);
+    addArchiveVerbs(group, run);
+    addRemovalVerbs(group, run);
+    addHomeVerbs(group, run);
+    addVolumeBackupVerbs(group, run);
+  });
+}
+
+function addMoveVerb(group: Command, run: RunBody): void {
+  group
+    .command('move')
+    .description('move a volume and its services to another node, with a short stop')
+    .argument('<volume>')
+    .argument('[node]', 'the destination')
+    .option('--overwrite', "replace the destination's copy even if it is not stale")
+    .option('-d, --detach', 'do not wait for the move')
+    .addOption(new Option('--cancel', 'cancel the move that is under way').conflicts('overwrite'))
+    .addOption(yesOption())
+    .action(async (name: string, node: string | undefined, flags: VolumeMoveFlags) => {
+      const { runVolumeMove } = await import('./move.ts');
+      await run((context, signal) => runVolumeMove(context, { name, node, flags }, signal));
+    });
+}
+
+function addArchiveVerbs(group: Command, run: RunBody): void {
+  group
+    .command('import')
+    .description('fill a volume from a directory or a tar archive')
+    .argument('<volume>', 'name')
+    .argument('<path>', 'a directory, a tar file that may be gzipped, or - for standard input')
+    .option('--node <node>', 'the home of a new volume; by default one that suits its services')
+    .option('--overwrite', "replace the volume's data; its tasks stop for a moment")
+    .action(async (name: string, path: string, flags: ArchiveArgs['flags']) => {
+      const { runVolumeImport } = await import('./archives/import.ts');
+      await run((context, signal) => runVolumeImport(context, { name, path, flags, host }, signal));
+    });
+  group
+    .command('export')
+    .description("copy a volume's files to a new directory or a tar archive")
+    .argument('<volume>', 'name')
+    .argument('<path>', 'a new directory, a .tar, .tar.gz or .tgz file, or - for standard output')
+    .option('--node <node>', "read this node's copy; by default the home's")
+    .option('--overwrite', 'replace an existing archive file')
+    .option('--live', 'keep the copy even if the volume is written to meanwhile')
+    .action(async (name: string, path: string, flags: ArchiveArgs['flags']) => {
+      const { runVolumeExport } = await import('./archives/export.ts');
+      await run((context, signal) => runVolumeExport(context, { name, path, flags, host }, signal));
+    });
+}
+
+function addListVerbs(group: Command, run: RunBody): void {
+  group
+    .command('ls')
+    .alias('list')
+    .description('list the volumes of all nodes, with their homes and copies')
+    .addOption(jsonOption())
+    .option('-q, --quiet', 'print only the names')
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags & { readonly quiet?: boolean }) => {
+      const { runVolumeLs } = await import('./volumes.ts');
+      await run((context, signal) => runVolumeLs(context, flags, signal));
+    });
+  group
+    .command('inspect')
+    .description("show a volume's home, its copies and its latest operation")
+    .argument('<volume>', 'name or host path')
+    .addOption(jsonOption())
+    .addOption(inspectFormatOption())
+    .action(async (name: string, flags: OutputFlags) => {
+      const { runVolumeInspect } = await import('./volumes.ts');
+      await run((context, signal) => runVolumeInspect(context, { name, flags }, signal));
+    });
+}
+
+function addRemovalVerbs(group: Command, run: RunBody): void {
+  group
+    .command('rm')
+    .alias('remove')
+    .description("remove an unused volume with its stale copies, or one node's copy")
+    .argument('<volume>', "name or host path; a host path's files are never deleted")
+    .option('--node <node>', "remove only this node's copy, also a diverged one")
+    .addOption(yesOption())
+    .action(async (name: string, flags: { readonly node?: string; readonly yes?: boolean }) => {
+      const { runVolumeRm } = await import('./remove.ts');
+      await run((context, signal) => runVolumeRm(context, { name, flags }, signal));
+    });
+  group
+    .command('prune')
+    .description(
+      'remove the stale and partial copies that moves have left behind, and what restores have replaced',
+    )
+    .addOption(yesOption())
+    .action(async (flags: { readonly yes?: boolean }) => {
+      const { runVolumePrune } = await import('./remove.ts');
+      await run((context, signal) => runVolumePrune(context, flags, signal));
+    });
+}
+
+function addHomeVerbs(group: Command, run: RunBody): void {
+  group
+    .command('adopt')
+    .description("make a node's copy the volume's home")
+    .argument('<volume>', 'name or host path')
+    .argument('<node>', 'host name or id')
+    .addOption(yesOption())
+    .action(async (name: string, node: string, { yes }: { readonly yes?: boolean }) => {
+      const { runVolumeAdopt } = await import('./home.ts');
+      await run((context, signal) => runVolumeAdopt(context, { name, node, yes }, signal));
+    });
+  group
+    .command('recover')
+    .description('give up a lost home, and continue on another node with older data or none')
+    .argument('<volume>', 'name or host path')
+    .requiredOption('--to <node>', 'the new home')
+    .addOption(
+      choiceOption('--from <source>', 'where the data comes from', [
+        'backup',
+        'stale',
+        'empty',
+      ]).makeOptionMandatory(),
+    )
+    .option('--snapshot <id>', 'with --from backup: the snapshot; the newest by default')
+    .addOption(yesOption())
+    .action(async (name: string, flags: RecoverFlags) => {
+      const { runVolumeRecover } = await import('./home.ts');
+      await run((context, signal) => runVolumeRecover(context, { name, flags }, signal));
+    });
+}

@@ -1,0 +1,41 @@
+import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import type { VerifyResult } from '../../../../proto/http/backup-checks.ts';
+import type { BackupVerification } from '../../../../proto/http/volume-backups.ts';
+import { printable } from '../../../render/text.ts';
+import { shortSnapshot, timeWithAge } from './volume-backups.ts';
+
+/** The text of `volume verify`. */
+export function renderVerified(
+  { Snapshot, Node, Difference }: VerifyResult,
+  nowMs: number,
+): string {
+  const lines = [
+    `Snapshot ${shortSnapshot(Snapshot.ID)} from ${timeWithAge(Snapshot.Time, nowMs)} is intact: ${Node} restored ${humanBytes(Snapshot.Size)}, and all of it matches the snapshot's hashes.`,
+    ...(Snapshot.Content === 'files' ? [differenceText(Difference)] : []),
+  ];
+  return lines.map((line) => `${printable(line)}\n`).join('');
+}
+
+function differenceText(difference: VerifyResult['Difference']): string {
+  if (difference === undefined) return 'The volume could not be read for a comparison.';
+  const { Changed, Added, Removed } = difference;
+  if (Changed + Added + Removed === 0) return 'The volume has the same content now.';
+  return `Files of the volume since then: ${Changed} changed, ${Added} added, ${Removed} removed.`;
+}
+
+/** What `volume backup` adds to its error output, unless the new snapshot is verified and no other is damaged. */
+export function renderBackupCheck(
+  verification: BackupVerification | undefined,
+  name: string,
+): string {
+  if (verification === undefined) return '';
+  const { State, Damage, Error: error } = verification;
+  const why = error === '' ? 'Shoal checks at most once an hour' : `the check failed (${error})`;
+  const lines = [
+    ...(Damage === '' ? [] : [`WARNING: ${Damage}: see "shoal status"`]),
+    ...(State === 'pending'
+      ? [`The snapshot is not verified yet: ${why}. "shoal volume verify ${name}" does it now.`]
+      : []),
+  ];
+  return lines.map((line) => `${printable(line)}\n`).join('');
+}

@@ -1,0 +1,68 @@
+import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import type {
+  BackupRepositoryInfo,
+  BackupVerification,
+  VolumeSnapshot,
+} from '../../../../proto/http/volume-backups.ts';
+import { humanAgo } from '../../../render/age.ts';
+import { renderList } from '../../../render/format.ts';
+import { printable } from '../../../render/text.ts';
+
+/** A snapshot's id as restic abbreviates it. */
+export function shortSnapshot(id: string): string {
+  return id.slice(0, 8);
+}
+
+/** Such as `2026-03-01T02:30:00Z (5 hours ago)`. */
+export function timeWithAge(time: string, nowMs: number): string {
+  return `${time.replace(/\.\d+/, '')} (${humanAgo(parseRfc3339(time) ?? 0, nowMs)})`;
+}
+
+/** When the `latest` backup was last verified. */
+export function verifiedText(
+  latest: object | undefined,
+  verification: BackupVerification | undefined,
+  nowMs: number,
+): string {
+  if (verification?.State === 'damaged') return 'DAMAGED';
+  if (verification?.Time === undefined) return latest === undefined ? '-' : 'never';
+  const age = humanAgo(parseRfc3339(verification.Time) ?? 0, nowMs);
+  if (verification.State === 'pending') return `not yet (an earlier backup ${age})`;
+  return verification.Damage === '' ? age : `${age} (others damaged)`;
+}
+
+/** The table of `volume snapshots`. */
+export function renderSnapshots(
+  snapshots: readonly VolumeSnapshot[],
+  nowMs: number,
+  format?: string,
+): string {
+  return renderList(
+    ['ID', 'Time', 'Node', 'Size', 'Content', 'Damaged'],
+    snapshots.map(({ ID, Time, Node, Size, Content, Damaged }) => [
+      shortSnapshot(ID),
+      timeWithAge(Time, nowMs),
+      Node,
+      humanBytes(Size),
+      Content,
+      Damaged === true ? 'yes' : '-',
+    ]),
+    format,
+  );
+}
+
+/** The text of `volume repository show`. */
+export function renderRepository(info: BackupRepositoryInfo, nowMs: number): string {
+  const { Schedule, Last, Error: error } = info.Cluster;
+  const facts = [
+    ['Location', info.Location],
+    ['Environment', info.Environment.join(', ') || '-'],
+    ['Cluster schedule', Schedule || '-'],
+    ['Cluster backup', Last === undefined ? '-' : timeWithAge(Last.Time, nowMs)],
+    ['Verified', verifiedText(Last, info.Cluster.Verification, nowMs)],
+    ['Reads data', info.ReadData === true ? 'a part each day' : 'no'],
+    ...(error === '' ? [] : [['Error', error] as const]),
+  ] as const;
+  return facts.map(([name, text]) => `${name.padEnd(18)}${printable(text)}\n`).join('');
+}

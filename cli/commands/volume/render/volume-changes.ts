@@ -1,0 +1,109 @@
+import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import type {
+  HomeChange,
+  ListedCopy,
+  VolumeCopyInfo,
+  VolumeRemoval,
+} from '../../../../proto/http/volumes.ts';
+import { agoText, isOperating, replacedSize } from './volumes.ts';
+
+const lossTexts = {
+  down: 'is down',
+  removed: 'was removed',
+  missing: 'has no copy',
+  outdated: 'has an outdated copy',
+} as const;
+
+/** Such as `1.5GiB, last changed 2 hours ago`. */
+export function copyFacts(
+  { Empty, Size, ChangedAt, Unreachable }: Omit<VolumeCopyInfo, 'State'>,
+  nowMs: number,
+): string {
+  if (Empty) return 'empty';
+  if (Size === undefined)
+    return `size unknown${Unreachable === undefined ? '' : `, ${Unreachable}`}`;
+  return `${humanBytes(Size)}, last changed ${agoText(ChangedAt, nowMs) ?? 'at an unknown time'}`;
+}
+
+/** Such as `pgdata on n1 (stale, 1.5GiB, last changed 2 hours ago)`, and the reason if there is one. */
+export function copyLine(copy: ListedCopy, nowMs: number): string {
+  const facts = copyFacts({ ...copy, Unreachable: undefined }, nowMs);
+  const reason = copy.Reason === undefined ? '' : `: ${copy.Reason}`;
+  const { Volume, Node, State, Replaced } = copy;
+  if (State === 'replaced')
+    return `what restores have replaced in ${Volume} on ${Node} (${facts})${reason}`;
+  const more = Replaced ? ` and what restores have replaced in it (${replacedSize(Replaced)})` : '';
+  return `${Volume} on ${Node} (${State}, ${facts})${more}${reason}`;
+}
+
+export function keptLines(kept: readonly ListedCopy[], nowMs: number): readonly string[] {
+  return section(
+    'This keeps:',
+    kept.map((copy) => copyLine(copy, nowMs)),
+  );
+}
+
+/** What `volume rm` is about to do. */
+export function removalConsequences(
+  { Volume: { Name, Home }, Removed, Kept }: VolumeRemoval,
+  { isWhole, nowMs }: { readonly isWhole: boolean; readonly nowMs: number },
+): readonly string[] {
+  if (Name.startsWith('/')) {
+    const what = isWhole ? 'the home' : `the copy on ${Removed[0]?.Node ?? ''}`;
+    return [`Shoal forgets ${what} of ${Name}. No file is deleted.`];
+  }
+  const lines = [
+    ...section(
+      'This deletes:',
+      Removed.map((copy) => copyLine(copy, nowMs)),
+    ),
+    ...keptLines(Kept, nowMs),
+  ];
+  if (Home !== undefined && Home.State !== 'ready') {
+    const effect = isWhole ? 'Shoal forgets it' : 'This copy may be the only way to recover it';
+    lines.unshift(`The home of ${Name}, ${Home.Node}, ${lossTexts[Home.State]}. ${effect}.`);
+  }
+  if (Kept.length > 0) lines.push(`A service that mounts ${Name} later may adopt a kept copy.`);
+  return lines;
+}
+
+/** What `volume adopt` or `volume recover` is about to do, with the age of the data that will count. */
+export function homeConsequences(
+  { Volume: volume, NodeID, Node, Tied }: HomeChange,
+  { from, nowMs }: { readonly from: 'stale' | 'empty' | undefined; readonly nowMs: number },
+): readonly string[] {
+  const { Name, Home, Copies, Services, Operation } = volume;
+  const chosen = Copies.find((copy) => copy.NodeID === NodeID);
+  const others = Copies.filter((copy) => copy !== chosen && copy.State !== 'partial').map(
+    (copy) => {
+      const newer = changedMs(copy) > changedMs(chosen) ? ': newer than the chosen copy' : '';
+      return `${copy.Node} (${copy.State}, ${copyFacts(copy, nowMs)})${newer}`;
+    },
+  );
+  const lines = [
+    Home &&
+      Home.State !== 'ready' &&
+      `The home of ${Name}, ${Home.Node}, ${lossTexts[Home.State]}.`,
+    from === 'empty' || chosen === undefined
+      ? `${Name} starts EMPTY on ${Node}. The services see none of its data.`
+      : `${Name} continues with the copy on ${Node} (${copyFacts(chosen, nowMs)}).`,
+    chosen?.State === 'stale' &&
+      from !== 'empty' &&
+      'Every write since that copy was left behind is given up.',
+    ...section('These copies are given up, but not deleted:', others),
+    isOperating(volume) && `The running ${Operation?.Kind ?? ''} is cancelled.`,
+    Services.length > 0 && Home?.NodeID !== NodeID && `Affected services: ${Services.join(', ')}.`,
+    Tied.length > 0 && `The tasks wait until ${Node} is also the home of ${Tied.join(', ')}.`,
+  ];
+  return lines.filter((line) => typeof line === 'string');
+}
+
+/** NaN if unknown, so that every comparison is false. */
+function changedMs(copy: VolumeCopyInfo | undefined): number {
+  return (copy?.Empty === false ? parseRfc3339(copy.ChangedAt ?? '') : undefined) ?? Number.NaN;
+}
+
+function section(heading: string, items: readonly string[]): readonly string[] {
+  return items.length === 0 ? [] : [heading, ...items.map((item) => `  ${item}`)];
+}

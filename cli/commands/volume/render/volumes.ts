@@ -1,0 +1,158 @@
+import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import {
+  operationName,
+  replacedBytes,
+  type ClusterVolume,
+  type ReplacedContentInfo,
+  type VolumeCopyInfo,
+} from '../../../../proto/http/volumes.ts';
+import { humanAgo } from '../../../render/age.ts';
+import { renderList } from '../../../render/format.ts';
+import { renderTable } from '../../../render/table.ts';
+import { printable } from '../../../render/text.ts';
+import { verifiedText } from './volume-backups.ts';
+
+/** Copies that `volume ls` names; it counts the others. */
+const namedCopies = 4;
+
+const operationVerbs = {
+  move: 'moving',
+  restore: 'restoring',
+  import: 'importing',
+  backup: 'backing up',
+} as const;
+
+/** The table of `volume ls`. */
+export function renderVolumes(
+  volumes: readonly ClusterVolume[],
+  nowMs: number,
+  format?: string,
+): string {
+  return renderList(
+    ['Name', 'Home', 'Policy', 'Size', 'Services', 'OtherCopies', 'LastBackup', 'Verified'],
+    volumes.map((volume) => [
+      volume.Name,
+      homeText(volume) + (isOperating(volume) ? ` (${operationText(volume)})` : ''),
+      volume.Policy || '-',
+      sizeText(volume.Size),
+      volume.Services.join(', ') || '-',
+      otherCopiesText(volume.Copies),
+      agoText(volume.LastBackup?.Time, nowMs) ?? '-',
+      verifiedText(volume.LastBackup, volume.Verification, nowMs),
+    ]),
+    format,
+  );
+}
+
+/** The text of `volume inspect`. */
+export function renderVolume(volume: ClusterVolume, nowMs: number): string {
+  const pause = volume.LastBackup?.Pause;
+  const facts = [
+    ['Name', volume.Name],
+    ['Home', homeText(volume)],
+    ['Policy', volume.Policy || '-'],
+    ['Services', volume.Services.join(', ') || '-'],
+    ['Size', sizeText(volume.Size)],
+    ['Last backup', agoText(volume.LastBackup?.Time, nowMs) ?? '-'],
+    ...(pause === undefined ? [] : [['Last pause', pause.Text] as const]),
+    ['Verified', verifiedText(volume.LastBackup, volume.Verification, nowMs)],
+    ['Operation', latestOperationText(volume, nowMs)],
+  ] as const;
+  const copies = volume.Copies.flatMap((copy) => [
+    [
+      copy.Node,
+      copy.State,
+      copy.Empty ? 'empty' : sizeText(copy.Size),
+      agoText(copy.ChangedAt, nowMs) ?? 'unknown',
+      copyNote(copy),
+    ],
+    ...(copy.Replaced ?? []).map(({ ID, Time, Size, ChangedAt }) => [
+      copy.Node,
+      'replaced',
+      sizeText(Size),
+      agoText(ChangedAt, nowMs) ?? 'unknown',
+      `${ID}, replaced ${agoText(Time, nowMs) ?? ''}`,
+    ]),
+  ]);
+  const head = facts.map(([name, text]) => `${name.padEnd(13)}${printable(text)}\n`).join('');
+  return `${head}\n${renderTable(['NODE', 'STATE', 'SIZE', 'LAST CHANGE', 'NOTE'], copies)}`;
+}
+
+/** True while the volume's latest operation has not ended. */
+export function isOperating({ Operation }: ClusterVolume): boolean {
+  return Operation?.State === 'preparing' || Operation?.State === 'stopping';
+}
+
+/** What an active operation does at the moment, and how many bytes it has done. */
+export function operationProgress(volume: ClusterVolume): { step: string; bytes: string } {
+  const activities = volume.Copies.flatMap(({ Activity }) => Activity ?? []);
+  const activity = activities.find(({ DoneBytes }) => DoneBytes > 0) ?? activities[0];
+  const tasks = volume.Operation?.State === 'stopping' ? ', tasks stop' : '';
+  const step = operationText(volume) + tasks + (activity?.Text ? `: ${activity.Text}` : '');
+  if (activity === undefined || activity.DoneBytes === 0) return { step, bytes: '' };
+  const total = activity.TotalBytes === 0 ? '' : ` of ${humanBytes(activity.TotalBytes)}`;
+  return { step, bytes: `, ${humanBytes(activity.DoneBytes)}${total}` };
+}
+
+function operationText({ Operation }: ClusterVolume): string {
+  if (Operation === undefined) return '';
+  const verb = operationVerbs[operationName(Operation)];
+  return verb + (Operation.To === '' ? '' : ` to ${Operation.To}`);
+}
+
+function latestOperationText(volume: ClusterVolume, nowMs: number): string {
+  if (volume.Operation === undefined) return '-';
+  if (isOperating(volume)) {
+    const { step, bytes } = operationProgress(volume);
+    return step + bytes;
+  }
+  const { To, State, EndedAt, Error: error } = volume.Operation;
+  const outcome = `${State} ${agoText(EndedAt, nowMs) ?? ''}${error === '' ? '' : `: ${error}`}`;
+  return `${operationName(volume.Operation)}${To === '' ? '' : ` to ${To}`}, ${outcome}`;
+}
+
+function homeText({ Home }: ClusterVolume): string {
+  if (Home === undefined) return '-';
+  if (Home.State === 'ready') return Home.Node;
+  return `${Home.Node} (${Home.State === 'missing' ? 'no copy' : Home.State})`;
+}
+
+function otherCopiesText(copies: readonly VolumeCopyInfo[]): string {
+  const texts = copies
+    .filter(({ State }) => State !== 'home')
+    .map(({ Node, State, Unreachable }) =>
+      Unreachable === undefined ? `${Node} (${State})` : `${Node} (${State}, unreachable)`,
+    )
+    .concat(
+      copies.flatMap(({ Node, Replaced }) =>
+        Replaced ? `${Node} (replaced, ${replacedSize(Replaced)})` : [],
+      ),
+    );
+  const rest = texts.length > namedCopies ? ` and ${texts.length - namedCopies} more` : '';
+  return texts.slice(0, namedCopies).join(', ') + rest || '-';
+}
+
+export function replacedSize(contents: readonly ReplacedContentInfo[]): string {
+  const bytes = replacedBytes(contents);
+  return bytes === undefined ? 'size unknown' : humanBytes(bytes);
+}
+
+/** The line after a restore or an import that has replaced data. */
+export function undoHint(name: string): string {
+  return `The replaced content stays until "shoal volume prune". "shoal volume restore ${printable(name)} --undo" brings it back.\n`;
+}
+
+function copyNote({ Unreachable, Container, Activity }: VolumeCopyInfo): string {
+  if (Unreachable !== undefined) return `as last reported: ${Unreachable}`;
+  return Activity?.Text ?? (Container === undefined ? '' : `container ${Container} mounts it`);
+}
+
+function sizeText(bytes: number | undefined): string {
+  return bytes === undefined ? 'unknown' : humanBytes(bytes);
+}
+
+export function agoText(time: string | undefined, nowMs: number): string | undefined {
+  const atMs = parseRfc3339(time ?? '');
+  return atMs === undefined ? undefined : humanAgo(atMs, nowMs);
+}

@@ -1,0 +1,162 @@
+import { createHash } from 'node:crypto';
+import type { Duplex } from 'node:stream';
+
+import { startProgram } from '../../common/platform/programs.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
+import { decodeText } from '../../common/pure/text.ts';
+import { ApiClient } from './api-client.ts';
+import type { DockerHost, DockerRun } from '../commands/image/build/host.ts';
+import { CliError } from '../commands/context.ts';
+import { readFailure } from './input.ts';
+import { at, textAt } from '../render/json-fields.ts';
+import type { Transport } from './transport.ts';
+
+const fs = process.getBuiltinModule('node:fs');
+const http = process.getBuiltinModule('node:http');
+
+/** Time for the client's engine to respond, which may include an SSH login. */
+const pingMs = 20_000;
+
+type Environment = Readonly<Record<string, string | undefined>>;
+
+/** The Docker installation that `env` describes. */
+export function dockerHost(env: Environment = process.env): DockerHost {
+  const home = env['HOME'] ?? process.getBuiltinModule('node:os').homedir();
+  const directory = env['DOCKER_CONFIG'] || `${home}/.docker`;
+  const program = (env['PATH'] ?? '')
+    .split(':')
+    .filter((path) => path.startsWith('/'))
+    .map((path) => `${path}/docker`)
+    .find((path) => fs.existsSync(path) && fs.statSync(path).isFile());
+  return {
+    openEngine: async (signal) => {
+      const host = engineAddress(env, directory);
+      const api = new ApiClient(
+        engineTransport(host, () => connect(host, { env, directory, program })),
+      );
+      const deadline = AbortSignal.any([signal, AbortSignal.timeout(pingMs)]);
+      try {
+        await api.call({ method: 'GET', path: '/version' }, deadline);
+        return api;
+      } catch (error) {
+        api[Symbol.dispose]();
+        signal.throwIfAborted();
+        if (error instanceof CliError || deadline.aborted) return undefined;
+        throw error;
+      }
+    },
+    run: program === undefined ? undefined : (run, signal) => runDocker(program, env, run, signal),
+    logins: () => logins(directory),
+    readChunks,
+  };
+}
+
+/** Undefined for a file that is missing or broken, which `docker` also passes over. */
+function readJson(path: string): unknown {
+  try {
+    return JSON.parse(decodeText(fs.readFileSync(path)));
+  } catch {
+    return undefined;
+  }
+}
+
+function engineAddress(env: Environment, directory: string): string {
+  if (env['DOCKER_HOST']) return env['DOCKER_HOST'];
+  const name =
+    env['DOCKER_CONTEXT'] || textAt(readJson(`${directory}/config.json`), 'currentContext');
+  if (name === '' || name === 'default') return 'unix:///var/run/docker.sock';
+  const meta = `${directory}/contexts/meta/${createHash('sha256').update(name).digest('hex')}`;
+  return textAt(readJson(`${meta}/meta.json`), 'Endpoints', 'docker', 'Host');
+}
+
+function engineTransport(host: string, createConnection: () => Duplex): Transport {
+  const agent = Object.assign(new http.Agent({ keepAlive: true }), { createConnection });
+  return {
+    host,
+    agent,
+    isEngine: true,
+    request: (options) => http.request({ ...options, agent, host: 'docker' }),
+  };
+}
+
+/** The `docker` program knows the keys of SSH and TLS connections, so it opens those if it is installed. */
+function connect(
+  host: string,
+  { env, directory, program }: { env: Environment; directory: string; program: string | undefined },
+): Duplex {
+  const net = process.getBuiltinModule('node:net');
+  if (host.startsWith('unix://')) return net.connect({ path: host.slice('unix://'.length) });
+  if (program !== undefined) return dialStdio(program, env);
+  const url = URL.parse(host);
+  if (url?.protocol !== 'tcp:') throw new CliError(`${host} needs the docker program`);
+  const isTls = Boolean(env['DOCKER_TLS_VERIFY']);
+  const port = Number(url.port || (isTls ? 2376 : 2375));
+  const address = { host: url.hostname.replaceAll(/[[\]]/g, ''), port };
+  if (!isTls) return net.connect(address);
+  const [ca, cert, key] = ['ca', 'cert', 'key']
+    .map((name) => `${env['DOCKER_CERT_PATH'] || directory}/${name}.pem`)
+    .map((path) => (fs.existsSync(path) ? fs.readFileSync(path) : undefined));
+  return process.getBuiltinModule('node:tls').connect({ ...address, ca, cert, key });
+}
+
+function dialStdio(program: string, env: Environment): Duplex {
+  const child = startProgram(program, ['system', 'dial-stdio'], {
+    env,
+    stdio: ['pipe', 'pipe', 'ignore'],
+  });
+  const ends = { readable: child.stdout, writable: child.stdin };
+  const stream = process.getBuiltinModule('node:stream').Duplex.from(ends);
+  child.on('error', (error) => stream.destroy(error));
+  stream.on('close', () => child.kill());
+  // The HTTP client expects these methods of a socket.
+  const nothing = (): Duplex => stream;
+  return Object.assign(stream, {
+    setTimeout: nothing,
+    setKeepAlive: nothing,
+    ref: nothing,
+    unref: nothing,
+  });
+}
+
+async function runDocker(
+  program: string,
+  outer: Environment,
+  { args, env, input, through, output }: DockerRun,
+  signal: AbortSignal,
+): Promise<boolean> {
+  await using relay =
+    through instanceof ApiClient
+      ? await (await import('./api-relay.ts')).openRelay(through.transport)
+      : undefined;
+  const plain = { DOCKER_CONTEXT: '', DOCKER_TLS: '', DOCKER_TLS_VERIFY: '' };
+  const target = relay && { ...plain, DOCKER_HOST: `unix://${relay.path}` };
+  signal.throwIfAborted();
+  const child = startProgram(program, args, {
+    env: { ...outer, DOCKER_DEFAULT_PLATFORM: '', ...env, ...target },
+    signal,
+  });
+  child.stdin.end(input);
+  for (const stream of [child.stdout, child.stderr]) stream.setEncoding('utf8').on('data', output);
+  const end = await child.ended;
+  if (!(end instanceof Error)) return end === 0;
+  signal.throwIfAborted();
+  throw new CliError(`cannot run ${program}: ${readFailure(end)}`);
+}
+
+function logins(directory: string): string {
+  const entries = Object.entries(at(readJson(`${directory}/config.json`), 'auths') ?? {});
+  const all = entries.map(([serveraddress, entry]) => {
+    const [username, ...rest] = Buffer.from(textAt(entry, 'auth'), 'base64').toString().split(':');
+    return [serveraddress, { username, password: rest.join(':'), serveraddress }] as const;
+  });
+  const json = JSON.stringify(Object.fromEntries(all.filter(([, { username }]) => username)));
+  return Buffer.from(json).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+}
+
+async function* readChunks(path: string): AsyncGenerator<Uint8Array> {
+  try {
+    yield* fs.createReadStream(path) as AsyncIterable<Uint8Array>;
+  } catch (error) {
+    throw new ShoalError('invalidArgument', `cannot read ${path}: ${readFailure(error)}`);
+  }
+}
