@@ -154,7 +154,7 @@ function commonAndProto(): Folder[] {
   ];
 }
 
-function manager(): Folder[] {
+function pureManager(): Folder[] {
   return [
     folder('pure', 'manager/raft', []),
     folder('pure', 'manager/store', shapes),
@@ -184,6 +184,12 @@ function manager(): Folder[] {
     ),
     folder('pure', 'manager/reports/risks', [...shapes, ...model, 'manager/reports/problems']),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
+  ];
+}
+
+function manager(): Folder[] {
+  return [
+    ...pureManager(),
     ...row(managerRow, [...shared, 'manager/raft', ...managerPure]),
     folder('shell', 'manager/leader', [...shared, ...managerPure, ...managerRow]),
     ...['manager/volumes', 'manager/https', 'manager/reports/notify', 'manager/agents/usage'].map(

@@ -126,10 +126,8 @@ describe('every route of the route table', () => {
       /^\/(containers|exec|swarm\/|shoal\/(backup$|restore|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
     // `shoal status` shows a restore's progress to every role.
     const isProgress = ({ method, path }) => method === 'GET' && path === '/shoal/restore';
-    const refused = [
-      ...routes.filter((route) => adminOnly.test(route.path) && !isProgress(route)),
-      ...engineRoutes,
-    ];
+    const own = routes.filter((route) => adminOnly.test(route.path) && !isProgress(route));
+    const refused = [...own, ...engineRoutes];
     for (const { method, target, body } of [...refused, { method: 'DELETE', target: '/nodes/x' }]) {
       const status = await statusOf(method, target, { token: tokens.operator, body });
       expect([method, target, status]).toEqual([method, target, 403]);
