@@ -29,7 +29,7 @@ export async function planLargeData(
   for (const { path, volume: name, large } of plan.Errors.length > 0 ? [] : paths) {
     if (large === undefined || name === undefined) continue;
     const refuse = (why: string): never => {
-      const skip = `To deploy without the local files, set x-shoal.mounts to { ${path}: empty }.`;
+      const skip = `To deploy without the local files, set x-shoal.mounts in the service to { ${path}: empty }.`;
       throw new CliError(
         [`${path}: ${why}`, skip, 'nothing was changed'].map((line) => printable(line)).join('\n'),
       );

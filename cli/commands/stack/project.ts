@@ -84,11 +84,11 @@ export function pathText({ path, pathClass, reason, volume, tree, large }: Proje
 export function pathQuestions({ path, pathClass, isGuess, volume }: ProjectPath): string[] {
   if (pathClass === 'data')
     return [
-      `${path} will be uploaded into ${volume}, once. Stop whatever writes to it first. To start empty, set x-shoal.mounts to { ${path}: empty }.`,
+      `${path} will be uploaded into ${volume}, once. Stop whatever writes to it first. To start empty, set x-shoal.mounts in the service to { ${path}: empty }.`,
     ];
   return isGuess === true
     ? [
-        `${path} will be shipped as configuration with every release. If it is data, set x-shoal.mounts to { ${path}: data }.`,
+        `${path} will be shipped as configuration with every release. If it is data, set x-shoal.mounts in the service to { ${path}: data }.`,
       ]
     : [];
 }
