@@ -30,6 +30,12 @@ export function splitHealthNote(text: string): Record<'message' | 'output', stri
   return { message: text.slice(0, match?.index), output: match?.[1] ?? '' };
 }
 
+/** Takes apart the error of a backup or load command as nodes report it. Any other error has no output. */
+export function splitCommandOutput(text: string): Record<'error' | 'output', string> {
+  const match = new RegExp(`^(.*?${commandStart}): (.+)`, 's').exec(text);
+  return { error: match?.[1] ?? text, output: match?.[2] ?? '' };
+}
+
 /** The end of a sentence that quotes a task's output, from the words that name the program. */
 export function outputIn(text: string): string | undefined {
   return output.exec(text)?.[0];

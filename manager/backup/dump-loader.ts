@@ -42,6 +42,7 @@ import { failureOf } from '../volumes/backup/content-backup.ts';
 import { NodeJobs, type NodeJobParts } from '../volumes/backup/node-jobs.ts';
 import type { LeaderWriter, Write } from '../leader/leader-writer.ts';
 import { changeRestore, destinationOf } from './restore-steps.ts';
+import { storedError } from '../volumes/rules/command-output.ts';
 
 /** How long a database may take to start, with the pull of its image. */
 const startMs = 600_000;
@@ -107,7 +108,12 @@ export class DumpLoader {
     if (isHeldByRestore(view, dump.service.id) || nowMs < restore.changedAtMs + startMs)
       return undefined;
     const error = `${dump.service.current.spec.name} did not start within ${startMs / 60_000} minutes`;
-    return update('dump load failed', { operationId: '', failures: loadAttemptsMax, error });
+    return update('dump load failed', {
+      operationId: '',
+      failures: loadAttemptsMax,
+      error,
+      output: '',
+    });
   }
 
   async #load(dump: PendingDump, signal: AbortSignal): Promise<void> {
@@ -214,7 +220,13 @@ function fail(scope: RestoreScope, dump: PendingDump, cause: string, isCancelled
   const failures = isLasting ? loadAttemptsMax : dump.load.failures + 1;
   const error = cause.slice(0, limits.taskTextLength).toWellFormed();
   return change(scope, dump, 'dump load failed', {
-    load: { ...dump.load, operationId: '', isRunning: false, failures, error },
+    load: {
+      ...dump.load,
+      operationId: '',
+      isRunning: false,
+      failures,
+      ...storedError(scope.view, error),
+    },
   });
 }
 

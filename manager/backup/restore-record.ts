@@ -151,5 +151,7 @@ function noteBackups(
   // Without an earlier success, an empty retention would now promise to keep every snapshot.
   const row = volumeRow(view, target);
   const keep = row ? formatRetention(retentionInForce(view, row)) : state.keep;
-  return [stored.put({ ...state, success, keep, error: '', failures: 0, failedAtMs: 0 })];
+  return [
+    stored.put({ ...state, success, keep, error: '', output: '', failures: 0, failedAtMs: 0 }),
+  ];
 }

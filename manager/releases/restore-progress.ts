@@ -27,6 +27,7 @@ import { counted, nodeNameOf } from '../reports/timeline/names.ts';
 import { conditionOf } from './condition.ts';
 import { contentsOfService, describeContent, holdersOfContent } from './contents.ts';
 import { awaitedDumps } from './dump-clients.ts';
+import { errorWithOutput } from '../volumes/rules/command-output.ts';
 
 export interface RestoreScope {
   readonly view: StoreView;
@@ -119,7 +120,9 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): Verdict {
   const gap = dump && dumpGap(view, dump);
   if (gap !== undefined) return failed(`${gap.reason}: ${gap.remedy}`);
   if (dump !== undefined)
-    return working(`loading its dump${dump.load.error && ` again (${dump.load.error})`}`);
+    return working(
+      `loading its dump${dump.load.error && ` again (${errorWithOutput(dump.load)})`}`,
+    );
   if (entry.isLoaded) return done(`loaded on ${home} from its dump`);
   const isRestored =
     operation?.kind === VolumeOperationKind.operationRestore &&

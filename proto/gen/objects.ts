@@ -3496,6 +3496,8 @@ export interface BackupState {
   readonly skippedHousekeeping: SkippedHousekeeping | undefined;
   /** The volume's last services had `shoal.backup.schedule=none`. */
   readonly isOptedOut: boolean;
+  /** The standard error of the backup command. Below level 4, it ends `error`. */
+  readonly output: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3516,6 +3518,7 @@ export function newBackupState(fields: Partial<BackupState> = {}): BackupState {
     checks: fields.checks,
     skippedHousekeeping: fields.skippedHousekeeping,
     isOptedOut: fields.isOptedOut ?? false,
+    output: fields.output ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3558,10 +3561,11 @@ export function writeBackupState(writer: Writer, value: BackupState): void {
     writer.finish(mark);
   }
   if (value.isOptedOut) writer.bool(1600, value.isOptedOut);
+  if (value.output !== '') writer.string(2242, value.output);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 170, 180, 200];
+const backupStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 170, 180, 200, 280];
 
 export function readBackupState(reader: Reader): BackupState {
   const value: Draft<BackupState> = {
@@ -3578,6 +3582,7 @@ export function readBackupState(reader: Reader): BackupState {
     checks: undefined,
     skippedHousekeeping: undefined,
     isOptedOut: false,
+    output: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3630,6 +3635,9 @@ export function readBackupState(reader: Reader): BackupState {
       }
       case 1600:
         value.isOptedOut = reader.bool('isOptedOut');
+        break;
+      case 2242:
+        value.output = reader.string('output');
         break;
       default:
         unknown = reader.skip(tag, backupStateFields, unknown);
@@ -4944,6 +4952,8 @@ export interface DumpLoad {
   readonly error: string;
   /** The service's force counter and command in the last attempt. When they change, the failures no longer count. */
   readonly triedWith: string;
+  /** The standard error of the load command. */
+  readonly output: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4957,6 +4967,7 @@ export function newDumpLoad(fields: Partial<DumpLoad> = {}): DumpLoad {
     failures: fields.failures ?? 0,
     error: fields.error ?? '',
     triedWith: fields.triedWith ?? '',
+    output: fields.output ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4980,10 +4991,11 @@ export function writeDumpLoad(writer: Writer, value: DumpLoad): void {
   if (value.failures !== 0) writer.uint32(32, value.failures, 'DumpLoad.failures');
   if (value.error !== '') writer.string(42, value.error);
   if (value.triedWith !== '') writer.string(50, value.triedWith);
+  if (value.output !== '') writer.string(2242, value.output);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const dumpLoadFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const dumpLoadFields: readonly number[] = [1, 2, 3, 4, 5, 6, 280];
 
 export function readDumpLoad(reader: Reader): DumpLoad {
   const value: Draft<DumpLoad> = {
@@ -4993,6 +5005,7 @@ export function readDumpLoad(reader: Reader): DumpLoad {
     failures: 0,
     error: '',
     triedWith: '',
+    output: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5015,6 +5028,9 @@ export function readDumpLoad(reader: Reader): DumpLoad {
         break;
       case 50:
         value.triedWith = reader.string('triedWith');
+        break;
+      case 2242:
+        value.output = reader.string('output');
         break;
       default:
         unknown = reader.skip(tag, dumpLoadFields, unknown);

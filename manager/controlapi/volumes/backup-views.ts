@@ -9,6 +9,7 @@ import type {
 import { describePause } from '../../volumes/rules/backup-pause.ts';
 import { isLatestDamaged } from '../../volumes/rules/backup-checks.ts';
 import { describeDamage } from '../../volumes/rules/backup-damage.ts';
+import { errorWithOutput } from '../../volumes/rules/command-output.ts';
 
 export function backupStatus(state: BackupState = newBackupState({})): BackupStatus {
   const { success } = state;
@@ -24,7 +25,7 @@ export function backupStatus(state: BackupState = newBackupState({})): BackupSta
       Pause: success.pause && describePause(success.pause),
     },
     Failed: state.failures > 0,
-    Error: state.error,
+    Error: errorWithOutput(state),
     NotPruned: state.skippedHousekeeping?.reason,
     Verification: verificationView(state),
   };

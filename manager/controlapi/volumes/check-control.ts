@@ -36,6 +36,7 @@ import type { CaParts } from '../cluster/ca-update.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { snapshotView } from './backup-views.ts';
 import { findSnapshot } from './restore-plan.ts';
+import { errorWithOutput } from '../../volumes/rules/command-output.ts';
 
 const keepAliveMs = 10_000;
 const pollMs = 500;
@@ -186,7 +187,10 @@ export class CheckControl implements BackupCheckApi {
       if (state === undefined) throw noHome(target);
       if (state.served < requested) continue;
       if (state.failures === 0 && state.success !== undefined) return state.success.snapshot;
-      throw new ShoalError('failedPrecondition', `the new backup failed: ${state.error}`);
+      throw new ShoalError(
+        'failedPrecondition',
+        `the new backup failed: ${errorWithOutput(state)}`,
+      );
     }
   }
 

@@ -17,6 +17,7 @@ import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { checkFindings } from './backup-check-problems.ts';
+import { errorWithOutput } from '../../volumes/rules/command-output.ts';
 
 /** How long after its scheduled time a backup that has not ended is overdue. */
 const overdueAfterMs = 3_600_000;
@@ -67,7 +68,10 @@ function findingsOf(state: BackupState | undefined, what: string, nowMs: number)
   const endedAtMs = failures > 0 ? failedAtMs : (success?.atMs ?? 0);
   if (error !== '' && (schedule !== '' || nowMs - endedAtMs < failureShownMs)) {
     const outcome = failures > 0 ? 'failed' : 'is incomplete';
-    findings.push({ Kind: 'backup-failed', Message: `the backup of ${what} ${outcome}: ${error}` });
+    findings.push({
+      Kind: 'backup-failed',
+      Message: `the backup of ${what} ${outcome}: ${errorWithOutput(state)}`,
+    });
   }
   if (dueAtMs > 0 && nowMs - dueAtMs > overdueAfterMs) {
     const last = success ? `the last one is from ${timeText(success.atMs)}` : 'there is none yet';

@@ -61,6 +61,7 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       isDeletable: true,
       levelOf: (value: BackupState) =>
         levelNeeded({
+          statusCodes: value.output !== '',
           risks: value.isOptedOut || Boolean(value.success?.storageHost),
           backupCare:
             (value.checks ?? value.success?.pause ?? value.skippedHousekeeping) !== undefined,

@@ -35,6 +35,7 @@ import { CheckScheduler } from './check-scheduler.ts';
 import { backUpCluster, type ClusterBackupParts } from './cluster-backup.ts';
 import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
 import { VolumeBackups } from './volume-backups.ts';
+import { storedError } from '../rules/command-output.ts';
 
 /** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
 const maxVolumeBackups = 3;
@@ -192,7 +193,8 @@ export class BackupScheduler {
       // The write is repeated if its outcome is unknown.
       if ([state.failedAtMs, state.success?.atMs].includes(attempt.endedAtMs))
         if (state.served >= served) return undefined;
-      const next = afterAttempt(state, attempt, this.#parts.calendar);
+      const ended = afterAttempt(state, attempt, this.#parts.calendar);
+      const next = { ...ended, ...storedError(this.#view, ended.error) };
       const row = volumeRow(this.#view, name);
       if (hasFailed || row === undefined) return next;
       return { ...next, keep: formatRetention(retentionInForce(this.#view, row)) };

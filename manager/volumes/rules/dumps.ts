@@ -10,6 +10,7 @@ import { homeName, nodeName } from './copies.ts';
 import { describeVolume } from './policy.ts';
 import { successorOf } from './unrestored.ts';
 import { slotsBoundTo, volumeRow, type SlotUses } from './users.ts';
+import { errorWithOutput } from './command-output.ts';
 
 export const loadAttemptsMax = 3;
 /** Reads the output of `pg_dumpall`. */
@@ -107,7 +108,7 @@ export function dumpGap(
     };
   }
   return {
-    reason: `the dump of ${describeVolume(name)} was not loaded: ${load.error}`,
+    reason: `the dump of ${describeVolume(name)} was not loaded: ${errorWithOutput(load)}`,
     remedy: `to load it again into an empty volume, correct the label ${BackupLabel.load} or run "shoal service update --detach --force ${service}"; or ${giveUp}`,
   };
 }

@@ -18,17 +18,21 @@ import {
   TaskState,
   VolumeOperationKind,
 } from '../../../proto/gen/objects.ts';
-import { commandError } from '../../../worker/volumes/backup/command-error.ts';
+import { commandError, loadOutcome } from '../../../worker/volumes/backup/command-error.ts';
 import { HomesRig } from '../../lib/manager/homes-rig.ts';
 import { NotifyRig } from '../../lib/manager/notify-rig.ts';
+import { errorWithOutput, storedError } from '../../../manager/volumes/rules/command-output.ts';
 
-const output = 'swordfish: "a\\"; swordfish';
+const output = 'swordfish: "a\\"; swordfish\r\n\tswordfish\u2028swordfish) \\';
 const note = healthNote(1, output);
 const commandErrors = [
-  commandError('backup', 'exited with code 1', output).message,
-  ...['exited with code 3', 'did not read the whole dump', 'ended early', 'reported'].map(
-    (outcome) => commandError('load', outcome, output).message,
-  ),
+  commandError('backup', 1, output).message,
+  ...[
+    loadOutcome('exited with code 3\nswordfish!'),
+    'did not read the whole dump',
+    'ended early',
+    'reported',
+  ].map((outcome) => commandError('load', outcome, output).message),
   // As a node of 0.3.0 words it.
   `the backup command exited with code 2: ${output}`,
 ];
@@ -133,4 +137,24 @@ test.each([
   expect(task).toMatchObject(fields);
   expect(report()).toEqual([]);
   expect(rig.volume('data0').operation.errorCode).toBe(code);
+});
+
+test.each([3, 4])(
+  "level %i keeps a command's whole error, and level 4 its output apart",
+  (level) => {
+    const { view } = new HomesRig(level);
+    for (const text of commandErrors.map((one) => `node n1: ${one}`)) {
+      const stored = storedError(view, text);
+      expect(stored.output).toBe(level === 4 ? output : '');
+      expect(errorWithOutput(stored)).toBe(text);
+    }
+  },
+);
+
+test('no output escapes from a sentence that is truncated, wrapped or quoted', () => {
+  const truncated = texts.flatMap((text) => Array.from(text, (_, at) => text.slice(0, at + 1)));
+  const body = json(truncated.map((text) => [text, `again (${text}…); ${text}`, json({ text })]));
+  const shown = JSON.parse(responseFor('monitor', { body }).body);
+  expect(shown.flat()).toHaveLength(truncated.length * 3);
+  expect(json(shown)).not.toContain('sw');
 });

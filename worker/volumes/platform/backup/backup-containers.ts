@@ -114,7 +114,7 @@ export class EngineBackupContainers implements BackupContainers {
     if (code === 0) return;
     const hint = code === 126 || code === 127 ? 'the image lacks sh or the program' : '';
     const detail = stderr.replaceAll(/[\p{Cc}\s]+/gu, ' ').trim() || hint;
-    throw commandError('backup', `exited with code ${code}`, detail);
+    throw commandError('backup', code, detail);
   }
 
   /** The output has no length and may last for hours, so it gets a connection of its own. */

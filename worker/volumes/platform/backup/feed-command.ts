@@ -6,7 +6,7 @@ import type { EngineConnection } from '../../../../common/platform/engine/transp
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
 import { LogFrames } from '../../../../common/pure/log-frames.ts';
-import { commandError } from '../../backup/command-error.ts';
+import { commandError, loadOutcome } from '../../backup/command-error.ts';
 import type { Feeding } from '../../backup/port.ts';
 
 const frameBytesMax = 16_777_216;
@@ -39,8 +39,7 @@ export async function feedCommand(
   signal.throwIfAborted();
   if (inputError !== undefined) throw inputError;
   if (verdict === 'done' && isSent) return;
-  const what = /^(?:exited|did not)/.test(verdict) ? verdict : 'ended early';
-  throw commandError('load', what, lastError);
+  throw commandError('load', loadOutcome(verdict), lastError);
 }
 
 async function start(
