@@ -1,5 +1,4 @@
 // Reads the exits of a container that its node restarts in place. They leave no ended task behind.
-import { suspendedError } from '../../common/pure/restart-rules.ts';
 import { RestartPhase, TaskState } from '../../proto/gen/objects.ts';
 import type { TaskRow } from '../store/rows.ts';
 import { isRestarting } from '../store/task-state.ts';
@@ -26,5 +25,5 @@ export function awaitsRestart(task: TaskRow): boolean {
 }
 
 export function isStoppedForReboot(task: TaskRow): boolean {
-  return awaitsRestart(task) && task.error === suspendedError;
+  return awaitsRestart(task) && task.restart?.isSuspended === true;
 }

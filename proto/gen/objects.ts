@@ -7565,6 +7565,8 @@ export interface ServiceLifecycle {
   readonly failedVersion: number;
   /** Set if the update is judged by its traffic or has a canary. An automatic rollback keeps it. */
   readonly traffic: UpdateTraffic | undefined;
+  /** `message` names a dependency or an allocation that the update waits for. Never set below level 4. */
+  readonly isHeld: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7582,6 +7584,7 @@ export function newServiceLifecycle(fields: Partial<ServiceLifecycle> = {}): Ser
     rollbackVersion: fields.rollbackVersion ?? 0,
     failedVersion: fields.failedVersion ?? 0,
     traffic: fields.traffic,
+    isHeld: fields.isHeld ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7613,10 +7616,11 @@ export function writeServiceLifecycle(writer: Writer, value: ServiceLifecycle): 
     writeUpdateTraffic(writer, value.traffic);
     writer.finish(mark);
   }
+  if (value.isHeld) writer.bool(2240, value.isHeld);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 90];
+const serviceLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 90, 280];
 
 export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
   const value: Draft<ServiceLifecycle> = {
@@ -7630,6 +7634,7 @@ export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
     rollbackVersion: 0,
     failedVersion: 0,
     traffic: undefined,
+    isHeld: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7668,6 +7673,9 @@ export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
         reader.leave(outerEnd);
         break;
       }
+      case 2240:
+        value.isHeld = reader.bool('isHeld');
+        break;
       default:
         unknown = reader.skip(tag, serviceLifecycleFields, unknown);
     }
@@ -8730,6 +8738,8 @@ export interface TaskRestart {
   readonly loopMs: number;
   /** The status message names an obstacle to the next start, which time alone may not remove. */
   readonly isBlocked: boolean;
+  /** The task has its error because the container was stopped for a reboot of its node. */
+  readonly isSuspended: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8747,6 +8757,7 @@ export function newTaskRestart(fields: Partial<TaskRestart> = {}): TaskRestart {
     shortestRunMs: fields.shortestRunMs ?? 0,
     loopMs: fields.loopMs ?? 0,
     isBlocked: fields.isBlocked ?? false,
+    isSuspended: fields.isSuspended ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8778,10 +8789,11 @@ export function writeTaskRestart(writer: Writer, value: TaskRestart): void {
   if (value.shortestRunMs !== 0) writer.uint64(64, value.shortestRunMs, 'TaskRestart.shortestRunMs');
   if (value.loopMs !== 0) writer.uint64(72, value.loopMs, 'TaskRestart.loopMs');
   if (value.isBlocked) writer.bool(2240, value.isBlocked);
+  if (value.isSuspended) writer.bool(2248, value.isSuspended);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskRestartFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 280];
+const taskRestartFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 280, 281];
 
 export function readTaskRestart(reader: Reader): TaskRestart {
   const value: Draft<TaskRestart> = {
@@ -8795,6 +8807,7 @@ export function readTaskRestart(reader: Reader): TaskRestart {
     shortestRunMs: 0,
     loopMs: 0,
     isBlocked: false,
+    isSuspended: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8832,6 +8845,9 @@ export function readTaskRestart(reader: Reader): TaskRestart {
         break;
       case 2240:
         value.isBlocked = reader.bool('isBlocked');
+        break;
+      case 2248:
+        value.isSuspended = reader.bool('isSuspended');
         break;
       default:
         unknown = reader.skip(tag, taskRestartFields, unknown);

@@ -561,7 +561,11 @@ export class TaskRunner {
         exitCode: container?.exitCode ?? this.#status.exitCode,
         ports: container?.ports ?? this.#status.ports,
         localRestarts: this.#status.localRestarts + Number(isRestart),
-        restart: restart && { ...restart, isBlocked: false },
+        restart: restart && {
+          ...restart,
+          isBlocked: false,
+          isSuspended: change.error === suspendedError,
+        },
       }),
     );
   }

@@ -49,7 +49,7 @@ export function planCanary(
 
 export function promoted(status: ServiceLifecycle, clusterMs: number): ServiceLifecycle {
   const message = 'update in progress: canary promoted';
-  return withCanary({ ...status, message }, { endedAtMs: Math.max(1, clusterMs) });
+  return withCanary({ ...status, message, isHeld: false }, { endedAtMs: Math.max(1, clusterMs) });
 }
 
 /** Stops the new tasks of a failed canary wherever an old task still serves. */
@@ -73,7 +73,10 @@ function withRunning(status: ServiceLifecycle, canary: Canary, nowMs: number): S
   const end = durationMs === 0 ? 'until "shoal service promote"' : `for ${durationMs / 1000} s`;
   const message = `update in progress: the canary gets ${percentText(share)} of the requests ${end}`;
   if (sinceMs > 0 && message === status.message) return status;
-  return withCanary({ ...status, message }, { sinceMs: sinceMs || Math.max(1, nowMs) });
+  return withCanary(
+    { ...status, message, isHeld: false },
+    { sinceMs: sinceMs || Math.max(1, nowMs) },
+  );
 }
 
 function withCanary(status: ServiceLifecycle, change: Partial<Canary>): ServiceLifecycle {

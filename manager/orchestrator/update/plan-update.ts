@@ -94,7 +94,7 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
     ? (updateHold(view, service, now.clusterMs) ?? allocationHold(view, service))
     : undefined;
   const noted = input.judge?.noted(status, slots.some(hasOldTask)) ?? status;
-  return proceed({ ...input, before, status: withHold(noted, hold), slots, hold }, now);
+  return proceed({ ...input, before, status: withHold(view, noted, hold), slots, hold }, now);
 }
 
 const nothing: UpdatePlan = {

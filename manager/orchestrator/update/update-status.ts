@@ -107,6 +107,7 @@ export function pausedStatus(status: ServiceLifecycle, cause: string): ServiceLi
   const word = isRollback(status) ? 'rollback' : 'update';
   return {
     ...status,
+    isHeld: false,
     updateState: isRollback(status) ? UpdateState.rollbackPaused : UpdateState.paused,
     message: withTally(`${word} paused ${cause}`, status),
   };
@@ -117,6 +118,7 @@ export function completedStatus(status: ServiceLifecycle, clusterMs: number): Se
   const why = status.traffic?.fault ? ` after ${status.traffic.fault}` : '';
   return {
     ...status,
+    isHeld: false,
     updateState: isRollback(status) ? UpdateState.rollbackCompleted : UpdateState.completed,
     message: withTally(
       isRollback(status) ? `rollback completed${why}` : 'update completed',

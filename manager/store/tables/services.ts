@@ -75,7 +75,7 @@ export const services: TableDescription<ServiceRow, Service> = {
       property: 'lifecycle',
       versionProperty: 'lifecycleVersion',
       levelOf: (value: ServiceLifecycle) =>
-        levelNeeded({ trafficRollouts: value.traffic !== undefined }),
+        levelNeeded({ trafficRollouts: value.traffic !== undefined, statusCodes: value.isHeld }),
       isDeletable: true,
     }),
     plainFacet({
