@@ -90,6 +90,18 @@ describe('a schedule', () => {
     expect(series()).toEqual([{ volume: 'data' }]);
   });
 
+  test("stores a command's output apart from its error, until a backup succeeds", async () => {
+    const rig = await setUp(hourly);
+    const error = 'the backup command exited with code 1';
+    rig.hooks.pause = fails('failedPrecondition', `${error}: denied`);
+    await rig.pass(hourMs + 1000);
+    expect(rig.volume().backups).toMatchObject({ error: `node n2: ${error}`, output: 'denied' });
+    expect(messages(rig)).toEqual([expect.stringContaining(`${error}: denied`)]);
+    rig.hooks = {};
+    await rig.pass(5 * minuteMs);
+    expect(rig.volume().backups).toMatchObject({ error: '', output: '' });
+  });
+
   test('runs three backups at a time', async () => {
     const rig = await setUp(hourly, { mounts: ['va', 'vb', 'vc', 'vd'] });
     rig.hooks.pause = (signal) => rig.clock.sleep(minuteMs, signal);
