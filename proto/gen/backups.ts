@@ -1106,6 +1106,8 @@ export interface HousekeepingJob {
   readonly nowMs: number;
   /** Snapshots of the series that expire whatever `keep` says. */
   readonly expiredIds: readonly string[];
+  /** The last verified snapshot, which stays whatever `keep` says. May be empty. */
+  readonly verifiedId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1118,6 +1120,7 @@ export function newHousekeepingJob(fields: Partial<HousekeepingJob> = {}): House
     series: fields.series ?? '',
     nowMs: fields.nowMs ?? 0,
     expiredIds: fields.expiredIds ?? noItems,
+    verifiedId: fields.verifiedId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1144,10 +1147,11 @@ export function writeHousekeepingJob(writer: Writer, value: HousekeepingJob): vo
   if (value.series !== '') writer.string(26, value.series);
   if (value.nowMs !== 0) writer.uint64(32, value.nowMs, 'HousekeepingJob.nowMs');
   for (const item of value.expiredIds) writer.string(1762, item);
+  if (value.verifiedId !== '') writer.string(2002, value.verifiedId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const housekeepingJobFields: readonly number[] = [1, 2, 3, 4, 220];
+const housekeepingJobFields: readonly number[] = [1, 2, 3, 4, 220, 250];
 
 export function readHousekeepingJob(reader: Reader): HousekeepingJob {
   const value: Draft<HousekeepingJob> = {
@@ -1156,6 +1160,7 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
     series: '',
     nowMs: 0,
     expiredIds: noItems,
+    verifiedId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1178,6 +1183,9 @@ export function readHousekeepingJob(reader: Reader): HousekeepingJob {
         break;
       case 1762:
         value.expiredIds = reader.added('expiredIds', value.expiredIds, reader.string('expiredIds'));
+        break;
+      case 2002:
+        value.verifiedId = reader.string('verifiedId');
         break;
       default:
         unknown = reader.skip(tag, housekeepingJobFields, unknown);
@@ -1600,6 +1608,8 @@ export interface StoreFileJob {
   readonly series: string;
   /** Becomes `BackupSnapshot.needs`. */
   readonly needs: string;
+  /** The backup is outside the schedule. */
+  readonly isManual: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1610,6 +1620,7 @@ export function newStoreFileJob(fields: Partial<StoreFileJob> = {}): StoreFileJo
     fileName: fields.fileName ?? '',
     series: fields.series ?? '',
     needs: fields.needs ?? '',
+    isManual: fields.isManual ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1630,16 +1641,18 @@ export function writeStoreFileJob(writer: Writer, value: StoreFileJob): void {
   if (value.fileName !== '') writer.string(10, value.fileName);
   if (value.series !== '') writer.string(18, value.series);
   if (value.needs !== '') writer.string(1762, value.needs);
+  if (value.isManual) writer.bool(2000, value.isManual);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const storeFileJobFields: readonly number[] = [1, 2, 220];
+const storeFileJobFields: readonly number[] = [1, 2, 220, 250];
 
 export function readStoreFileJob(reader: Reader): StoreFileJob {
   const value: Draft<StoreFileJob> = {
     fileName: '',
     series: '',
     needs: '',
+    isManual: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1653,6 +1666,9 @@ export function readStoreFileJob(reader: Reader): StoreFileJob {
         break;
       case 1762:
         value.needs = reader.string('needs');
+        break;
+      case 2000:
+        value.isManual = reader.bool('isManual');
         break;
       default:
         unknown = reader.skip(tag, storeFileJobFields, unknown);

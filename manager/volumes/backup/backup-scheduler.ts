@@ -15,10 +15,12 @@ import {
   afterAttempt,
   backupRepository,
   clusterTarget,
+  isScheduleDue,
   nextAttemptMs,
   retentionInForce,
   storedBackups,
   type Attempt,
+  type Taken,
 } from '../rules/backups.ts';
 import { activeOperation } from '../rules/changes.ts';
 import { formatRetention } from '../rules/retention.ts';
@@ -208,15 +210,23 @@ export class BackupScheduler {
     const error = (): Error => new ShoalError('timeout', 'the backup did not end within a day');
     try {
       return await withDeadline({ clock, durationMs: backupRunMs, signal, error }, (inner) =>
-        volume === undefined
-          ? this.#checks.checked(name, () => backUpCluster(this.#parts, inner), inner)
-          : this.#volumes.take(volume, inner),
+        volume === undefined ? this.#takeCluster(inner) : this.#volumes.take(volume, inner),
       );
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;
       log.at('warn', 'a backup failed', { name, error: cause });
       return cause.message;
     }
+  }
+
+  /** Every backup outside the schedule counts as manual, also one that follows a release or a volume's backup. */
+  async #takeCluster(signal: AbortSignal): Promise<Taken> {
+    const { nowMs } = this.#writer;
+    const state = storedBackups(this.#view, clusterTarget)?.state;
+    const isManual = state === undefined || !isScheduleDue(state, this.#parts.calendar, nowMs);
+    const take = (): Promise<Taken> => backUpCluster(this.#parts, { isManual }, signal);
+    const taken = await this.#checks.checked(clusterTarget, take, signal);
+    return isManual ? { ...taken, coversUntilMs: nowMs } : taken;
   }
 
   /** Replaces a stored state, unless `change` returns undefined. */

@@ -26,6 +26,7 @@ export interface ClusterBackupParts extends ContentParts {
  */
 export async function backUpCluster(
   parts: ClusterBackupParts,
+  { isManual }: { readonly isManual: boolean },
   signal: AbortSignal,
 ): Promise<Taken> {
   const { view } = parts.proposer;
@@ -45,7 +46,8 @@ export async function backUpCluster(
   // A new cluster at the same location must not age out the snapshots of the lost one.
   const series = view.clusterId() ?? '';
   const stored = await jobs.run(
-    (client) => client.storeFile({ fileName, series, needs: needsOf(contents) }, content(), signal),
+    (client) =>
+      client.storeFile({ fileName, series, needs: needsOf(contents), isManual }, content(), signal),
     signal,
     ownNodeRetryMs,
   );

@@ -27,18 +27,16 @@ export async function runHousekeeping(
   { target, keep, series, expiredIds = [] }: Housekeeping,
   signal: AbortSignal,
 ): Promise<HousekeepingOutcome> {
+  const checks = storedBackups(parts.proposer.view, target)?.state.checks;
   // The retention could keep a damaged snapshot in place of an intact one, and restic refuses to prune.
-  if (
-    storedBackups(parts.proposer.view, target)?.state.checks?.repositories.some(
-      ({ damage }) => damage,
-    )
-  )
+  if (checks?.repositories.some(({ damage }) => damage))
     return { skippedHousekeeping: { reason: 'the repository is damaged', sinceMs: 0 } };
   const name = target === clusterTarget ? '' : target;
   const job = {
     name,
     series,
     expiredIds,
+    verifiedId: checks?.snapshot ?? '',
     keep: keep && newKeepPolicy(keep),
     nowMs: Math.floor(parts.clock.wallMs()),
   };

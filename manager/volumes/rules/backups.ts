@@ -133,6 +133,15 @@ function nextDueMs(calendar: Calendar, pattern: string, afterMs: number): number
   return next?.kind === 'at' ? next.atMs : 0;
 }
 
+/** True if a time of the schedule has come. False for a backup that is due only because it was brought forward. */
+export function isScheduleDue(
+  { schedule, dueAtMs }: BackupState,
+  calendar: Calendar,
+  nowMs: number,
+): boolean {
+  return dueAtMs > 0 && (nextDueMs(calendar, schedule, dueAtMs - 1) || Infinity) <= nowMs;
+}
+
 /** The state with another schedule. A backup that is already due stays due. */
 export function withSchedule(
   state: BackupState,
@@ -162,6 +171,8 @@ export interface Taken {
   readonly storageHost?: string;
   /** It does not stand in for a scheduled backup that has become due meanwhile. */
   readonly isManual?: boolean;
+  /** Scheduled times after this one stay due. By default it is the backup's end. */
+  readonly coversUntilMs?: number;
   readonly skippedHousekeeping?: SkippedHousekeeping;
   readonly state?: StateMark | undefined;
   /** What went wrong afterwards. */
@@ -189,7 +200,9 @@ export function afterAttempt(
   const error = (hasFailed ? result : (result.warning ?? '')).slice(0, limits.taskTextLength);
   const ended = { ...state, served, error: error.toWellFormed() };
   if (hasFailed) return { ...ended, failedAtMs: endedAtMs, failures: state.failures + 1 };
-  const dueAtMs = result.isManual ? state.dueAtMs : nextDueMs(calendar, state.schedule, endedAtMs);
+  const dueAtMs = result.isManual
+    ? state.dueAtMs
+    : nextDueMs(calendar, state.schedule, result.coversUntilMs ?? endedAtMs);
   const { snapshot, sizeBytes, pause, storageHost = '', skippedHousekeeping } = result;
   const success = { snapshot, sizeBytes, pause, storageHost, state: result.state, atMs: endedAtMs };
   return { ...ended, dueAtMs, success, skippedHousekeeping, failedAtMs: 0, failures: 0 };

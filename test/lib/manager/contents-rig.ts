@@ -91,7 +91,7 @@ export class ContentsRig {
 
   backUp() {
     this.jobs.length = 0;
-    return backUpCluster(this.parts, signal);
+    return backUpCluster(this.parts, { isManual: false }, signal);
   }
 
   #service(name, fields) {

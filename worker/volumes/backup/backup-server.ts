@@ -17,6 +17,7 @@ import { Housekeeper } from './housekeeper.ts';
 import { isCheckJob, runCheckJob, type CheckJob } from './check-jobs.ts';
 import { loadImage, storeImage, type ImageJobParts } from './image-jobs.ts';
 import type { Repository } from './port.ts';
+import { manualTags } from './snapshot-tags.ts';
 import {
   describeSnapshot,
   factTags,
@@ -124,7 +125,12 @@ export class BackupServer implements StreamHandler {
         return await this.#backup.run(repository, job.value, signal);
       case 'forget':
       case 'housekeeping': {
-        const timed = { nowMs: this.#parts.clock.wallMs(), expiredIds: [], ...job.value };
+        const timed = {
+          nowMs: this.#parts.clock.wallMs(),
+          expiredIds: [],
+          verifiedId: '',
+          ...job.value,
+        };
         return await this.#housekeeper.run(repository, access.location, timed, signal);
       }
       case 'stage':
@@ -147,6 +153,7 @@ export class BackupServer implements StreamHandler {
         const tags = [
           ...factTags('series', job.value.series),
           ...factTags('needs', job.value.needs),
+          ...manualTags(job.value),
         ];
         return resultOf(await storeFile(repository, source, tags, signal));
       }

@@ -1,5 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
 import {
   newBackupResult,
   type BackupResult,
@@ -60,7 +61,7 @@ export class Housekeeper {
   async #tidy(
     repository: Repository,
     location: string,
-    { keep, series, nowMs, expiredIds }: HousekeepingJob,
+    { keep, series, nowMs, expiredIds, verifiedId }: HousekeepingJob,
     signal: AbortSignal,
   ): Promise<BackupResult> {
     const all = await repository.snapshots(signal);
@@ -73,6 +74,9 @@ export class Housekeeper {
       (each) => series === '' || factOf(each, 'series') === asTagValue(series),
     );
     const expired = new Set(keep === undefined ? [] : expiredSnapshots(own, keep, nowMs));
+    for (const each of expired)
+      if (verifiedId !== '' && hasIdPrefix(describeSnapshot(each), verifiedId))
+        expired.delete(each);
     for (const each of own) if (expiredIds.includes(each.id)) expired.add(each);
     if (expired.size > 0) {
       if (Math.abs(this.#parts.clock.wallMs() - nowMs) > clockSlackMs)

@@ -4,7 +4,9 @@ import {
   encodeBackupJob,
   newBackupJob,
   newHousekeepingJob,
+  newKeepPolicy,
   newResticRepository,
+  newStoreFileJob,
   newTestRestoreJob,
 } from '../../../../proto/gen/backups.ts';
 import { BackupServer } from '../../../../worker/volumes/backup/backup-server.ts';
@@ -32,4 +34,52 @@ test('no prune moves the data that a test restore is reading', async () => {
   await verified;
   await run('housekeeping', newHousekeepingJob());
   expect(prunes).toBe(1);
+});
+
+function serve(repository, kind, value) {
+  const clock = { nowMs: () => 0, wallMs: () => 0 };
+  const server = new BackupServer({
+    clock,
+    copies: {},
+    repository: () => repository,
+    storageHostOf: async () => '',
+  });
+  const stream = { signal: new AbortController().signal, write: async () => undefined };
+  const job = { repository: newResticRepository({ location: '/backups' }), job: { kind, value } };
+  return server.serve(stream, encodeBackupJob(newBackupJob(job)));
+}
+
+test.each([
+  ['', ['a', 'b']],
+  ['a', ['b']],
+  ['former-a', ['b']],
+])('with the verified snapshot "%s", keep=1 removes %j', async (verifiedId, expected) => {
+  const removed = [];
+  const tags = ['shoal', 'tagged-late'];
+  const repository = {
+    snapshots: async () =>
+      ['a', 'b', 'c'].map((id, timeMs) => ({
+        id,
+        originalId: `former-${id}`,
+        tags,
+        timeMs,
+        hostname: '',
+      })),
+    remove: async (ids) => removed.push(...ids),
+    prune: async () => undefined,
+  };
+  const keep = newKeepPolicy({ last: 1 });
+  await serve(repository, 'housekeeping', newHousekeepingJob({ keep, verifiedId }));
+  expect(removed).toEqual(expected);
+});
+
+test.each([true, false])('a stored file has the manual tag: %s', async (isManual) => {
+  const snapshot = { id: 'a', tags: [], timeMs: 0, hostname: '' };
+  const repository = {
+    snapshots: async () => [snapshot],
+    saveFile: async () => ({ id: 'a', sizeBytes: 1, gaps: '' }),
+    setTags: async (_, tags) => (snapshot.tags = tags),
+  };
+  await serve(repository, 'storeFile', newStoreFileJob({ fileName: 'swarm', isManual }));
+  expect(snapshot.tags.includes('manual')).toBe(isManual);
 });

@@ -94,6 +94,7 @@ class Rig {
       series: '',
       keep: keep && newKeepPolicy(keep),
       expiredIds: [],
+      verifiedId: '',
       nowMs: Date.now() + this.skippedMs,
     };
     return this.housekeeper.run(this.repository, this.location, job, signal);

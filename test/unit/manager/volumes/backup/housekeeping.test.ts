@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
-import { BackupsRig } from '../../../../lib/manager/backups-rig.ts';
+import { admin, BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 
 const hourMs = 3_600_000;
 const fails = (code, message) => () => Promise.reject(new ShoalError(code, message));
@@ -75,3 +75,35 @@ test.each([
     expect(steps).toEqual(Array.from({ length: expected }, () => 'prune'));
   },
 );
+
+test('the retention is told the last verified snapshot while newer ones are unchecked', async () => {
+  const rig = await setUp({ keep: '1' });
+  rig.nodeDescription('n2', { levelMax: 4 });
+  await rig.backUp();
+  await rig.backUp();
+  await rig.pass(hourMs);
+  await rig.backUp();
+  const jobs = rig.jobs.filter(({ step }) => step === 'forget');
+  expect(jobs.map(({ verifiedId }) => verifiedId[0])).toEqual(['1', '1', '2']);
+});
+
+test("the cluster's backups outside its schedule are manual, and replace no scheduled one", async () => {
+  const rig = new BackupsRig();
+  const kinds = () =>
+    rig.jobs
+      .splice(0)
+      .filter(({ step }) => step === 'storeFile')
+      .map(({ isManual }) => isManual);
+  await rig.pass(60_000);
+  await rig.setRepository({ ClusterSchedule: '@hourly' });
+  await rig.pass(60_000);
+  await rig.deploy({});
+  kinds();
+  await rig.backUp();
+  await rig.pass(57 * 60_000);
+  expect(kinds()).toEqual([true]);
+  rig.hooks.storeFile = (signal) => rig.clock.sleep(120_000, signal);
+  await rig.backups.requestCluster(admin);
+  await rig.pass(hourMs / 4);
+  expect(kinds()).toEqual([true, false]);
+});
