@@ -124,6 +124,10 @@ export async function resumeRestore(
   const { StartedAt } = await callRoute(context, 'POST /shoal/restore/resume', { body }, signal);
   const began = timeWithAge(StartedAt, context.clock.wallMs());
   context.err(`Continuing the restore that began at ${began}. Nothing is restored twice.\n`);
+  if ((flags.env ?? flags.envFile) !== undefined)
+    context.err(
+      'WARNING: a continued restore uses the stored credentials, and ignores --env and --env-file. If they have changed, run "shoal volume repository set --env-file FILE" on a manager, then this command again.\n',
+    );
 }
 
 /** Prints the progress until the services run. @throws CliError with what is left to do */

@@ -1,6 +1,7 @@
 import { InvalidArgumentError, type Command } from 'commander';
 
 import { defaultListenAddress } from '../../../common/pure/node-address.ts';
+import { s3KeysHelp } from '../../../common/pure/s3-keys.ts';
 import type { BackupFlags, RestoreFlags } from './backup.ts';
 import { availabilityOption, dataPathHelp, listenHelp } from '../swarm/options.ts';
 import { collect, yesOption, type RunBody } from '../../verbs.ts';
@@ -9,9 +10,14 @@ import { collect, yesOption, type RunBody } from '../../verbs.ts';
 export function addBackupVerbs(program: Command, run: RunBody): void {
   program
     .command('backup')
-    .description('save the state of the swarm, encrypted with $SHOAL_BACKUP_PASSPHRASE or a key')
+    .description(
+      'save the state of the swarm, encrypted with $SHOAL_BACKUP_PASSPHRASE or a key; for data, see "shoal volume backup"',
+    )
     .argument('[file]', 'the file to write, or - for standard output')
-    .option('--now', 'back up to the backup repository instead, with file trees and pushed images')
+    .option(
+      '--now',
+      'back up to the backup repository instead, with file trees and pushed images but no volumes: see "shoal volume backup"',
+    )
     .option('-r, --recipient <key>', 'encrypt to this age public key instead (repeatable)', collect)
     .action(async (file: string | undefined, flags: BackupFlags) => {
       const { runBackup } = await import('./backup.ts');
@@ -46,7 +52,7 @@ export function addLocationOptions(command: Command): Command {
   return command
     .option('--password-file <file>', 'the master password of the backups, or - for standard input')
     .option('-e, --env <name=value>', 'a variable for restic, such as AWS_ACCESS_KEY_ID', collect)
-    .option('--env-file <file>', 'read such variables from a file', collect)
+    .option('--env-file <file>', `read such variables from a file: ${s3KeysHelp}`, collect)
     .option('--snapshot <id>', "the snapshot of the cluster's state; the newest by default")
     .option('--rehearse', 'restore a separate copy that leaves the cluster and its backups alone');
 }

@@ -1,5 +1,6 @@
 import type { Command } from 'commander';
 
+import { s3KeysHelp } from '../../../common/pure/s3-keys.ts';
 import { addBackupCheckVerbs } from './backup-check-options.ts';
 import type { OutputFlags } from '../context.ts';
 import type { RestoreFlags } from './restore.ts';
@@ -87,7 +88,7 @@ function addRepositoryVerbs(group: Command, run: RunBody): void {
     )
     .option('--no-read-data', 'check only the structure of the backups')
     .option('-e, --env <name=value>', 'a variable for restic, such as AWS_ACCESS_KEY_ID', collect)
-    .option('--env-file <file>', 'read such variables from a file', collect)
+    .option('--env-file <file>', `read such variables from a file: ${s3KeysHelp}`, collect)
     .option(
       '--cluster-schedule <cron>',
       "when to back up the cluster's state and its pushed images, in UTC, or none",

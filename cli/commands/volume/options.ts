@@ -18,7 +18,9 @@ import { addVolumeBackupVerbs } from './backup-options.ts';
 
 /** Adds `volume`. */
 export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void {
-  const group = program.command('volume').description('manage the local volumes of all nodes');
+  const group = program
+    .command('volume')
+    .description('manage the local volumes of all nodes, and back up and restore their data');
   lazy.add(program, group, () => {
     addListVerbs(group, run);
     addMoveVerb(group, run);

@@ -1,8 +1,9 @@
 import { limits } from '../../../common/pure/limits.ts';
+import { s3KeysHelp } from '../../../common/pure/s3-keys.ts';
 import { renderDefaultSchedule } from './render/default-schedule.ts';
 import { printable } from '../../render/text.ts';
 import { renderRepository } from './render/volume-backups.ts';
-import { type CommandContext, usageError } from '../context.ts';
+import { CliError, type CommandContext, usageError } from '../context.ts';
 import { readText } from '../read-text.ts';
 import { printJson } from '../resources.ts';
 import { needsUpgrade } from '../risk/risks.ts';
@@ -111,7 +112,11 @@ export async function readEnvironment(
   signal: AbortSignal,
 ): Promise<Record<string, string> | undefined> {
   if (env === undefined && envFile === undefined) return undefined;
-  const words = [...((await readEnvFiles(context, envFile, signal)) ?? []), ...(env ?? [])];
+  const fromFiles = await readEnvFiles(context, envFile, signal).catch((error: unknown) => {
+    if (!(error instanceof CliError)) throw error;
+    throw usageError(`${error.message}\nThe file holds the storage's credentials: ${s3KeysHelp}.`);
+  });
+  const words = [...(fromFiles ?? []), ...(env ?? [])];
   return Object.fromEntries(
     words.map((word) => {
       const at = word.indexOf('=');

@@ -47,3 +47,19 @@ test('help lists every command under a heading of its group', async () => {
   // Commander puts a command without a group under this heading.
   expect(help).not.toContain('Commands:');
 });
+
+test.each([
+  ['--help', 'for data, see "shoal volume backup"'],
+  ['backup --help', 'but no volumes'],
+  ['restore --help', 'AWS_SECRET_ACCESS_KEY'],
+  ['volume repository set --help', 'AWS_SECRET_ACCESS_KEY'],
+])('%s says: %s', async (line, text) => {
+  let help = '';
+  const shown = buildProgram({
+    out: (part) => (help += part),
+    err: ignore,
+    run: () => Promise.resolve(),
+  });
+  await shown.run(line.split(' '));
+  expect(help.replaceAll(/\s+/g, ' ')).toContain(text);
+});

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { runRestore } from '../../../../cli/commands/backup/backup.ts';
-import { ConnectionError, DaemonError } from '../../../../cli/commands/context.ts';
+import { CliError, ConnectionError, DaemonError } from '../../../../cli/commands/context.ts';
 
 const { signal } = new AbortController();
 const time = '2026-01-01T07:00:00Z';
@@ -24,7 +24,7 @@ const progress = (State, Detail) => ({
 
 /** Runs `restore` against `answers`, in order. */
 async function run(given, answers, file?) {
-  const seen = { out: '', posts: [] };
+  const seen = { out: '', err: '', posts: [] };
   const call = async ({ method, path, body }) => {
     if (method === 'POST') seen.posts.push([path.split('/').at(-1), body.Snapshot]);
     const answer = answers.shift();
@@ -35,9 +35,12 @@ async function run(given, answers, file?) {
     api: { call },
     clock: { wallMs: () => Date.parse('2026-01-01T12:00:01Z'), nowMs: () => 0, sleep: () => 0 },
     out: (text) => (seen.out += text),
-    err: () => undefined,
+    err: (text) => (seen.err += text),
     terminal: { isInteractive: () => false },
-    readFile: async () => Buffer.from('pw'),
+    readFile: async (path) => {
+      if (path !== 'pw') throw new CliError('no such file');
+      return Buffer.from('pw');
+    },
   };
   const flags = { ...(!file && { from: '/b', passwordFile: 'pw' }), ...given };
   const error = await runRestore(context, { file, flags }, signal).catch(
@@ -81,4 +84,19 @@ test('a worker is refused', async () => {
 
 test('the restore of a file does not ignore --dry-run', async () => {
   expect((await run({ dryRun: true }, [], 'f.age')).error).toBe('--dry-run needs --from LOCATION');
+});
+
+test.for([
+  [{ envFile: ['s3.env'] }, true],
+  [{ env: ['A=b'] }, true],
+  [{}, false],
+])('continuing with %j warns of ignored credentials: %s', async ([flags, warns]) => {
+  const active = { Swarm: { LocalNodeState: 'active', ControlAvailable: true } };
+  const { err } = await run(flags, [active, progress('done', ''), progress('done', '')]);
+  expect(err.includes('shoal volume repository set --env-file')).toBe(warns);
+});
+
+test('the error for a missing --env-file says what the file holds', async () => {
+  const { error } = await run({ envFile: ['s3.env'] }, [blank]);
+  expect(error).toMatch(/s3.env: no such file\n.*AWS_ACCESS_KEY_ID=.*AWS_SECRET_ACCESS_KEY=/);
 });

@@ -1,5 +1,6 @@
 // Reads restic's failures. Before 0.17 it exits with 1 for all of them, so its texts decide.
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { s3KeysHelp } from '../../../../common/pure/s3-keys.ts';
 import type { ResticRepository } from '../../../../proto/gen/backups.ts';
 import { plainErrors } from './restic-output.ts';
 import type { ResticExit } from './restic-process.ts';
@@ -68,24 +69,34 @@ export function resticError(exit: ResticExit, access: ResticRepository): ShoalEr
     return new ShoalError('tooBusy', `another restic (${holder}) has locked the repository`);
   }
   if (isMissingRepository(exit)) return new ShoalError('notFound', 'the repository does not exist');
+  const hint = missingKeysHint(access);
   if (wrongKeys.test(detail))
     return new ShoalError(
       'unavailable',
-      `cannot reach the repository with these credentials: ${detail}`,
+      `cannot reach the repository with these credentials: ${detail}${hint}`,
     );
   if (stderr.includes('client.MakeBucket'))
     return new ShoalError(
       'unavailable',
-      `the bucket does not exist and cannot be created: ${detail}`,
+      `the bucket does not exist and cannot be created: ${detail}${hint}`,
     );
   if (
     notOpened.test(stderr) ||
     /unable to open repo|create repository at/.test(stderr) ||
     unreachable.test(detail)
   )
-    return new ShoalError('unavailable', `cannot reach the repository: ${detail}`);
+    return new ShoalError('unavailable', `cannot reach the repository: ${detail}${hint}`);
   const reason = code === -1 ? 'it was killed' : detail || `exit code ${code}`;
   return new ShoalError('storageFailed', `restic failed: ${reason}`);
+}
+
+/** The end of an error about an S3 location that lacks a key, or no text. It is no refusal, because a machine's IAM role needs no keys. */
+export function missingKeysHint({ location, environment }: ResticRepository): string {
+  const missing = ['AWS_ACCESS_KEY_ID', 'AWS_SECRET_ACCESS_KEY'].find(
+    (name) => !environment.get(name),
+  );
+  if (!location.startsWith('s3:') || missing === undefined) return '';
+  return ` (${missing} is not set. Give the credentials with --env-file: ${s3KeysHelp})`;
 }
 
 /** The lines of restic's error output that name the cause, without the repository's secrets. */

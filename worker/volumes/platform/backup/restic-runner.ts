@@ -4,7 +4,13 @@ import { NodeClock } from '../../../../common/platform/clock.ts';
 import type { Clock } from '../../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import type { ResticRepository } from '../../../../proto/gen/backups.ts';
-import { detailOf, isLocked, resticError, retriesInVain } from './restic-errors.ts';
+import {
+  detailOf,
+  isLocked,
+  missingKeysHint,
+  resticError,
+  retriesInVain,
+} from './restic-errors.ts';
 import { ResticLocks, type SeenLocks } from './restic-locks.ts';
 import { ResticProcess, type ResticExit } from './restic-process.ts';
 import { ResticRuns } from './restic-runs.ts';
@@ -92,7 +98,7 @@ export class ResticRunner {
     const giveUp = (afterMs: number): void => {
       const detail = detailOf(restic.stderr, this.access);
       const message = `cannot reach the repository within ${afterMs / 1000} s${detail && `: ${detail}`}`;
-      restic.stop(new ShoalError('unavailable', message));
+      restic.stop(new ShoalError('unavailable', message + missingKeysHint(this.access)));
     };
     const timer = limitMs === undefined ? undefined : setTimeout(giveUp, limitMs, limitMs);
     try {
