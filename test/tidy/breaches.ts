@@ -25,7 +25,7 @@ export const compilerBreaches: readonly Breach[] = [
   },
   {
     path: 'manager/reports/explain/imports-shell.ts',
-    text: "import type { Port } from '../../common/ports/clean.ts';\nexport type A = Port;\n",
+    text: "import type { Port } from '../../../common/ports/clean.ts';\nexport type A = Port;\n",
     rule: 'TS6307',
   },
   {
