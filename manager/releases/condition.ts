@@ -18,6 +18,7 @@ import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { isParked } from '../volumes/rules/in-place.ts';
 import { swarmErrorCode, withoutEnvDetails } from '../../common/pure/older-texts.ts';
 import {
+  crashesMax,
   endedByItself,
   hasCrashed,
   hasHealthCheck,
@@ -25,14 +26,11 @@ import {
   isWorking,
   mustStayUp,
   repeats,
+  steadyMs,
 } from '../specs/serving.ts';
 import { taskCode } from '../specs/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../proto/http/conditions.ts';
 
-/** How long a task without a health check must run to count as working. */
-export const steadyMs = 5000;
-/** Failures in one slot that make a crash loop. The default task history holds as many. */
-const crashesMax = 4;
 /** Tasks that a verdict names. */
 const tasksNamed = 5;
 
@@ -50,6 +48,8 @@ export interface Condition {
   readonly taskIds: readonly string[];
   /** Cluster time at which the service becomes ready if nothing happens. */
   readonly readyAtMs?: number;
+  /** The service is ready, although a task has exited with 0 during the watch. */
+  readonly isRepeating?: boolean;
 }
 
 export interface Watch {
@@ -57,6 +57,8 @@ export interface Watch {
   readonly sinceRevision: number;
   /** Older tasks count with the exits after this time that their node has restarted in place. */
   readonly sinceMs?: number;
+  /** Another service depends on this one, so its tasks must stay up. */
+  readonly isRequired?: boolean;
   readonly nowMs: number;
 }
 
@@ -108,7 +110,9 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
     return starting('canary', service.lifecycle.message, []);
   const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
-  const running = fresh.filter((task) => isWorking(view, task, watch.nowMs));
+  const running = fresh.filter((task) =>
+    watch.isRequired ? isServing(view, task) : isWorking(view, task, watch.nowMs),
+  );
   const missing = wanted - completed.length;
   if (running.length >= missing && stale.length === 0) return steadiness(service, running, watch);
   const others = [...new Set(fresh).difference(new Set(running))];
@@ -142,9 +146,10 @@ function holdsReplica(slot: Slot): boolean {
   return slot.tasks.slice(-1).some(endedByItself);
 }
 
-function steadiness(service: ServiceRow, running: readonly TaskRow[], { nowMs }: Watch): Condition {
+function steadiness(service: ServiceRow, running: readonly TaskRow[], watch: Watch): Condition {
+  const { nowMs } = watch;
   const sinceMs = running.reduce(
-    (last, task) => Math.max(last, repeats(task) ? task.runningSinceMs : upSinceMs(task)),
+    (last, task) => Math.max(last, mayRepeat(task, watch) ? task.runningSinceMs : upSinceMs(task)),
     0,
   );
   // A container in a crash loop is up for a moment each time, and may even pass its check.
@@ -157,7 +162,17 @@ function steadiness(service: ServiceRow, running: readonly TaskRow[], { nowMs }:
   };
   if (nowMs < readyAtMs) return { ...watched, isUp: !isShaky, readyAtMs };
   if (isInProgress(service.lifecycle)) return watched;
-  return running.length === 0 ? { ...ready, cause: 'scaled-to-zero' } : ready;
+  if (running.length === 0) return { ...ready, cause: 'scaled-to-zero' };
+  const isRepeating = running.some((task) => repeats(task) && watchedExits(task, watch) > 0);
+  return { ...ready, isRepeating };
+}
+
+function mayRepeat(task: TaskRow, { isRequired = false }: Watch): boolean {
+  return !isRequired && repeats(task);
+}
+
+function watchedExits(task: TaskRow, { sinceRevision, sinceMs = Infinity }: Watch): number {
+  return exitsSince(task.restart, task.rowVersion > sinceRevision ? 0 : sinceMs);
 }
 
 function runCondition(view: StoreView, { job }: ServiceRow, all: readonly TaskRow[]): Condition {
@@ -190,19 +205,15 @@ function hasStarted({ reportedState, revision }: TaskRow): boolean {
 }
 
 /** One ended task for each time that the task's container has ended during the watch, the latest first. */
-function crashesOf(task: TaskRow, { sinceRevision, sinceMs = Infinity }: Watch): TaskRow[] {
-  const isNew = task.rowVersion > sinceRevision;
+function crashesOf(task: TaskRow, watch: Watch): TaskRow[] {
+  const isNew = task.rowVersion > watch.sinceRevision;
   const final = isNew && endedByItself(task) ? [task] : [];
   const exit = lastExitOf(task);
-  if (exit === undefined || !endedByItself(exit) || repeats(task)) return final;
+  if (exit === undefined || !endedByItself(exit) || mayRepeat(task, watch)) return final;
   // The exits with 0 before a crash were normal runs.
   const failures =
     hasCrashed(exit) && !mustStayUp(task.revision.spec) ? task.restart?.failures : undefined;
-  const length = Math.min(
-    exitsSince(task.restart, isNew ? 0 : sinceMs),
-    failures ?? Infinity,
-    crashesMax,
-  );
+  const length = Math.min(watchedExits(task, watch), failures ?? Infinity, crashesMax);
   return [...final, ...Array.from({ length }, () => exit)];
 }
 

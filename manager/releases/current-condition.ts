@@ -6,7 +6,7 @@ import { Freshness } from '../orchestrator/slot/freshness.ts';
 import { isWanted } from '../orchestrator/slot/slot.ts';
 import { isDeployed } from '../specs/deployed.ts';
 import { isStoppedForReboot } from '../specs/exits.ts';
-import { isWorking } from '../specs/serving.ts';
+import { isWorking, keepsExiting } from '../specs/serving.ts';
 import { isJobSpec } from '../store/job.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
@@ -54,7 +54,9 @@ function currentCondition(view: StoreView, service: ServiceRow, nowMs: number): 
     return failed('ended', 'its task exited with code 0', tasks);
   const looping = tasks
     .filter((task) => isWanted(task) && !isStoppedForReboot(task))
-    .filter((task) => (isUp(task) ? isInCrashLoop(task, nowMs) : hasBackedOff(task)));
+    .filter((task) =>
+      isUp(task) ? isInCrashLoop(task, nowMs) : hasBackedOff(task) || keepsExiting(task),
+    );
   return looping.length > 0 ? failed('crash-loop', 'its task keeps ending', looping) : condition;
 }
 

@@ -46,7 +46,10 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     const awaits = isWritten ? undefined : dependsOn.find((on) => !holds(on, judged.get(on.name)));
     const hasSpec = isWritten || (isUnchanged && awaits === undefined);
     const runsJobs = release.rollbackTo === 0;
-    const judgement = hasSpec ? judge(view, { part, service, runsJobs, nowMs }) : undefined;
+    const isRequired = demands.get(name)?.some(({ required }) => required) ?? false;
+    const judgement = hasSpec
+      ? judge(view, { part, service, runsJobs, isRequired, nowMs })
+      : undefined;
     const condition =
       isWritten && isUndone(part, service)
         ? failed('release-step', 'someone rolled it back during the release')
@@ -95,15 +98,16 @@ interface Subject {
   readonly part: PartRow;
   readonly service: ServiceRow | undefined;
   readonly runsJobs: boolean;
+  readonly isRequired?: boolean;
   readonly nowMs: number;
 }
 
-function judge(view: StoreView, { part, service, runsJobs, nowMs }: Subject): Condition {
+function judge(view: StoreView, { part, service, runsJobs, ...watch }: Subject): Condition {
   if (service === undefined) return failed('release-step', 'it was removed during the release');
   if (service.job !== undefined && isScheduled(service.current.spec)) return ready;
   if (service.job !== undefined && !runsJobs) return done;
   const sinceRevision = part.statusVersion || part.rowVersion;
-  return conditionOf(view, service, { sinceRevision, sinceMs: part.updatedAtMs, nowMs });
+  return conditionOf(view, service, { ...watch, sinceRevision, sinceMs: part.updatedAtMs });
 }
 
 function holds({ condition: wanted, required }: PartDependency, on?: PartProgress): boolean {

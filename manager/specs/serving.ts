@@ -1,5 +1,6 @@
 // Defines when a task serves and when it has crashed, for endpoints, dependencies and the condition of a service.
-import { NodeState, TaskState } from '../../proto/gen/objects.ts';
+import { policyDelayMs } from '../../common/pure/restart-rules.ts';
+import { NodeState, TaskState, type TaskRestart } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -7,6 +8,12 @@ import { isStoppedForReboot, lastExitOf } from './exits.ts';
 
 /** How long a node may take to start a container again, after the restart delay. */
 const restartMs = 5000;
+/** A container that exits sooner has done no work, like a bare shell or a program that daemonizes. */
+const runMsMin = 1000;
+/** How long a task without a health check must run to count as working. */
+export const steadyMs = 5000;
+/** Failures in one slot that make a crash loop. The default task history holds as many. */
+export const crashesMax = 4;
 
 /** True for a running task without an error. It has one while it is stopped as unhealthy, or restarted in place. */
 export function isWell({ reportedState, error }: TaskRow): boolean {
@@ -44,10 +51,30 @@ export function mustStayUp({ route, endpoint }: ServiceSpec): boolean {
   return route !== undefined || (endpoint?.ports.length ?? 0) > 0;
 }
 
-/** True for a task that need not stay up, and that its node restarts in place after an exit with 0. */
+/** True for a task that need not stay up, and that its node restarts in place after a run that ended with 0. */
 export function repeats({ restart, reportedState, revision }: TaskRow): boolean {
   if (restart === undefined || restart.exits === 0 || restart.error !== '') return false;
-  return reportedState === TaskState.running && !mustStayUp(revision.spec);
+  return reportedState === TaskState.running && !mustStayUp(revision.spec) && !exitsAtOnce(restart);
+}
+
+/** True when the latest runs of a task that does not repeat were short, and ended with 0. No backoff shows this loop. */
+export function keepsExiting(task: TaskRow): boolean {
+  const { restart } = task;
+  if (restart === undefined || restart.error !== '' || restart.exits < crashesMax) return false;
+  return !repeats(task) && meanRunMs(restart) < steadyMs;
+}
+
+/** A restart delay above the default is a timer, whose runs may be short. */
+function exitsAtOnce(restart: TaskRestart): boolean {
+  if (restart.delayMs > policyDelayMs(undefined)) return false;
+  // The shortest run may be long past.
+  return restart.shortestRunMs < runMsMin && meanRunMs(restart) < 2 * runMsMin;
+}
+
+/** The mean length of the latest runs, with the time that their starts took; 0 before the second exit. */
+function meanRunMs({ latest, delayMs }: TaskRestart): number {
+  const spanMs = (latest.at(-1)?.atMs ?? 0) - (latest[0]?.atMs ?? 0);
+  return latest.length < 2 ? 0 : spanMs / (latest.length - 1) - delayMs;
 }
 
 export function hasHealthCheck({ task }: ServiceSpec): boolean {

@@ -185,6 +185,8 @@ export interface ServiceProgress {
   readonly State: 'waiting' | 'starting' | 'ready' | 'done' | 'failed' | 'restoring' | 'restored';
   /** Such as `waits for db to be healthy` or `1 of 2 tasks running`. May be empty. */
   readonly Message: string;
+  /** Why a service that is ready may not work as intended. */
+  readonly Warning?: string | undefined;
 }
 
 /** A stack, also one that `docker stack deploy` has made. */

@@ -51,6 +51,8 @@ export async function followRelease(
   const release = `release ${number} of ${Stack}`;
   if (flags.detach === true) return conclude('started', `${release} has started`);
   const status = await awaitEnd(context, Stack, number, signal);
+  for (const { Warning } of status.Services)
+    if (Warning !== undefined) context.err(`Warning: ${printable(Warning)}\n`);
   const isSuccess = status.State === (isRollbackWanted ? 'rolled-back' : 'succeeded');
   const exitCode = isSuccess ? exitCodes.ok : (failureCodes[status.State] ?? exitCodes.failed);
   conclude(status.State, `${release} ${verdictText(status)}`, exitCode);

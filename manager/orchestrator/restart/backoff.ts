@@ -3,7 +3,7 @@ import type { TaskRow } from '../../store/rows.ts';
 import { restartDelayMs } from './policy.ts';
 import { crashDelayMs, crashLoopText, stableMs } from '../../../common/pure/restart-rules.ts';
 import { upSinceMs } from '../../specs/exits.ts';
-import { hasCrashed } from '../../specs/serving.ts';
+import { hasCrashed, keepsExiting } from '../../specs/serving.ts';
 
 /**
  * Returns the delay before the replacement of a task that ended. It is the policy's delay, or twice
@@ -34,7 +34,7 @@ export function backoffReason(task: TaskRow): string | undefined {
 
 /** True for a running task that had a backoff delay and has not yet run long enough to end the crash loop. */
 export function isInCrashLoop(task: TaskRow, clusterMs: number): boolean {
-  return hasBackedOff(task) && clusterMs - upSinceMs(task) < stableMs;
+  return (hasBackedOff(task) || keepsExiting(task)) && clusterMs - upSinceMs(task) < stableMs;
 }
 
 /** True for a crash that continues a crash loop. */

@@ -10,7 +10,7 @@ import { nodeNameOf, taskName } from '../timeline/names.ts';
 import type { Finding } from './finding.ts';
 import { isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
 import { taskCode } from '../../specs/task-code.ts';
-import { hasCrashed } from '../../specs/serving.ts';
+import { hasCrashed, keepsExiting } from '../../specs/serving.ts';
 
 /** How long a task may take to run, when nothing has failed. */
 const patienceMs = 300_000;
@@ -99,6 +99,11 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   if (wait.Cause === 'dependency') {
     if (blocker !== undefined) return stuck(`is ${wait.Message}`, blocker.remedy);
     return isLate ? stuck(`is ${wait.Message}`) : undefined;
+  }
+  if (keepsExiting(task)) {
+    const remedy = `${seeLogs}; its program must stay in the foreground`;
+    // The node keeps only the latest exits, so the loop's start is unknown.
+    return { ...stuck('keeps exiting with 0', remedy), sinceMs: task.createdAtMs };
   }
   const last = failures.at(-1);
   if (last !== undefined && hasCrashed(last)) {

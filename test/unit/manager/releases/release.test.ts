@@ -10,7 +10,7 @@ import { imageUsers } from '../../../../manager/releases/image-users.ts';
 import { lockMs } from '../../../../manager/controlapi/stacks/staging.ts';
 import { clusterSamples } from '../../../../manager/reports/metrics/cluster-samples.ts';
 import { releaseFindings } from '../../../../manager/reports/problems/releases.ts';
-import { steadyMs } from '../../../../manager/releases/condition.ts';
+import { steadyMs } from '../../../../manager/specs/serving.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { createOp } from '../../../../manager/store/ops.ts';
 import {

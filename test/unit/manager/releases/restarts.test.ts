@@ -86,7 +86,7 @@ class Node {
       this.tasks.assign(this.assignments.get(task.id), undefined);
     }
     for (const [id, { state }] of this.executor.containers) {
-      if (state === 'running' && this.crashes(this.assignments.get(id)))
+      if (state === 'running' && this.crashes(this.assignments.get(id), id))
         this.executor.change(id, { state: 'exited', exitCode: this.exitCode });
     }
   }
@@ -111,8 +111,8 @@ async function pass(seconds) {
   }
 }
 
-async function deploy(web = {}) {
-  const { Release } = await rig.start({ web }, { volumes: { data: { name: 'data' } } });
+async function deploy(web = {}, others = {}) {
+  const { Release } = await rig.start({ web, ...others }, { volumes: { data: { name: 'data' } } });
   for (;;) {
     await pass(1);
     const status = await rig.status(Release);
@@ -366,15 +366,64 @@ test('a task whose stopped container is pruned is replaced', async () => {
   ]);
 });
 
-function exitEveryTwoSeconds() {
-  for (const one of nodes)
-    Object.assign(one, { exitCode: 0, crashes: () => rig.nowMs % 2000 === 0 });
+function exitAfter(seconds) {
+  const steps = new Map();
+  const crashes = (task, id) => {
+    steps.set(id, (steps.get(id) ?? 0) + 1);
+    return task.spec.container.image.startsWith('web') && steps.get(id) % (2 * seconds) === 0;
+  };
+  for (const one of nodes) Object.assign(one, { exitCode: 0, crashes });
 }
 
+const warned = {
+  State: 'succeeded',
+  Services: [{ Warning: expect.stringContaining('web exits with code 0') }],
+};
+
+test('a program that exits with 0 at once fails in its release and in every report', async () => {
+  exitAfter(0.5);
+  const { Failure } = await deploy({ image: 'web:1', restart: 'always' });
+  expect(Failure.Cause).toContain('keeps ending, and exited with code 0');
+  for (let step = 0; step < 20; step += 1) {
+    await pass(0.5);
+    expect(await condition()).toMatchObject({ State: 'failed', Cause: 'crash-loop' });
+    expect((await rig.api.explainService(context, 'shop_web')).State).not.toBe('converged');
+    expect(problems()).toContain('keeps exiting with 0');
+  }
+  expect((await deploy({ image: 'web:1', restart: 'always' })).State).toBe('failed');
+  exitAfter(3);
+  await pass(40);
+  expect([(await condition()).State, problems()]).toEqual(['ready', '']);
+});
+
+test('an update to a program that exits with 0 at once is rolled back', async () => {
+  exitAfter(0.5);
+  expect(
+    (await deploy({ image: 'good:1', restart: 'always' })).Services[0].Warning,
+  ).toBeUndefined();
+  expect((await deploy({ image: 'web:2', restart: 'always' })).State).toBe('rolled-back');
+});
+
+test('short runs pass with a warning if the restart delay is a timer', async () => {
+  exitAfter(0.5);
+  const timer = { image: 'web:1', deploy: { restart_policy: { condition: 'any', delay: '1m' } } };
+  expect(await deploy(timer)).toMatchObject(warned);
+});
+
+test('a dependency that keeps exiting with 0 fails its release', async () => {
+  exitAfter(2);
+  const app = {
+    image: 'app:1',
+    depends_on: { web: { condition: 'service_started', required: true } },
+  };
+  const { Failure } = await deploy({ image: 'web:1', restart: 'always' }, { app });
+  expect(Failure.Cause).toContain('web failed: its task keeps ending');
+});
+
 test('a worker that keeps exiting with 0 is released, updated and ready throughout', async () => {
-  exitEveryTwoSeconds();
+  exitAfter(2);
   for (const image of ['web:1', 'web:2'])
-    expect(await deploy({ image, restart: 'always' })).toMatchObject({ State: 'succeeded' });
+    expect(await deploy({ image, restart: 'always' })).toMatchObject(warned);
   for (let step = 0; step < 20; step += 1) {
     await pass(0.5);
     expect(await condition()).toMatchObject({ State: 'ready', Working: 1, UpToDate: 1 });
@@ -384,8 +433,12 @@ test('a worker that keeps exiting with 0 is released, updated and ready througho
 });
 
 test('a server that keeps exiting with 0 fails its release', async () => {
-  exitEveryTwoSeconds();
-  const { Failure } = await deploy({ restart: 'always', ports: [{ target: 80, published: '80' }] });
+  exitAfter(2);
+  const { Failure } = await deploy({
+    image: 'web:1',
+    restart: 'always',
+    ports: [{ target: 80, published: '80' }],
+  });
   expect(Failure.Cause).toContain('keeps ending, and exited with code 0');
 });
 
