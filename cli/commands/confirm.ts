@@ -8,6 +8,8 @@ export interface Confirmation {
   readonly question: string;
   /** The value of `--yes`. */
   readonly yes: boolean | undefined;
+  /** Replaces `nothing was changed` for a command that has already done a part of its work. */
+  readonly declined?: string;
 }
 
 /**
@@ -16,14 +18,13 @@ export interface Confirmation {
  */
 export async function confirm(
   context: CommandContext,
-  { consequences, question, yes }: Confirmation,
+  { consequences, question, yes, declined = 'nothing was changed' }: Confirmation,
   signal: AbortSignal,
 ): Promise<void> {
   context.err(consequences.map((line) => `${printable(line)}\n`).join(''));
   if (yes === true) return;
   if (!context.terminal.isInteractive())
-    throw new CliError('nothing was changed: without a terminal, confirm with --yes');
+    throw new CliError(`${declined}: without a terminal, confirm with --yes`);
   context.err(`${printable(question)} [y/N] `);
-  if (!/^y(?:es)?$/i.test((await context.readLine(signal)).trim()))
-    throw new CliError('nothing was changed');
+  if (!/^y(?:es)?$/i.test((await context.readLine(signal)).trim())) throw new CliError(declined);
 }

@@ -74,7 +74,11 @@ export async function runVolumeRepair(
       ...(Damaged.length > 0 ? [removal] : []),
     ];
     const question = Damaged.length > 0 ? 'Remove them?' : 'Accept the loss?';
-    await confirm(context, { consequences, question, yes: given.flags.yes }, signal);
+    await confirm(
+      context,
+      { consequences, question, yes: given.flags.yes, declined: 'nothing was removed' },
+      signal,
+    );
     const { Damage: left } = await repair(Damaged);
     if (left !== '')
       throw new CliError(printable(`there is more damage, so run the command again: ${left}`));

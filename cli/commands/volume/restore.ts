@@ -1,6 +1,6 @@
 import type { RestoreResponse } from '../../../proto/http/volume-backups.ts';
 import type { UndoResponse } from '../../../proto/http/volume-restores.ts';
-import type { ReplacedContentInfo } from '../../../proto/http/volumes.ts';
+import type { ClusterVolume, ReplacedContentInfo } from '../../../proto/http/volumes.ts';
 import { printable } from '../../render/text.ts';
 import { shortSnapshot, timeWithAge } from './render/volume-backups.ts';
 import { agoText, replacedSize, undoHint } from './render/volumes.ts';
@@ -41,9 +41,9 @@ export async function followRestore(
   context: CommandContext,
   { name, operationId }: { readonly name: string; readonly operationId: string },
   signal: AbortSignal,
-): Promise<void> {
+): Promise<ClusterVolume> {
   try {
-    await followVolumeOperation(context, { name, operationId }, signal);
+    return await followVolumeOperation(context, { name, operationId }, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
     const text = `The restore of ${name} continues in the background. To stop it, run "shoal volume restore ${name} --cancel".`;
@@ -70,8 +70,9 @@ async function restore(
   await confirm(context, { consequences, question, yes: flags.yes }, signal);
   const { OperationID: operationId, KeepsReplaced } = await call(Snapshot.ID, false);
   if (flags.detach === true) return;
-  await followRestore(context, { name, operationId }, signal);
+  const volume = await followRestore(context, { name, operationId }, signal);
   context.out(`${printable(`Restored volume ${name} on ${Node} from snapshot ${id}`)}.\n`);
+  nameServices(context, volume);
   if (KeepsReplaced === true) context.err(undoHint(name));
 }
 
@@ -100,8 +101,15 @@ async function undo(
   await confirm(context, { consequences, question, yes: flags.yes }, signal);
   const { OperationID: operationId } = await call(Content.ID, false);
   if (flags.detach === true) return;
-  await followRestore(context, { name, operationId }, signal);
+  const volume = await followRestore(context, { name, operationId }, signal);
   context.out(`${printable(`Volume ${name} on ${Node} has the content ${Content.ID} again`)}.\n`);
+  nameServices(context, volume);
+}
+
+function nameServices(context: CommandContext, { Services }: ClusterVolume): void {
+  if (Services.length === 0) return;
+  const names = printable(Services.join(' '));
+  context.err(`Its services may still be starting: see "shoal service ps ${names}".\n`);
 }
 
 async function cancel(

@@ -103,7 +103,7 @@ describe('recover --from backup', () => {
           { name: 'pg', flags: { to: 'n2', from: 'backup', ...flags } },
           signal,
         ),
-      [plan, plan, { Operation: { ID: 'op', State: 'done' } }],
+      [plan, plan, { Services: ['db'], Operation: { ID: 'op', State: 'done' } }],
     );
 
   test('says how old the data will be, and changes nothing without consent', async () => {
@@ -115,9 +115,10 @@ describe('recover --from backup', () => {
   });
 
   test('restores the snapshot that it has shown, not a later one', async () => {
-    const { bodies, out } = await recover({ yes: true });
+    const { bodies, out, err } = await recover({ yes: true });
     expect(bodies[1]).toEqual({ Name: 'pg', To: 'n2', Snapshot: snapshot.ID, DryRun: false });
     expect(out).toBe('Restored volume pg on n2 from snapshot 4f1c09ab.\n');
+    expect(err).toContain('may still be starting: see "shoal service ps db"');
   });
 });
 
