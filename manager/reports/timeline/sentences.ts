@@ -1,9 +1,17 @@
 // The sentence for each reason that concerns neither a service's spec, nor its update, nor its tasks.
+import {
+  isVoidWithoutRows,
+  readAccess,
+  readReason,
+  splitVolumeDetail,
+  type AccessForm,
+  type Reading,
+  type ReasonForm,
+} from '../../../common/pure/older-texts.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { leftOut, type Sentence } from './codes.ts';
 import type { History } from './history.ts';
 import { listed } from './names.ts';
-import { unchanged } from './reasons.ts';
 import type { TimelineRecord } from './records.ts';
 
 /**
@@ -102,110 +110,74 @@ const byAction: ReadonlyMap<string, string> = new Map(
   }),
 );
 
-/** Sentences for reasons with variable parts, which `{1}` and `{2}` stand for. The first match counts; an empty sentence is left out. */
-const byPattern: readonly (readonly [RegExp, sentence: string, code?: string])[] = [
-  [/^node status$/, ''],
-  [/^node status: (.*)/s, 'node {nodes} is {1}', 'node-status'],
-  [/^node update(: .*)?$/s, 'node {nodes} was updated{1}', 'node-update'],
-  [new RegExp(`^(?:secret|config) update: ${unchanged}$`), ''],
-  [/^risk accept: (.*)/s, 'the risk {1} was accepted', 'risk-accept'],
-  [/^risk unaccept: (.*)/s, 'the risk {1} is no longer accepted', 'risk-unaccept'],
-  [/^secret update: (.*)/s, 'secret {secrets} was updated: {1}', 'secret-update'],
-  [/^config update: (.*)/s, 'config {configs} was updated: {1}', 'config-update'],
-  // Older releases do not record whether the labels changed.
-  [/^secret update$/, 'secret {secrets} was saved again', 'secret-update'],
-  [/^config update$/, 'config {configs} was saved again', 'config-update'],
+type Template = readonly [sentence: string, code?: string];
 
-  [
-    /^(release \d+ of stack \S+ started.*): no changes$/,
-    '{1} with every service unchanged',
-    'release-start',
-  ],
-  [/^(release \d+ of stack \S+ started.*?): (.*)/s, '{1} for {2}', 'release-start'],
-  [/^(release \d+ of stack .*)/s, '{1}', 'release-progress'],
-  [/^stack (\S+) removed$/, 'stack {1} was removed', 'stack-remove'],
-  [
-    /^an unfinished request to change stack (\S+)/,
+/** Sentences for reasons with variable parts, which `{1}` and `{2}` stand for. An empty sentence is left out. */
+const byForm: Readonly<Record<ReasonForm, Template>> = {
+  sameNodeStatus: [''],
+  nodeStatus: ['node {nodes} is {1}', 'node-status'],
+  nodeUpdate: ['node {nodes} was updated{1}', 'node-update'],
+  sameLabels: [''],
+  riskAccept: ['the risk {1} was accepted', 'risk-accept'],
+  riskUnaccept: ['the risk {1} is no longer accepted', 'risk-unaccept'],
+  secretUpdate: ['secret {secrets} was updated: {1}', 'secret-update'],
+  configUpdate: ['config {configs} was updated: {1}', 'config-update'],
+  // Older releases do not record whether the labels changed.
+  secretSaved: ['secret {secrets} was saved again', 'secret-update'],
+  configSaved: ['config {configs} was saved again', 'config-update'],
+  sameRelease: ['{1} with every service unchanged', 'release-start'],
+  releaseStart: ['{1} for {2}', 'release-start'],
+  releaseProgress: ['{1}', 'release-progress'],
+  stackRemove: ['stack {1} was removed', 'stack-remove'],
+  stackRequestExpired: [
     'an unfinished request to change stack {1} expired',
     'stack-request-expired',
   ],
-  [
-    /^the origin of stack (\S+)/,
-    'stack {1} recorded the git repository of its project',
-    'stack-origin',
-  ],
-  [
-    /^the classes of the paths of stack (\S+)/,
-    'stack {1} changed how it mounts paths of its project',
-    'stack-paths',
-  ],
-
-  [
-    /^autoscaling starts at (\d+)/,
+  stackOrigin: ['stack {1} recorded the git repository of its project', 'stack-origin'],
+  stackPaths: ['stack {1} changed how it mounts paths of its project', 'stack-paths'],
+  autoscalingStart: [
     'autoscaling of service {services} started with a count of {1}',
     'autoscaling-start',
   ],
-  [
-    /^autoscaling from \d+ to 0 \(asleep (.*)\)$/,
-    'service {services} went to sleep {1}',
-    'autoscaling-sleep',
-  ],
-  [/^autoscaling from 0 to 1 \((woken .*)\)$/, 'service {services} was {1}', 'autoscaling-wake'],
-  [
-    /^autoscaling (from \d+ to 1) \((.*)\)$/,
-    'service {services} was scaled {1} replica: {2}',
-    'autoscaling-scale',
-  ],
-  [
-    /^autoscaling (from \d+ to \d+) \((.*)\)$/,
-    'service {services} was scaled {1} replicas: {2}',
-    'autoscaling-scale',
-  ],
-  [
-    /^autoscaling is at its maximum of (\d+) \((.*)\)$/,
+  sleep: ['service {services} went to sleep {1}', 'autoscaling-sleep'],
+  wake: ['service {services} was {1}', 'autoscaling-wake'],
+  scaleToOne: ['service {services} was scaled {1} replica: {2}', 'autoscaling-scale'],
+  scale: ['service {services} was scaled {1} replicas: {2}', 'autoscaling-scale'],
+  atMaximum: [
     'service {services} needs more replicas than its maximum of {1}: {2}',
     'autoscaling-at-maximum',
   ],
-
-  [/^level (\d+)$/, 'the cluster was upgraded to level {1}', 'cluster-level'],
-  [/^token create (.*) \((.*)\)$/, 'token {1} was created with the role {2}', 'token-create'],
-  [/^token remove (.*)/, 'token {1} was removed', 'token-remove'],
-  [/^registry login (.*)/, 'the login for registry {1} was stored', 'registry-login'],
-  [/^registry logout (.*)/, 'the login for registry {1} was removed', 'registry-logout'],
-  [/^notifier \S+ (?:is tested|was sent a message)$/, ''],
-  [/^(notifier .*)/s, '{1}', 'notifier'],
-  [new RegExp(`^image push .*: ${unchanged}$`), ''],
-  [/^image push (.*)/, 'image {1} was pushed', 'image-push'],
-  [/^image remove (.*)/, 'image {1} was removed', 'image-remove'],
-  [/^volume seed end /, ''],
-  [/^volume seed (.*)/, 'the initial files of volume {1} were uploaded', 'volume-seed'],
-  [
-    /^key created: acme-account$/,
-    "the key of the cluster's ACME account was created",
-    'acme-account-create',
-  ],
-  [
-    /^key created: internal-ca$/,
-    'the internal CA for HTTP routes was created',
-    'internal-ca-create',
-  ],
-];
+  level: ['the cluster was upgraded to level {1}', 'cluster-level'],
+  tokenCreate: ['token {1} was created with the role {2}', 'token-create'],
+  tokenRemove: ['token {1} was removed', 'token-remove'],
+  registryLogin: ['the login for registry {1} was stored', 'registry-login'],
+  registryLogout: ['the login for registry {1} was removed', 'registry-logout'],
+  notifierMessage: [''],
+  notifier: ['{1}', 'notifier'],
+  sameImage: [''],
+  imagePush: ['image {1} was pushed', 'image-push'],
+  imageRemove: ['image {1} was removed', 'image-remove'],
+  seedEnd: [''],
+  seed: ['the initial files of volume {1} were uploaded', 'volume-seed'],
+  acmeAccount: ["the key of the cluster's ACME account was created", 'acme-account-create'],
+  internalCa: ['the internal CA for HTTP routes was created', 'internal-ca-create'],
+};
 
 /** Sentences for the texts of `accessReason`. A request is recorded before its outcome is known. */
-const byAccess: readonly (readonly [RegExp, string])[] = [
-  [/^exec in (\S+): (.*)/s, 'asked to run {2} in task {1}'],
-  [/^copy to ([^\s:]+):(.*)/s, 'asked to copy files to {2} in task {1}'],
-  [/^copy from ([^\s:]+):(.*)/s, 'asked to copy {2} from task {1}'],
-  [/^forward to (\S+): (.*)/s, 'opened a port forward to {2} of task {1}'],
-  [/^close the terminal in (\S+)/, 'closed a terminal in task {1}'],
-  [/^kill (\S+): (.*)/s, 'asked to send {2} to task {1}'],
-];
+const byAccess: Readonly<Record<AccessForm, Template>> = {
+  exec: ['asked to run {2} in task {1}'],
+  copyTo: ['asked to copy files to {2} in task {1}'],
+  copyFrom: ['asked to copy {2} from task {1}'],
+  forward: ['opened a port forward to {2} of task {1}'],
+  closeTerminal: ['closed a terminal in task {1}'],
+  kill: ['asked to send {2} to task {1}'],
+};
 
 /** The sentence of a record, also for a reason that this release does not know. It is empty if the record is left out. */
 export function sentenceOf(history: History, record: TimelineRecord): Sentence<string> {
   const { line, action, detail, rows } = record;
-  if (rows.length === 0 && /^(?:rebalance$|volume seed )/.test(action)) return leftOut;
-  const [, names = '', where = ''] = /^(.*?)(?: ((?:on |to |from |\().*))?$/s.exec(detail) ?? [];
+  if (rows.length === 0 && isVoidWithoutRows(action)) return leftOut;
+  const { names, where } = splitVolumeDetail(detail);
   const valueOf = (key: string): string => {
     if (key === 'detail') return detail;
     if (key === 'where') return where;
@@ -217,7 +189,7 @@ export function sentenceOf(history: History, record: TimelineRecord): Sentence<s
   const known = byAction.get(action);
   if (known !== undefined) return { code: codeOf(action), text: fill(known, valueOf) };
   return (
-    firstMatch(byPattern, line.reason, valueOf) ?? {
+    sentenceFor(byForm, readReason(line.reason), valueOf) ?? {
       code: 'other',
       text: unknownSentence(history, record),
     }
@@ -228,7 +200,9 @@ export function sentenceOf(history: History, record: TimelineRecord): Sentence<s
 export function sentenceCodes(): ReadonlyMap<string, string> {
   return new Map([
     ...[...byAction].map(([action, text]) => [codeOf(action), text] as const),
-    ...byPattern.toReversed().flatMap(([, text, code]) => (code ? [[code, text] as const] : [])),
+    ...Object.values(byForm)
+      .toReversed()
+      .flatMap(([text, code]) => (code ? [[code, text] as const] : [])),
   ]);
 }
 
@@ -238,24 +212,22 @@ function codeOf(action: string): string {
 
 /** The sentence for an access to a task, such as an exec. */
 export function accessSentence(actor: string, text: string): string {
-  const predicate = firstMatch(byAccess, text, String)?.text ?? `accessed a task: ${text}`;
+  const predicate =
+    sentenceFor(byAccess, readAccess(text), String)?.text ?? `accessed a task: ${text}`;
   return `${actor.replace(':', ' ')} ${predicate}`;
 }
 
-function firstMatch(
-  rules: typeof byPattern,
-  text: string,
+function sentenceFor<Form extends string>(
+  templates: Readonly<Record<Form, Template>>,
+  reading: Reading<Form> | undefined,
   valueOf: (key: string) => string,
 ): Sentence<string> | undefined {
-  for (const [pattern, template, code = 'other'] of rules) {
-    const groups = pattern.exec(text);
-    if (groups === null) continue;
-    const filled = fill(template, (key) =>
-      /^\d$/.test(key) ? (groups[Number(key)] ?? '') : valueOf(key),
-    );
-    return { code, text: filled };
-  }
-  return undefined;
+  if (reading === undefined) return undefined;
+  const [template, code = 'other'] = templates[reading.form];
+  const text = fill(template, (key) =>
+    /^\d$/.test(key) ? (reading.parts[Number(key) - 1] ?? '') : valueOf(key),
+  );
+  return { code, text };
 }
 
 /** Replaces the placeholders in one pass, so braces in a user's text stay text. */

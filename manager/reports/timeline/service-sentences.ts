@@ -1,16 +1,20 @@
 // The sentences about a service's spec, its rolling update and what it waits for.
+import {
+  readRollout,
+  releaseDetailCode,
+  waitPredicate,
+  withBlame,
+  type RolloutForm,
+} from '../../../common/pure/older-texts.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
-import { leftOut, type EntryCode, type Sentence } from './codes.ts';
+import { leftOut, type Sentence } from './codes.ts';
 import { writesServiceSpec, type History } from './history.ts';
 import { counted, listed } from './names.ts';
 import { resumes, unchanged } from './reasons.ts';
 import type { RowNote, TimelineRecord } from './records.ts';
 import { isSameSpec, serviceChanges } from './spec-changes.ts';
-import { waitPredicate } from './task-sentences.ts';
-
-const failedRelease = /^release \d+ failed$/;
 
 const specVerbs: ReadonlyMap<string, Sentence> = new Map([
   ['service create', { code: 'service-create', text: 'created' }],
@@ -18,14 +22,17 @@ const specVerbs: ReadonlyMap<string, Sentence> = new Map([
   ['service rollback', { code: 'service-rollback', text: 'rolled back' }],
 ]);
 
-/** How the message of an update's status continues after `update` or `rollback`, and the predicate that says the same. */
-const updatePredicates: readonly (readonly [RegExp, string, EntryCode])[] = [
-  [/^in progress/, 'started', 'rollout-start'],
-  [/^waiting for/, 'waits for', 'rollout-wait'],
-  [/^paused/, 'was paused', 'rollout-pause'],
-  [/^rolled back/, 'is being rolled back', 'rollout-revert'],
-  [/^completed/, 'completed', 'rollout-complete'],
-];
+/** The start of the predicate for each message of an update's status. The rest of the message follows it. */
+const rolloutVerbs: Readonly<Record<RolloutForm, Sentence>> = {
+  requested: { code: 'rollout-start', text: 'started' },
+  promoted: { code: 'canary-promote', text: 'was promoted' },
+  canary: { code: 'canary-progress', text: '' },
+  started: { code: 'rollout-start', text: 'started' },
+  waiting: { code: 'rollout-wait', text: 'waits for' },
+  paused: { code: 'rollout-pause', text: 'was paused' },
+  reverted: { code: 'rollout-revert', text: 'is being rolled back' },
+  completed: { code: 'rollout-complete', text: 'completed' },
+};
 
 /** Returns undefined for a record of another kind, and an empty text for a record that is left out. */
 export function serviceSentence(history: History, record: TimelineRecord): Sentence | undefined {
@@ -59,7 +66,8 @@ function specSentence(
   const { code, text: verb } = specVerbs.get(action) ?? leftOut;
   const clause = `${subject} was ${verb}`;
   if (row.verb === 'create') {
-    const what = after ? `${failedRelease.test(detail) ? ',' : ''} with ${outline(after)}` : '';
+    const comma = releaseDetailCode(detail) === 'failed-release' ? ',' : '';
+    const what = after ? `${comma} with ${outline(after)}` : '';
     return { code, text: clause + cause + what };
   }
   const isSame = detail === unchanged || (before && after && isSameSpec(before, after));
@@ -68,20 +76,27 @@ function specSentence(
       ? { code: 'job-rerun', text: `job ${after.name} was started again with the same spec` }
       : leftOut;
   const changes = before && after ? shownChanges(before, after) : [];
-  const [, from, to] = /^replicas (\d+) → (\d+)$/.exec(changes.join()) ?? [];
-  if (from !== undefined && action === 'service update')
+  const [from, to] = [before, after].map(replicasIn);
+  const isScaled = from !== undefined && to !== undefined && from !== to && changes.length === 1;
+  if (isScaled && action === 'service update')
     return {
       code: 'service-scale',
-      text: `${subject} was scaled from ${from} to ${counted(Number(to), 'replica')}${cause}`,
+      text: `${subject} was scaled from ${from} to ${counted(to, 'replica')}${cause}`,
     };
   if (changes.join() === 'forced' && action === 'service update')
     return { code: 'service-restart', text: `${subject} was restarted${cause}` };
   return { code, text: withDetails(clause + cause, changes) };
 }
 
+function replicasIn(spec: ServiceSpec | undefined): number | undefined {
+  const mode = spec?.mode?.mode;
+  return mode?.kind === 'replicated' ? mode.value.replicas : undefined;
+}
+
 function causeOf(detail: string): string {
-  if (failedRelease.test(detail)) return ` because ${detail}`;
-  if (/^release \d+$/.test(detail)) return ` by ${detail}`;
+  const code = releaseDetailCode(detail);
+  if (code === 'failed-release') return ` because ${detail}`;
+  if (code === 'release') return ` by ${detail}`;
   return detail === '' ? '' : ` (${detail})`;
 }
 
@@ -108,26 +123,17 @@ function withDetails(sentence: string, details: readonly string[]): string {
 }
 
 function updateSentence(history: History, reason: string, subject: string): Sentence | undefined {
-  if (reason === 'manually requested rollback')
-    return { code: 'rollout-start', text: `the rollback of ${subject} started` };
-  const [, word = '', rest = ''] = /^(update|rollback) (.*)/s.exec(reason) ?? [];
-  if (rest === 'in progress: canary promoted')
-    return { code: 'canary-promote', text: `the canary of ${subject} was promoted` };
-  if (rest.startsWith('in progress: the canary '))
-    return {
-      code: 'canary-progress',
-      text: `the canary of ${subject} ${rest.slice('in progress: the canary '.length)}`,
-    };
-  const rule = updatePredicates.find(([pattern]) => pattern.test(rest));
-  if (rule === undefined) return undefined;
-  const [start, verb, code] = rule;
-  const predicate = rest
-    .replace(start, verb)
-    .replace(/due to failure or early termination of task (\w+)/, (_, id: string) => {
-      const name = history.originOf(id)?.name ?? '';
-      return `because ${name === '' ? 'a task' : `task ${name}`} failed or ended early`;
-    });
-  return { code, text: `the ${word} of ${subject} ${predicate}` };
+  const reading = readRollout(reason);
+  if (reading === undefined) return undefined;
+  const { form, parts } = reading;
+  const [word = '', rest = ''] = parts;
+  const { code, text: verb } = rolloutVerbs[form];
+  const noun = form === 'promoted' || form === 'canary' ? 'canary' : word;
+  const end = withBlame(rest, (id) => {
+    const name = history.originOf(id)?.name ?? '';
+    return `because ${name === '' ? 'a task' : `task ${name}`} failed or ended early`;
+  });
+  return { code, text: `the ${noun} of ${subject} ${verb}${end}` };
 }
 
 /** A user's request writes the plans of services, and each step of a plan also writes tasks. */

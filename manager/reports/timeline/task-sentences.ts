@@ -1,4 +1,5 @@
 // The sentences about tasks: the steps of controllers, and the reports of nodes.
+import { waitPredicate, withoutTaskPrefix } from '../../../common/pure/older-texts.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { compareText } from '../../store/order.ts';
@@ -84,12 +85,6 @@ function always(predicate: string, code: EntryCode = 'task-waiting'): Predicates
   return { code, created: predicate, replaced: predicate, stopped: predicate };
 }
 
-/** What follows `waits` for a reason with which the scheduler holds tasks back; undefined for any other reason. */
-export function waitPredicate(action: string): string | undefined {
-  if (action.startsWith('waiting for ')) return action.slice('waiting '.length);
-  return /^(?:volume|host path) /.test(action) ? `because ${action}` : undefined;
-}
-
 /** Describes a controller's step. A step is left out if the store has deleted all its tasks, because nothing names their service. */
 export function stepFacts(history: History, record: TimelineRecord): readonly TaskFact[] {
   const { line, action, rows, unlisted } = record;
@@ -141,7 +136,7 @@ export function reportFacts(history: History, record: TimelineRecord): readonly 
         : undefined;
     if (ending === undefined && task.runningSinceMs !== clusterMs) return [];
     const { error } = isUp(task) ? (task.restart ?? task) : task;
-    const detail = ending === undefined ? '' : error.replace(/^task: (?=non-zero)/, '');
+    const detail = ending === undefined ? '' : withoutTaskPrefix(error);
     const name = history.originOf(id)?.name ?? '';
     const node = history.nameOf('nodes', task.nodeId);
     const named = [{ name, node: name.endsWith(`.${node}`) ? '' : node }];
