@@ -155,6 +155,11 @@ export const shoalRoutes = {
     stacks.StackRemoval,
     { query?: { volumes?: boolean | undefined } }
   >,
+  /** Finishes an interrupted removal. It is idempotent, and responds with 409 if the stack has anything that the body lacks. */
+  'POST /shoal/stacks/:name/resume-removal': operator as Route<
+    stacks.StackRemoval,
+    { query?: { volumes?: boolean | undefined }; body: stacks.StackContents }
+  >,
 
   /** Which of these file trees must be uploaded. The cluster keeps the others for at least another half hour. */
   'POST /shoal/trees/missing': operator as Post<TreeHashes, TreeHashes>,

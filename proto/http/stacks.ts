@@ -211,6 +211,16 @@ export interface Stack extends StackSummary {
   readonly PathClasses: Readonly<Record<string, string>>;
   /** The volumes that a removal with `volumes` deletes. */
   readonly Volumes: readonly string[];
+  /** Absent before 0.4.0. */
+  readonly Contents?: StackContents | undefined;
+}
+
+/** What a stack has at one moment. A client reads it before a removal, and sends it back to resume that removal. */
+export interface StackContents {
+  /** Opaque values for its latest release and each of its objects. */
+  readonly Versions: readonly string[];
+  readonly StoredVolumes: readonly string[];
+  readonly VolumesWithHome: readonly string[];
 }
 
 /** The names of what a removal has removed and kept. */

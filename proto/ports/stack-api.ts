@@ -94,5 +94,10 @@ export interface StackApi {
     stack: string,
     request: http.RollbackRequest,
   ): Promise<http.ReleaseStart>;
-  remove(caller: ReleaseCaller, stack: string, withVolumes: boolean): Promise<http.StackRemoval>;
+  remove(
+    caller: ReleaseCaller,
+    stack: string,
+    withVolumes: boolean,
+    resumed?: http.StackContents,
+  ): Promise<http.StackRemoval>;
 }

@@ -5,7 +5,7 @@ import type { ServiceLogsFlags } from '../service/logs.ts';
 import type { ServicePsFlags } from '../service/ps.ts';
 import type { DeployFlags } from './deploy.ts';
 import type { ReleaseFlags } from './plan.ts';
-import type { StackRmFlags } from './stacks.ts';
+import type { StackRmFlags } from './remove.ts';
 import { addComposeOptions } from '../compose/options.ts';
 import { addLogOptions } from '../service/spec-options.ts';
 import {
@@ -123,7 +123,7 @@ function addWriteVerbs(stack: Command, run: RunBody): void {
     .option('--volumes', 'also delete its volumes and their data')
     .addOption(yesOption())
     .action(async (name: string, flags: StackRmFlags) => {
-      const { runStackRm } = await import('./stacks.ts');
+      const { runStackRm } = await import('./remove.ts');
       await run((context, signal) => runStackRm(context, { name, flags }, signal));
     });
 }

@@ -1,9 +1,7 @@
 /** The verbs of `shoal stack`. */
 import { renderPlan, renderReleases, renderStackList } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
-import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
-import { adviseOnOutage } from '../outage.ts';
 import { printJson } from '../resources.ts';
 import { runServicePs, type ServicePsFlags } from '../service/ps.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -14,11 +12,6 @@ import { acceptPlan, timeoutSeconds, type ReleaseFlags } from './plan.ts';
 interface StackArgs<Flags> {
   readonly name: string;
   readonly flags: Flags;
-}
-
-export interface StackRmFlags {
-  readonly volumes?: boolean;
-  readonly yes?: boolean;
 }
 
 export async function runStackLs(
@@ -90,39 +83,4 @@ export async function runStackRollback(
     flags,
     signal,
   );
-}
-
-export async function runStackRm(
-  context: CommandContext,
-  { name, flags }: StackArgs<StackRmFlags>,
-  signal: AbortSignal,
-): Promise<void> {
-  if (flags.volumes === true) {
-    const { Volumes } = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
-    const consequences = Volumes.map(
-      (volume) => `The volume ${volume} and its data will be deleted.`,
-    );
-    if (Volumes.length > 0)
-      await confirm(
-        context,
-        { consequences, question: `Remove stack ${name}?`, yes: flags.yes },
-        signal,
-      );
-  }
-  const removal = await callRoute(
-    context,
-    'DELETE /shoal/stacks/:name',
-    { name, query: { volumes: flags.volumes } },
-    signal,
-  ).catch(
-    adviseOnOutage('The stack may be partly removed: run the command again to remove the rest.'),
-  );
-  const lines = [
-    ...removal.Services.map((service) => `removed service ${service}`),
-    ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),
-    ...removal.KeptVolumes.map((volume) => `kept volume ${volume}`),
-  ];
-  context.out(lines.map((line) => `${printable(line)}\n`).join(''));
-  if (removal.Warnings.length > 0)
-    throw new CliError(removal.Warnings.map((line) => printable(line)).join('\n'));
 }

@@ -5,7 +5,6 @@ import { shortSnapshot } from './render/volume-backups.ts';
 import { jsonLines } from '../image/build/engine.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, ConnectionError, usageError, type CommandContext } from '../context.ts';
-import { adviseOnOutage } from '../outage.ts';
 import { printJson } from '../resources.ts';
 import { routeRequest } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
@@ -34,14 +33,11 @@ export async function runVolumeVerify(
   });
   const first = await context.api.stream(request, signal);
   context.err(`Checking the backups of ${shown}, and restoring one into scratch space...\n`);
-  // A check ends with its connection. It changes no data, so it starts again after an outage.
-  const observe = async (isResumed: boolean): Promise<Observation<VerifyResult>> => ({
-    result: await outcomeOf<VerifyResult>(
-      isResumed ? await context.api.stream(request, signal) : first,
-    ),
-  });
-  const advice = (): string => 'The check has not finished: run the command again.';
-  const result = await waitFor(context, { observe, advice }, signal);
+  const result = await followCheck<VerifyResult>(
+    context,
+    { what: 'check', request, first },
+    signal,
+  );
   if (result.Damage !== '')
     context.err(`WARNING: ${printable(result.Damage)}: see "shoal status"\n`);
   if (given.flags.json === true) printJson(context, result);
@@ -57,15 +53,18 @@ export async function runVolumeRepair(
   const { name: Name, shown } = targetOf(given);
   const repair = async (Remove?: readonly string[]): Promise<RepairResult> => {
     const request = routeRequest('POST /shoal/volumes/repair', { body: { Name, Remove } });
-    const result = await context.api
-      .stream(request, signal)
-      .then(outcomeOf<RepairResult>)
-      .catch(adviseOnOutage('The repair may be incomplete: run the command again.'));
+    // A daemon that has never responded is not waited for.
+    const first = Remove === undefined ? await context.api.stream(request, signal) : undefined;
+    if (first !== undefined) context.err(`Checking the backups of ${shown}...\n`);
+    const result = await followCheck<RepairResult>(
+      context,
+      { what: 'repair', request, first },
+      signal,
+    );
     if (result.Snapshot !== '')
       context.out(`Stored snapshot ${printable(shortSnapshot(result.Snapshot))} of ${shown}.\n`);
     return result;
   };
-  context.err(`Checking the backups of ${shown}...\n`);
   const { Damage, Damaged } = await repair();
   if (Damage !== '') {
     const removal = `These snapshots will be removed, including their intact files: ${Damaged.join(', ')}.`;
@@ -95,6 +94,28 @@ function targetOf({ name, flags }: CheckArguments): {
   return name === undefined
     ? { name: ':cluster', shown: 'the cluster' }
     : { name, shown: printable(name) };
+}
+
+interface Check {
+  readonly what: 'check' | 'repair';
+  readonly request: ReturnType<typeof routeRequest>;
+  /** The response, if the request has been sent. */
+  readonly first: AsyncIterable<Uint8Array> | undefined;
+}
+
+/** A check ends with its connection, so it starts again after an outage. A repair removes only the named snapshots, if they are still damaged. */
+function followCheck<Result>(
+  context: CommandContext,
+  { what, request, first }: Check,
+  signal: AbortSignal,
+): Promise<Result> {
+  const observe = async (isResumed: boolean): Promise<Observation<Result>> => ({
+    result: await outcomeOf<Result>(
+      isResumed || first === undefined ? await context.api.stream(request, signal) : first,
+    ),
+  });
+  const advice = (): string => `The ${what} has not finished: run the command again.`;
+  return waitFor(context, { observe, advice }, signal);
 }
 
 async function outcomeOf<Result>(response: AsyncIterable<Uint8Array>): Promise<Result> {

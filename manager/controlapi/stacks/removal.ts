@@ -4,8 +4,8 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import type { StackRemoval } from '../../../proto/http/stacks.ts';
-import { copiesOf, isDown } from '../../volumes/rules/copies.ts';
+import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
+import { copiesOf, isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { otherOwnerOf, volumesOfStack } from '../../releases/stack-volumes.ts';
@@ -18,12 +18,22 @@ import { removeServiceChange } from '../services/service.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import { endSeedChange } from '../../trees/tree-changes.ts';
 import { objectsOfStack } from './cleanup.ts';
+import { checkNothingNew, isStored } from './contents.ts';
 import { errorText } from './draft.ts';
 import { putMemory, StackLock, stagingChange, type StagingParts } from './staging.ts';
 
 /** How long a removal waits for the tasks to stop before it removes volumes, and how often it looks. */
 const taskStopMs = 35_000;
 const taskPollMs = 100;
+/** Marks a removal's lock, which a resumed removal takes over instead of waiting for it to expire. */
+const lockPrefix = 'rm-';
+
+interface RemovalRequest {
+  readonly stack: string;
+  readonly withVolumes: boolean;
+  /** What the stack had before the interrupted removal that this one finishes. */
+  readonly resumed: StackContents | undefined;
+}
 
 export interface RemovalParts extends StagingParts {
   readonly volumes: VolumeApi;
@@ -34,18 +44,22 @@ export interface RemovalParts extends StagingParts {
 export async function removeStack(
   parts: RemovalParts,
   caller: ReleaseCaller,
-  { stack, withVolumes }: { readonly stack: string; readonly withVolumes: boolean },
+  { stack, withVolumes, resumed }: RemovalRequest,
 ): Promise<StackRemoval> {
   const { view } = parts.proposer;
   for (const { id } of servicesOfStack(view, stack)) await caller.authorizeRemoval(id);
-  const lock = new StackLock(parts, caller.context, stack);
-  const prepare = (_: StoreView, row: StackRow | undefined): [] => {
-    if (row?.releases.lock === undefined) return [];
+  const lock = new StackLock(parts, caller.context, stack, lockPrefix);
+  const prepare = (now: StoreView, row: StackRow | undefined): [] => {
+    if (resumed) checkNothingNew(now, stack, resumed);
+    const held = row?.releases.lock;
+    if (held === undefined || (resumed && held.id.startsWith(lockPrefix))) return [];
     throw new ShoalError('conflict', `another request is changing the stack ${stack}: try again`);
   };
   const work = async (): Promise<StackRemoval> => {
     const volumes = volumesOfStack(view, stack);
     await lock.write((_, row) => stagingChange([putMemory(row, { volumes })]));
+    // `docker stack deploy` does not take the lock.
+    if (resumed) checkNothingNew(view, stack, resumed);
     const services = servicesOfStack(view, stack);
     for (const { id } of services) await caller.authorizeRemoval(id);
     const Warnings: string[] = [];
@@ -62,13 +76,11 @@ export async function removeStack(
       if (pendingSeed(view, name)) await lock.write((now) => endSeedChange(now, name));
     }
     const existing = volumes.filter((name) => isStored(view, name));
-    const RemovedVolumes: string[] = [];
+    const earlier = withVolumes && resumed ? resumed.StoredVolumes : [];
+    const RemovedVolumes = earlier.filter((name) => !isStored(view, name));
     for (const name of withVolumes ? existing : []) {
-      const owner = otherOwnerOf(view, stack, name);
-      if (owner !== undefined)
-        Warnings.push(
-          `the volume ${name} stays: it also belongs to the stack ${owner}; "shoal volume rm" deletes it`,
-        );
+      const reason = whyKept(view, { stack, resumed }, name);
+      if (reason !== undefined) Warnings.push(`the volume ${name} stays: ${reason}`);
       else if (await remove(`the volume ${name}`, removeVolume(parts, caller, name)))
         RemovedVolumes.push(name);
     }
@@ -105,8 +117,18 @@ function forgetVolumes(view: StoreView, stack: string, kept: readonly string[]):
   });
 }
 
-function isStored(view: StoreView, name: string): boolean {
-  return volumeRow(view, name) !== undefined || copiesOf(view, name).length > 0;
+function whyKept(
+  view: StoreView,
+  { stack, resumed }: Omit<RemovalRequest, 'withVolumes'>,
+  name: string,
+): string | undefined {
+  const owner = otherOwnerOf(view, stack, name);
+  if (owner !== undefined)
+    return `it also belongs to the stack ${owner}; "shoal volume rm" deletes it`;
+  if (volumeRow(view, name) || resumed?.VolumesWithHome.includes(name) !== true) return undefined;
+  // The interrupted removal has kept these copies, which may hold data of their own.
+  const nodes = copiesOf(view, name).map(({ node }) => nodeName(node));
+  return `its copy on ${nodes.join(', ')} was kept; "shoal volume rm --node" deletes it`;
 }
 
 /** An object that is in use stays, and does not stop the removal. */

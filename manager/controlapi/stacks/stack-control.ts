@@ -26,6 +26,7 @@ import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/sub
 import { askNodes } from '../volumes/survey.ts';
 import { authorizePlan, authorizeStop } from './authorize.ts';
 import { compareSpecs } from './compare.ts';
+import { contentsOf } from './contents.ts';
 import { PlanDraft } from './draft.ts';
 import { unreportedLosses } from '../volumes/empty-start.ts';
 import { withLocalCopies } from './local-images.ts';
@@ -83,9 +84,10 @@ export class StackControl implements StackApi {
   }
 
   async get(context: RequestContext, stack: string): Promise<http.Stack> {
-    const details = stackDetails(await this.#fresh(context), stack);
+    const view = await this.#fresh(context);
+    const details = stackDetails(view, stack);
     if (details === undefined) throw new ShoalError('notFound', `stack ${stack} not found`);
-    return details;
+    return { ...details, Contents: contentsOf(view, stack) };
   }
 
   async status(context: RequestContext, name: string, number: number): Promise<http.ReleaseStatus> {
@@ -163,11 +165,12 @@ export class StackControl implements StackApi {
     caller: ReleaseCaller,
     stack: string,
     withVolumes: boolean,
+    resumed?: http.StackContents,
   ): Promise<http.StackRemoval> {
     const staging = await this.#staging(caller.context, stack);
-    await this.get(caller.context, stack);
+    if (resumed === undefined) await this.get(caller.context, stack);
     const parts = { ...staging, volumes: this.#cluster.volumes, clock: this.#parts.ca.clock };
-    return await removeStack(parts, caller, { stack, withVolumes });
+    return await removeStack(parts, caller, { stack, withVolumes, resumed });
   }
 
   async #fresh({ signal }: RequestContext): Promise<StoreView> {

@@ -92,8 +92,8 @@ export class StackLock {
   readonly #context: RequestContext;
   readonly #stack: string;
 
-  constructor(parts: StagingParts, context: RequestContext, stack: string) {
-    this.id = parts.newId();
+  constructor(parts: StagingParts, context: RequestContext, stack: string, idPrefix = '') {
+    this.id = idPrefix + parts.newId();
     this.#parts = parts;
     this.#context = context;
     this.#stack = stack;

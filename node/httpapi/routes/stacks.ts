@@ -2,7 +2,7 @@ import type { Project, ReleaseCaller, StackApi } from '../../../proto/ports/stac
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
-import type { StackSummary } from '../../../proto/http/stacks.ts';
+import type { StackContents, StackRemoval, StackSummary } from '../../../proto/http/stacks.ts';
 import { seesEnv } from '../access/hidden-env.ts';
 import { authorizeRemoval, authorizeSpec } from '../access/operator-services.ts';
 import { requireRole } from '../access/require-role.ts';
@@ -11,7 +11,7 @@ import { errorReply } from '../errors.ts';
 import { filterParameters, searchLogs } from '../log-search.ts';
 import { logReply } from '../log-stream.ts';
 import type { ApiParts } from '../parts.ts';
-import { booleanParameter } from '../query.ts';
+import { booleanParameter, type Query } from '../query.ts';
 import type { RegistryLookups } from '../registry-lookups.ts';
 import { lookUpImage } from '../release-images.ts';
 import { readProject, readReleaseOptions } from '../shapes/release-reader.ts';
@@ -79,12 +79,34 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
         ...target,
       });
     }),
+    ...removalRoutes(stacks, callerOf),
+  ];
+}
+
+function removalRoutes(
+  stacks: () => StackApi,
+  callerOf: (call: Call) => ReleaseCaller,
+): readonly Route[] {
+  const remove = (
+    call: Call & { readonly query: Query<'volumes'> },
+    name: string,
+    resumed?: StackContents,
+  ): Promise<StackRemoval> => {
+    const withVolumes = booleanParameter(call.query, 'volumes');
+    if (withVolumes) requireRole(call.caller, 'admin', "removing a stack's volumes");
+    return stacks().remove(callerOf(call), name, withVolumes, resumed);
+  };
+  return [
+    shoalRoute('DELETE /shoal/stacks/:name', (call) => remove(call, call.params.name), slow),
     shoalRoute(
-      'DELETE /shoal/stacks/:name',
-      (call) => {
-        const withVolumes = booleanParameter(call.query, 'volumes');
-        if (withVolumes) requireRole(call.caller, 'admin', "removing a stack's volumes");
-        return stacks().remove(callerOf(call), call.params.name, withVolumes);
+      'POST /shoal/stacks/:name/resume-removal',
+      async (call) => {
+        const body = await call.body();
+        return await remove(call, call.params.name, {
+          Versions: body.texts('Versions'),
+          StoredVolumes: body.texts('StoredVolumes'),
+          VolumesWithHome: body.texts('VolumesWithHome'),
+        });
       },
       slow,
     ),

@@ -36,7 +36,7 @@ export function renderReference(tree: CommandInfo): string {
     '',
     ...exitCodeTable(),
     '',
-    'Once the cluster has accepted a change, a command that waits for it survives an election and a restart of the daemon. After five minutes without a response, it exits with 1 and says how to check the change, which continues. `stack rm`, `volume repair` and the transfer of an archive end with their connection: run them again.',
+    'Once the cluster has accepted a change, a command that waits for it survives an election and a restart of the daemon. After five minutes without a response, it exits with 1 and says how to check the change, which continues. `stack rm`, `volume verify` and `volume repair` continue only while the command runs, and `stack rm` stops if the stack was deployed again during the outage. The transfer of an archive ends with its connection: run the command again.',
     '',
     '## Global options',
     '',

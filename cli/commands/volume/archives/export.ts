@@ -7,6 +7,7 @@ import { MoveChannel } from '../../../../proto/streams/move-channel.ts';
 import type { ExportNote } from '../../../../proto/http/volume-archives.ts';
 import { printable } from '../../../render/text.ts';
 import { type ByteSink, CliError, type CommandContext, usageError } from '../../context.ts';
+import { adviseOnOutage } from '../../outage.ts';
 import { routeRequest } from '../../shoal-api.ts';
 import { type ArchiveArgs, explainOldDaemon } from './import.ts';
 import { TransferProgress } from './progress.ts';
@@ -40,7 +41,8 @@ async function* download(
   const request = routeRequest('POST /shoal/volumes/export', { query: { name, node } });
   const response = await context.api
     .stream({ ...request, isSlow: true }, signal)
-    .catch(explainOldDaemon);
+    .catch(explainOldDaemon)
+    .catch(adviseOnOutage('Nothing was exported: run the command again.'));
   const frames = response[Symbol.asyncIterator]();
   const read = async (): Promise<Uint8Array | undefined> =>
     (await frames.next()).value as Uint8Array | undefined;
@@ -55,7 +57,8 @@ async function* download(
   } catch (error) {
     if (!isShoalError(error) && !(error instanceof CliError)) throw error;
     verdict = {
-      Error: 'the connection to its node was lost, or a move or restore took the volume over',
+      Error:
+        'the connection to its node was lost, or a move or restore took the volume over. The export is incomplete: run the command again',
     };
   } finally {
     await frames.return?.();

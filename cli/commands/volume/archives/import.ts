@@ -66,7 +66,9 @@ export async function importVolume(
     signal,
   ).catch(
     adviseOnOutage(
-      printable(`Unless "shoal volume inspect ${name}" shows the import, run the command again.`),
+      printable(
+        `The upload was interrupted. Unless "shoal volume inspect ${name}" shows the import, run the command again.`,
+      ),
     ),
   );
   const { Copies } = await followVolumeOperation(

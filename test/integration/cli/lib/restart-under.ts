@@ -7,8 +7,8 @@ export const waitNotice = 'waiting for the daemon to answer again\n';
 interface Restart {
   readonly host: string;
   readonly line: string;
-  /** Output that shows that the command waits. */
-  readonly waits: RegExp;
+  /** Output that shows that the command waits, or a function that resolves once it does. */
+  readonly waits: RegExp | (() => Promise<unknown>);
   readonly stop: () => Promise<unknown>;
   readonly start: () => Promise<unknown>;
   readonly variables?: Readonly<Record<string, string>>;
@@ -23,11 +23,11 @@ export async function restartUnder(restart: Restart): Promise<Outcome> {
   for (const stream of [child.stdout, child.stderr])
     stream?.on('data', (text: string) => {
       output += text;
-      if (waits.test(output)) waiting.resolve();
+      if (waits instanceof RegExp && waits.test(output)) waiting.resolve();
       if (output.includes(waitNotice)) noticed.resolve();
     });
   onTestFinished(() => void child.kill());
-  await Promise.race([waiting.promise, outcome]);
+  await Promise.race([waits instanceof RegExp ? waiting.promise : waits(), outcome]);
   await restart.stop();
   await Promise.race([noticed.promise, outcome]);
   await restart.start();

@@ -34,6 +34,7 @@ import { Gate, type FakeFaults } from './gate.ts';
 import { FakeNetworks, type FakeNetwork } from './networks.ts';
 import { familiarReference, type FakeImage, type FakeProgram } from './program.ts';
 import { engineAnswerMs, enginePullSilenceMs } from '../../../../common/platform/engine/limits.ts';
+import type { FakeVolumes } from './volumes.ts';
 
 export interface FakeEngineOptions {
   readonly clock: Clock;
@@ -62,6 +63,8 @@ interface HeldImage {
  * no injected faults.
  */
 export class FakeEngine implements EngineApi {
+  /** Without it, the engine serves no `/volumes`. */
+  volumes: FakeVolumes | undefined;
   readonly #clock: Clock;
   readonly #options: FakeEngineOptions;
   readonly #events: EventBus;

@@ -54,6 +54,11 @@ export async function handleFakeHttp(
 ): Promise<FakeHttpResponse> {
   const url = new URL(request.url, 'http://engine');
   const path = url.pathname.replace(/^\/v\d+\.\d+(?=\/)/, '');
+  const volume = /^\/volumes(?:\/([^/]+))?$/.exec(path);
+  if (volume !== null && engine.volumes !== undefined) {
+    const [status, body] = engine.volumes.handle(request.method, volume[1], request.body);
+    return body === undefined ? empty(status) : json(status, body);
+  }
   for (const route of routes) {
     const match = route.method === request.method ? route.path.exec(path) : null;
     if (match === null) continue;

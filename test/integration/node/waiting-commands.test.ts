@@ -1,18 +1,24 @@
 // Restarts a real daemon under each kind of waiting command. The rows share one cluster, and run in order.
-// Operations on volumes need real engines: see test/e2e/volumes.
-import { mkdir, writeFile } from 'node:fs/promises';
+// Moves and restores of volumes need real engines: see test/e2e/volumes.
+import { mkdir, readdir, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
+import { FakeVolumes } from '../../lib/fakes/engine/volumes.ts';
+import { freePort } from '../../lib/sockets.ts';
 import { restartUnder, waitNotice } from '../cli/lib/restart-under.ts';
 import { launcher, runShoal } from '../cli/lib/run.ts';
 import { MemberDaemon } from './lib/member-daemon.ts';
 
-const api = { '--api-addr': '127.0.0.91:24978' };
+const [port, apiPort] = await Promise.all([freePort(), freePort()]);
+const api = { '--api-addr': `127.0.0.91:${apiPort}` };
+/** How long a container takes to start, end or stop. A command must begin to wait within this time, also on a busy machine. */
+const stepMs = 2500;
 let [manager, worker, blank]: MemberDaemon[] = [];
 let variables: Record<string, Record<string, string>>;
 
-const expand = (line: string) => line.replaceAll('DIR', manager.directory);
+const expand = (line: string) =>
+  line.replaceAll('BLANK', blank.address).replaceAll('DIR', manager.directory);
 
 async function shoal(line: string, daemon = manager): Promise<string> {
   const outcome = await runShoal(`unix://${daemon.socketPath}`, expand(line).split(' '));
@@ -23,20 +29,32 @@ async function shoal(line: string, daemon = manager): Promise<string> {
 const write = (name: string, text: string) =>
   writeFile(expand(`DIR/${name}`), text, { mode: 0o700 });
 
+const deployBooks = () => shoal('deploy books -f DIR/db.yaml --yes');
+
+/** Resolves once the removal holds the stack's lock and waits for the task to stop. */
+function stopsTask() {
+  const requests = worker.recordEngineRequests();
+  return worker.until('a task stops', async () =>
+    requests.some(({ url }) => /\/(stop|kill)/.test(url)),
+  );
+}
+
 beforeAll(async () => {
   [manager, worker, blank] = await Promise.all(
     ['manager', 'worker', 'blank'].map((name, at) =>
-      MemberDaemon.start(name, `127.0.0.${91 + at}:24974`, launcher, at === 0 ? api : {}),
+      MemberDaemon.start(name, `127.0.0.${91 + at}:${port}`, launcher, at === 0 ? api : {}),
     ),
   );
-  for (const { engine } of [manager, worker, blank]) {
-    const program = { health: { afterMs: 700, status: 'healthy' } };
+  for (const { engine, directory } of [manager, worker, blank]) {
+    engine.volumes = new FakeVolumes(`${directory}/volumes`);
+    const program = { health: { afterMs: stepMs, status: 'healthy' } };
     engine.addImage({ reference: 'web:1', hasHealthcheck: true, program });
-    engine.addImage({ reference: 'job:1', program: { exitAfterMs: 700 } });
+    engine.addImage({ reference: 'db:1', program: { stopMs: stepMs } });
+    engine.addImage({ reference: 'job:1', program: { exitAfterMs: stepMs } });
     engine.addImage({
       reference: 'bad:1',
       hasHealthcheck: true,
-      program: { exitAfterMs: 700, exitCode: 1 },
+      program: { exitAfterMs: stepMs, exitCode: 1 },
     });
   }
   await manager.init();
@@ -45,6 +63,10 @@ beforeAll(async () => {
   await write('password', 'master');
   await write('ca.pem', await shoal('ca'));
   await write('compose.yaml', 'services: { app: { image: "web:1", network_mode: host } }');
+  await write(
+    'db.yaml',
+    '{ services: { db: { image: "db:1", network_mode: host, volumes: ["data:/data"], deploy: { placement: { constraints: [node.role==worker] } } } }, volumes: { data: {} } }',
+  );
   // This `ssh` runs the remote command on this machine.
   await write(
     'ssh',
@@ -98,6 +120,14 @@ test.each([
     waits: /^app: /m,
     says: 'release 1 of shop succeeded',
   },
+  ...['SIGKILL', 'SIGTERM'].map((signal) => ({
+    before: deployBooks,
+    line: 'stack rm --volumes --yes books',
+    waits: stopsTask,
+    says: 'removed service db\nremoved volume books_data\n',
+    signal,
+    after: async () => expect(await readdir(`${worker.directory}/volumes`)).toEqual([]),
+  })),
   { line: 'ca --rotate', waits: /nodes/, says: 'BEGIN CERTIFICATE' },
   {
     before: () => shoal('volume repository set DIR/backups --password-file DIR/password'),
@@ -107,16 +137,22 @@ test.each([
   },
   { line: 'volume verify --cluster', waits: /Checking/, says: 'is intact' },
   {
+    line: 'volume repair --cluster',
+    waits: /Checking/,
+    says: 'no known damage',
+    signal: 'SIGTERM',
+  },
+  {
     before: () => Promise.all([worker, manager].map((one) => shoal('leave --force', one))),
-    line: 'restore --from DIR/backups --password-file DIR/password --yes --nodes 1 --listen-addr 127.0.0.93:24974 --advertise-addr 127.0.0.93:24974',
+    line: 'restore --from DIR/backups --password-file DIR/password --yes --nodes 1 --listen-addr BLANK --advertise-addr BLANK',
     isBlank: true,
     waits: /state: restored/,
     says: 'All services run',
   },
 ])(
   '$line',
-  { timeout: 60_000 },
-  async ({ before, line, over, waits, says, code = 0, signal = 'SIGKILL', isBlank }) => {
+  { timeout: 80_000 },
+  async ({ before, after, line, over, waits, says, code = 0, signal = 'SIGKILL', isBlank }) => {
     await before?.();
     const daemon = isBlank ? blank : manager;
     const outcome = await restartUnder({
@@ -130,5 +166,6 @@ test.each([
     expect(outcome.out + outcome.err).toContain(says);
     expect(outcome.err.split(waitNotice)).toHaveLength(2);
     expect(outcome.code).toBe(code);
+    await after?.();
   },
 );

@@ -1,0 +1,72 @@
+import type { Stack, StackRemoval } from '../../../proto/http/stacks.ts';
+import { printable } from '../../render/text.ts';
+import { confirm } from '../confirm.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { adviseOnOutage, isOutage } from '../outage.ts';
+import { callRoute } from '../shoal-api.ts';
+import { type Observation, waitFor } from '../waiter.ts';
+
+/** How long after an outage a volume that stays is tried again, because its node may still be reconnecting. */
+const reconnectMs = 20_000;
+const pollMs = 2000;
+
+export interface StackRmFlags {
+  readonly volumes?: boolean;
+  readonly yes?: boolean;
+}
+
+/** `stack rm` */
+export async function runStackRm(
+  context: CommandContext,
+  { name, flags }: { readonly name: string; readonly flags: StackRmFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const stack = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+  if (flags.volumes === true && stack.Volumes.length > 0) {
+    const consequences = stack.Volumes.map(
+      (volume) => `The volume ${volume} and its data will be deleted.`,
+    );
+    const question = `Remove stack ${name}?`;
+    await confirm(context, { consequences, question, yes: flags.yes }, signal);
+  }
+  const removal = await remove(context, stack, flags, signal);
+  const lines = [
+    ...removal.Services.map((service) => `removed service ${service}`),
+    ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),
+    ...removal.KeptVolumes.map((volume) => `kept volume ${volume}`),
+  ];
+  context.out(lines.map((line) => `${printable(line)}\n`).join(''));
+  if (removal.Warnings.length > 0)
+    throw new CliError(removal.Warnings.map((line) => printable(line)).join('\n'));
+}
+
+/** Sends the `DELETE` only once, because a second one would also remove a later deploy. */
+async function remove(
+  context: CommandContext,
+  { Name: name, Services, Contents }: Stack,
+  { volumes }: StackRmFlags,
+  signal: AbortSignal,
+): Promise<StackRemoval> {
+  const advice = (): string =>
+    'The stack may be partly removed: see "shoal stack ls". Running the command again removes all that the stack then has.';
+  const target = { name, query: { volumes } };
+  const first = callRoute(context, 'DELETE /shoal/stacks/:name', target, signal);
+  if (Contents === undefined) return await first.catch(adviseOnOutage(advice()));
+  try {
+    return await first;
+  } catch (error) {
+    if (!isOutage(error)) throw error;
+  }
+  let untilMs: number | undefined;
+  const observe = async (isResumed: boolean): Promise<Observation<StackRemoval>> => {
+    if (isResumed) untilMs = context.clock.nowMs() + reconnectMs;
+    // The first poll throws the outage, which the waiter announces.
+    if (untilMs === undefined) return { result: await first };
+    const route = 'POST /shoal/stacks/:name/resume-removal';
+    const rest = await callRoute(context, route, { ...target, body: Contents }, signal);
+    const isLeft = volumes === true && rest.KeptVolumes.length > 0;
+    if (isLeft && context.clock.nowMs() < untilMs) return { result: undefined };
+    return { result: { ...rest, Services: Services.map(({ Name }) => Name) } };
+  };
+  return await waitFor(context, { observe, advice, pollMs }, signal);
+}
