@@ -1,6 +1,6 @@
 // How far the restore of a whole cluster has come.
 import { Capability } from '../../common/pure/capabilities.ts';
-import { unplacedCode } from '../../common/pure/older-texts.ts';
+import { taskCode } from '../specs/task-code.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import {
   RestoreStage,
@@ -145,12 +145,16 @@ export function serviceVerdict(scope: RestoreScope, service: ServiceRow): Verdic
       ? failed(`waits for the dump of ${describeVolume(stuck.newest.name)}`)
       : working('waiting');
   }
-  const { state, message } = conditionOf(view, service, { sinceRevision: restore.revision, nowMs });
+  const watch = { sinceRevision: restore.revision, nowMs };
+  const { state, cause, message } = conditionOf(view, service, watch);
   if (state === 'ready' || state === 'done')
     return done(state === 'done' ? 'completed' : 'running');
   const lack = lackOf(view, service);
   if (lack !== undefined) return failed(lack);
-  const isStuck = state === 'failed' || unplacedCode(message) === 'no-node';
+  const lacksNode = view
+    .tasksOfService(service.id)
+    .some((task) => taskCode(task, view) === 'no-node');
+  const isStuck = state === 'failed' || cause === 'no-node' || (cause === 'volume' && lacksNode);
   return isStuck || restore.stage === RestoreStage.stageEnded
     ? failed(`${message}: see "shoal explain ${service.current.spec.name}"`)
     : working('starting');

@@ -4,8 +4,6 @@ import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { asId, type NodeId, type SetId } from '../../common/pure/ids.ts';
 import { isAnonymousName } from '../../common/pure/image-volumes.ts';
-import { limits } from '../../common/pure/limits.ts';
-import { operationErrorCode } from '../../common/pure/older-texts.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -22,6 +20,7 @@ import { nodeVolumesClient } from '../../proto/rpc/volumes.ts';
 import {
   activeOperation,
   failOperation,
+  failureOf,
   putOperation,
   readVolume,
   setHome,
@@ -133,14 +132,8 @@ export class VolumeKeeper {
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       this.#parts.log.at('warn', 'a volume operation failed', { operation: verb, error });
-      const text = error.message.slice(0, limits.taskTextLength);
       const fail = (row: VolumeRow, nowMs: number): readonly Op[] =>
-        failOperation(
-          this.#parts.proposer.view,
-          row,
-          { code: operationErrorCode(text), error: text },
-          nowMs,
-        );
+        failOperation(this.#parts.proposer.view, row, failureOf(operation, error), nowMs);
       await this.#write({ id, reason: `volume ${verb} failed` }, fail, signal);
     }
   }

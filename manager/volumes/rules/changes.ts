@@ -1,3 +1,5 @@
+import type { ShoalError } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {
   newVolume,
@@ -111,4 +113,12 @@ interface Failure {
 
 export function failureCode({ errorCode, error }: VolumeOperation): FailureCode {
   return errorCode === '' ? operationErrorCode(error) : (errorCode as FailureCode);
+}
+
+/** The failure that `thrown` means for an operation. The text decides only where the error's code has several causes. */
+export function failureOf({ kind, snapshot }: VolumeOperation, thrown: ShoalError): Failure {
+  const error = thrown.message.slice(0, limits.taskTextLength);
+  const readsSnapshot = kind === VolumeOperationKind.operationRestore && snapshot !== '';
+  if (thrown.code === 'corrupt' && readsSnapshot) return { code: 'damaged', error };
+  return { code: thrown.code === 'diskFull' ? 'lasting' : operationErrorCode(error), error };
 }
