@@ -26,6 +26,8 @@ export interface RepairResult {
   readonly Damage: string;
   /** The short ids of the snapshots that still lack data. */
   readonly Damaged: readonly string[];
+  /** When they were taken, in RFC 3339, by short id. It lacks those that could not be listed. */
+  readonly Times?: Readonly<Record<string, string>> | undefined;
 }
 
 /** A line of a response. Lines without a field keep the connection alive, and the last one has one field. */

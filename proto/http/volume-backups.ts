@@ -83,6 +83,8 @@ export interface BackupStatus {
     | undefined;
   /** Why old snapshots and unused data were not removed after the latest backup. */
   readonly NotPruned?: string | undefined;
+  /** Set if the volume's database may hold writes only in memory, which a backup lacks. It has the remedy. */
+  readonly Unsaved?: string | undefined;
   /** True while a backup of the cluster is pending, because its stored state is older than a release or a volume's backup. */
   readonly StateBehind?: boolean | undefined;
   /** True if the latest attempt stored no snapshot. */
@@ -121,7 +123,7 @@ export interface VolumeSnapshot {
   readonly Size: number;
   /** `files` is the volume's content, and `command` the output of `shoal.backup.command`. */
   readonly Content: 'files' | 'command';
-  /** In a list, set on the newest snapshot if that is far smaller than the one before. */
+  /** In a list, set on the newest snapshot if that is far smaller than the one before, or if the volume was created again after an earlier one. */
   readonly Warning?: string | undefined;
   /** True if a check has found that the snapshot lacks data. */
   readonly Damaged?: boolean | undefined;

@@ -1,7 +1,7 @@
 import type { OutcomeLine, RepairResult, VerifyResult } from '../../../proto/http/backup-checks.ts';
 import { renderVerified } from './render/backup-checks.ts';
 import { printable } from '../../render/text.ts';
-import { shortSnapshot } from './render/volume-backups.ts';
+import { shortSnapshot, timeWithAge } from './render/volume-backups.ts';
 import { jsonLines } from '../image/build/engine.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, ConnectionError, usageError, type CommandContext } from '../context.ts';
@@ -65,12 +65,20 @@ export async function runVolumeRepair(
       context.out(`Stored snapshot ${printable(shortSnapshot(result.Snapshot))} of ${shown}.\n`);
     return result;
   };
-  const { Damage, Damaged } = await repair();
+  const { Damage, Damaged, Times } = await repair();
   if (Damage !== '') {
-    const removal = `These snapshots will be removed, including their intact files: ${Damaged.join(', ')}.`;
+    const removal = [
+      'These snapshots will be removed, including their intact files:',
+      ...Damaged.map((id) => {
+        const time = Times?.[id];
+        return time === undefined
+          ? `  ${id}`
+          : `  ${id} from ${timeWithAge(time, context.clock.wallMs())}`;
+      }),
+    ];
     const consequences = [
       `The latest backup is intact, but ${Damage}.`,
-      ...(Damaged.length > 0 ? [removal] : []),
+      ...(Damaged.length > 0 ? removal : []),
     ];
     const question = Damaged.length > 0 ? 'Remove them?' : 'Accept the loss?';
     await confirm(

@@ -40,6 +40,7 @@ export async function runVolumeBackup(
     Last,
     StateBehind,
     NotPruned,
+    Unsaved,
     Verification,
     Error: error,
   } = await waitFor(
@@ -56,6 +57,11 @@ export async function runVolumeBackup(
   context.out(`${printable(stored)} (${humanBytes(Last.Size)}).\n`);
   if (Last.Pause !== undefined)
     context.out(`The containers were paused for ${printable(Last.Pause.Text)}.\n`);
+  if (Last.Size === 0)
+    context.err(
+      `WARNING: the snapshot holds no data: check that the service has saved its data to ${printable(name)}, and back up again\n`,
+    );
+  if (Unsaved !== undefined) context.err(`WARNING: ${printable(Unsaved)}\n`);
   context.err(renderBackupCheck(Verification, name));
   if (StateBehind === true) await catchUpState(context, signal);
 }

@@ -40,7 +40,8 @@ import {
   type NodeJobParts,
 } from '../../volumes/backup/node-jobs.ts';
 import { clusterRepository } from '../../volumes/backup/repositories.ts';
-import { shrinkWarning } from '../../volumes/backup/shrunk-snapshot.ts';
+import { unsavedDataWarning } from '../../volumes/rules/unsaved-data.ts';
+import { newestWarning } from '../../volumes/backup/shrunk-snapshot.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { findNode } from '../nodes/node.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
@@ -149,6 +150,7 @@ export class BackupControl implements VolumeBackupApi {
     return {
       ...backupStatus(volume.backups),
       Keep: formatRetention(keep),
+      Unsaved: unsavedDataWarning(this.#view, name),
       StateBehind: isStateBehind(this.#view),
     };
   }
@@ -184,7 +186,7 @@ export class BackupControl implements VolumeBackupApi {
     return all.map((one) => ({
       ...snapshotView(one),
       Damaged: isSnapshotDamaged(volumeRow(this.#view, name)?.backups, one.id) || undefined,
-      Warning: one === all.at(-1) ? shrinkWarning(name, all, one) : undefined,
+      Warning: one === all.at(-1) ? newestWarning(name, all, one) : undefined,
     }));
   }
 

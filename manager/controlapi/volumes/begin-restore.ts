@@ -11,7 +11,7 @@ import { isHostPath } from '../../volumes/rules/policy.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { shrinkWarning } from '../../volumes/backup/shrunk-snapshot.ts';
+import { newestWarning, shrinkWarning } from '../../volumes/backup/shrunk-snapshot.ts';
 import { submitChange } from '../../proposer/submit.ts';
 import { snapshotView } from './backup-views.ts';
 import { refused } from './checks.ts';
@@ -69,7 +69,8 @@ export class RestoreStarter {
         };
       });
     }
-    const warning = shrinkWarning(name, snapshots, snapshot);
+    const warn = ref === '' || ref === 'latest' ? newestWarning : shrinkWarning;
+    const warning = warn(name, snapshots, snapshot);
     return {
       Name: name,
       Node: nodeName(node),

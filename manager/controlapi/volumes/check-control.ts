@@ -2,6 +2,7 @@ import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { BackupCheckApi } from '../../../proto/ports/backup-check-api.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import type { BackupChecks } from '../../../proto/gen/objects.ts';
@@ -15,6 +16,7 @@ import {
   damagedSnapshots,
   isLatestDamaged,
   needsProof,
+  type RepositoryKind,
 } from '../../volumes/rules/backup-checks.ts';
 import { damageRemedy, describeDamage } from '../../volumes/rules/backup-damage.ts';
 import { clusterTarget, storedBackups } from '../../volumes/rules/backups.ts';
@@ -166,7 +168,8 @@ export class CheckControl implements BackupCheckApi {
     }
     if (needsProof(result)) throw damaged(result, checks.target);
     if (accepted !== undefined) result = await checks.check({ accepted }, signal);
-    return { Snapshot, Damage: describeDamage(result), Damaged: damagedSnapshots(result) };
+    const Times = await damagedTimes(checks, result, signal);
+    return { Snapshot, Damage: describeDamage(result), Damaged: damagedSnapshots(result), Times };
   }
 
   /** Asks the leader for a backup, and returns its snapshot. */
@@ -211,6 +214,30 @@ export class CheckControl implements BackupCheckApi {
       }
     }
   }
+}
+
+/** See `RepairResult.Times`. A listing that fails does not fail the repair. */
+async function damagedTimes(
+  checks: RepositoryChecks,
+  result: BackupChecks | undefined,
+  signal: AbortSignal,
+): Promise<Readonly<Record<string, string>>> {
+  const times: Record<string, string> = {};
+  for (const { kind, damage } of result?.repositories ?? []) {
+    if (damage === undefined || damage.snapshots.length === 0) continue;
+    const all = await checks
+      .jobs(kind as RepositoryKind)
+      .run((client) => client.snapshots(signal), signal)
+      .catch((error: unknown) => {
+        if (signal.aborted || !isShoalError(error)) throw error;
+        return [];
+      });
+    for (const id of damage.snapshots) {
+      const found = all.find((one) => hasIdPrefix(one, id));
+      if (found !== undefined) times[id] = snapshotView(found).Time;
+    }
+  }
+  return times;
 }
 
 /** Returns the result of a new check if a file seemed corrupt. */

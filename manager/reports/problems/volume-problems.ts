@@ -114,7 +114,7 @@ function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly 
   const Message = `the ${verb} of ${describeVolume(id)} failed: ${error}`;
   const Remedy =
     failureCode(operation) === 'damaged'
-      ? `restore another snapshot: see "shoal volume snapshots ${id}"`
+      ? `run "shoal volume verify ${id}" to find the damage, and restore a snapshot that "shoal volume snapshots ${id}" does not mark as damaged; if there is none, "shoal volume repair ${id}" backs up the present data. The failed restore changed no data, and this problem ends an hour after it, or with the next restore`
       : `repeat the ${verb}`;
   return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
 }

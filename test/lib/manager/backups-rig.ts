@@ -201,6 +201,7 @@ export class BackupsRig extends HomesRig {
       id: `${stored.snapshots.length + 1}`.padEnd(64, 'a'),
       timeMs: this.clock.wallMs(),
       hostname: nodeId,
+      series: value.series,
       fileName: value.pass === BackupPass.passCommand ? 'dump' : '',
     });
     stored.snapshots.push(snapshot);

@@ -1,6 +1,7 @@
 import { describe, expect, test } from 'vitest';
 
 import { runBackup } from '../../../../cli/commands/backup/backup.ts';
+import { runVolumeRepair } from '../../../../cli/commands/volume/backup-checks.ts';
 import { runVolumeBackup, runVolumeSnapshots } from '../../../../cli/commands/volume/backups.ts';
 import { runVolumeRecover } from '../../../../cli/commands/volume/home.ts';
 import { runRepositorySet } from '../../../../cli/commands/volume/repository.ts';
@@ -75,6 +76,11 @@ test.each([
       out: 'Stored snapshot ab of pg (1B).\nThe containers were paused for 0.3 s to clone the files.\n',
     },
   ],
+  [
+    { Error: '', Last: { Snapshot: 'ab', Size: 0 } },
+    { err: expect.stringContaining('WARNING: the snapshot holds no data') },
+  ],
+  [{ Error: '', Unsaved: 'save first' }, { err: expect.stringContaining('WARNING: save first') }],
   [
     { Failed: true, Error: 'no space' },
     { out: '', error: 'the backup of pg failed: no space' },
@@ -175,4 +181,14 @@ test('Ctrl-C says that a restore continues, and how to cancel it', async () => {
     [],
   );
   expect(error).toMatch(/continues in the background.*"shoal volume restore pg --cancel"/);
+});
+
+test('repair shows the known times of the snapshots that it would remove', async () => {
+  const Result = { Snapshot: '', Damage: 'x', Damaged: ['ab', 'cd'], Times: { ab: snapshot.Time } };
+  const api = { stream: async () => [Buffer.from(`${JSON.stringify({ Result })}\n`)] };
+  const { err } = await run(
+    (context) => runVolumeRepair({ ...context, api }, { name: 'pg', flags: {} }, signal),
+    [],
+  );
+  expect(err).toContain('files:\n  ab from 2026-01-01T07:00:00Z (5 hours ago)\n  cd\n');
 });

@@ -99,6 +99,7 @@ describe('the checks of backups', () => {
     await expect(rig.restore()).rejects.toThrow('snapshot 1aaaaaaa is damaged');
     const { Result } = await outcome(rig, 'repair', { Name: 'data' });
     expect(Result).toMatchObject({ Snapshot: expect.stringMatching(/^2/), Damaged: ['1aaaaaaa'] });
+    expect(Result.Times).toEqual({ '1aaaaaaa': expect.stringMatching(/^2026-01-01T00:00/) });
     expect((await outcome(rig, 'verify', { name: 'data', ref: '1' })).Error).toContain(
       'snapshot 1aaaaaaa cannot be restored',
     );

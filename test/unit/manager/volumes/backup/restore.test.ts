@@ -2,8 +2,15 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
+import { volumeProblems } from '../../../../../manager/reports/problems/volume-problems.ts';
+import { deleteOp } from '../../../../../manager/store/ops.ts';
 import { backupRepository } from '../../../../../manager/volumes/rules/backups.ts';
-import { CopyState, NodeState, VolumeOperationState } from '../../../../../proto/gen/objects.ts';
+import {
+  CopyState,
+  NodeState,
+  Table,
+  VolumeOperationState,
+} from '../../../../../proto/gen/objects.ts';
 import { admin, BackupsRig } from '../../../../lib/manager/backups-rig.ts';
 
 const fails = (code, message) => () => Promise.reject(new ShoalError(code, message));
@@ -175,6 +182,35 @@ describe('a restore', () => {
     rig.hooks.stage = fails('failedPrecondition', 'container cancelled-orders uses volume data');
     await rig.restore();
     expect(rig.problems()).toMatchObject([{ Kind: 'operation-failed' }]);
+  });
+
+  test('of a damaged snapshot is a problem that names the checks, and its own end', async () => {
+    const rig = await setUp();
+    rig.hooks.stage = fails('corrupt', 'the snapshot is damaged');
+    await rig.restore();
+    expect(rig.problems()[0].Remedy).toMatch(/verify data.*repair data.*changed no data.*an hour/);
+    expect(volumeProblems(rig.view, rig.clock.wallMs() + 3_601_000)).toEqual([]);
+  });
+
+  test('names the last snapshot of a removed volume, which the retention spares', async () => {
+    const rig = await setUp({ keep: '1' });
+    const removed = rig.jobs.at(-1).series;
+    await rig.deploy({ keep: '1' }, { replicas: 0 });
+    await rig.pass(60_000);
+    rig.fixture.change({ ops: [deleteOp(Table.volumes, 'data')] });
+    rig.copy('n2', 'data', undefined);
+    await rig.deploy({ keep: '1' });
+    const plan = async (Snapshot = '') =>
+      (await rig.restore({ Snapshot, DryRun: true })).Consequences.join();
+    expect(await plan()).not.toContain('WARNING');
+    await rig.backUp();
+    await rig.backUp();
+    const { series } = rig.jobs.findLast(({ step }) => step === 'forget');
+    expect(Number(series)).toBeGreaterThan(Number(removed));
+    const warning = /4aaaaaaa is from after data was created again.*before is 2aaaaaaa/;
+    expect(await plan()).toMatch(warning);
+    expect((await rig.backups.snapshots(admin, 'data')).at(-1).Warning).toMatch(warning);
+    expect(await plan('4')).not.toContain('WARNING');
   });
 
   test('repeats a swap whose response was lost', async () => {

@@ -1,0 +1,29 @@
+import { expect, test } from 'vitest';
+
+import { BackupsRig } from '../../../../lib/manager/backups-rig.ts';
+import { volumeSpec } from '../../../../lib/manager/homes-rig.ts';
+
+test.each([
+  [{ image: 'redis:7' }, {}, 'redis'],
+  [{ image: 'valkey/valkey', args: ['--appendonly', 'no'] }, {}, 'valkey'],
+  [{ image: 'own', command: ['redis-server'] }, {}, 'redis'],
+  [{ image: 'redis', args: ['--appendonly', 'yes'] }, {}, undefined],
+  [{ image: 'redis', args: ['sh', '-c', 'redis-server --appendonly "yes"'] }, {}, undefined],
+  [{ image: 'redis' }, { command: 'dump' }, undefined],
+  [{ image: 'postgres' }, {}, undefined],
+])('a backup of %j with %j asks for a save by: %s', async (fields, labels, client) => {
+  const rig = new BackupsRig();
+  await rig.setRepository();
+  const container = { ...volumeSpec('db').task.container, ...fields };
+  await rig.deploy(labels, { task: { container } });
+  expect((await rig.backUp()).Unsaved).toEqual(
+    client && expect.stringContaining(`"shoal exec db ${client}-cli save"`),
+  );
+});
+
+test('the remedy names the replica that has the volume', async () => {
+  const rig = new BackupsRig();
+  await rig.setRepository();
+  await rig.deploy({}, { image: 'redis', mounts: ['d{{.Task.Slot}}'], replicas: 2 });
+  expect((await rig.backUp('d2')).Unsaved).toContain('"shoal exec db.2 redis-cli save"');
+});
