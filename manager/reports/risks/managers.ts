@@ -10,14 +10,15 @@ import type { RiskFinding, RiskSources } from './finding.ts';
 /** The fewest managers whose quorum survives the loss of one. */
 const managersMin = 3;
 
-/** A cluster that has enough nodes for three managers, and fewer managers. */
+/** A cluster with two managers, or with one although it has enough nodes for three. */
 export function managerRisks({ view }: RiskSources): readonly RiskFinding[] {
   const nodes = view
     .nodes()
     .toSorted((left, right) => compareText(nodeName(left), nodeName(right)));
   const managers = nodes.filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
   const missing = managersMin - managers.length;
-  if (nodes.length < managersMin || missing <= 0 || managers.length === 0) return [];
+  const lacksNodes = nodes.length < managersMin;
+  if (missing <= 0 || managers.length < (lacksNodes ? 2 : 1)) return [];
   const refOf = (node: NodeRow): string =>
     nodes.some((other) => other !== node && nodeName(other) === nodeName(node))
       ? node.id
@@ -31,16 +32,19 @@ export function managerRisks({ view }: RiskSources): readonly RiskFinding[] {
     managers.length === 1
       ? `${names} is the only manager of ${nodes.length} nodes: without it`
       : `${names} are the only managers of ${nodes.length} nodes: without either`;
+  const promote =
+    candidates.length === missing
+      ? `run "shoal node promote ${candidates.map(refOf).join(' ')}"`
+      : 'too few workers are ready and run this version of Shoal: see "shoal node ls", and promote workers until there are three managers';
   return [
     {
       kind: 'few-managers',
       subject: clusterSubject,
       instance: String(managers.length),
       cause: `${loss}, the cluster accepts no change and replaces no task`,
-      remedy:
-        candidates.length === missing
-          ? `run "shoal node promote ${candidates.map(refOf).join(' ')}"`
-          : 'too few workers are ready and run this version of Shoal: see "shoal node ls", and promote workers until there are three managers',
+      remedy: lacksNodes
+        ? 'join a third manager (see "shoal join-token manager"), or run "shoal node demote NODE" for one of the two, so that the cluster survives the loss of that one'
+        : promote,
     },
   ];
 }

@@ -208,6 +208,20 @@ test('three nodes need three managers, and accepting one manager does not accept
   }
 });
 
+test('two nodes are a risk once both are managers', async () => {
+  const rig = new BackupsRig();
+  rig.fixture.change({ ops: [deleteOp(Table.nodes, 'n3')] });
+  for (const [key, text] of [
+    ['n1', ''],
+    ['n2', 'replaces no task | join a third manager'],
+  ]) {
+    const value = newNodeLifecycle({ role: NodeRole.manager });
+    const op = putOp({ ...homeOf.nodeLifecycle, key }, { kind: 'nodeLifecycle', value });
+    rig.fixture.change({ ops: [op] });
+    expect(await open(rig, 'few-managers')).toEqual(only(text));
+  }
+});
+
 describe('accepting', () => {
   const id = 'volume-no-backup:data';
 
