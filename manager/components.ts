@@ -411,6 +411,7 @@ export class Components {
       restore: (signal) => restore.run(signal),
       volumes: (signal) => this.#volumes.lead(term, signal),
       location: (signal) => this.#locationGuard.claimAfterRestore(signal),
+      'location owner': (signal) => this.#locationGuard.checkOwner(signal),
       notifications: (signal) =>
         send && new Notifications({ ...parts, send, problems }, term).run(signal),
     };

@@ -3,7 +3,7 @@ import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { Table, type BackupState } from '../../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { backupSettingsOf } from '../../volumes/rules/backup-labels.ts';
-import { ownedByOther, takeOverRemedy } from '../../volumes/rules/location-owner.ts';
+import { otherOwnerRemedy, ownedByOther } from '../../volumes/rules/location-owner.ts';
 import {
   backupRepository,
   backupSources,
@@ -83,7 +83,13 @@ function findingsOf(state: BackupState | undefined, what: string, nowMs: number)
 
 function withOtherOwner(owner: string): VolumeProblem {
   const Message = ownedByOther(owner);
-  return { Kind: 'backup-failed', Volume: '', Services: [], Message, Remedy: takeOverRemedy };
+  return {
+    Kind: 'backup-failed',
+    Volume: '',
+    Services: [],
+    Message,
+    Remedy: otherOwnerRemedy(owner),
+  };
 }
 
 function withoutRepository(name: string): Finding & Pick<VolumeProblem, 'Remedy'> {

@@ -36,6 +36,8 @@ import { ownerRepository } from './repositories.ts';
 /** For this long after the claims were read, further jobs start without reading them. */
 const confirmedForMs = 60_000;
 const claimRetries = { firstMs: 1000, maxMs: 3_600_000 };
+/** The wait before each attempt of a new leader's check. After a boot, the node's session and the network come up late. */
+const checkDelaysMs = [5000, 15_000, 60_000, 300_000];
 
 /** The jobs that write nothing to the location, not even a lock. Every other kind counts as a write. */
 const readingJobs: ReadonlySet<string> = new Set<NonNullable<BackupJob['job']>['kind']>([
@@ -86,6 +88,31 @@ export class LocationGuard implements StreamOpener {
         log.at('warn', 'cannot claim the backup location; retrying', { error });
       }
       await clock.sleep(backoffMs(claimRetries, failures), signal);
+    }
+  }
+
+  /**
+   * Lets a new leader find out that another copy of the cluster has the location. It writes nothing there.
+   * In a restored cluster, `claimAfterRestore` finds that out.
+   */
+  async checkOwner(signal: AbortSignal): Promise<void> {
+    const { nodeId, clock, log, proposer } = this.#parts;
+    if (backupRepository(this.#view) === undefined || clusterRestore(this.#view)) return;
+    for (const delayMs of checkDelaysMs) {
+      await clock.sleep(delayMs, signal);
+      try {
+        await proposer.barrier(signal);
+        const spec = backupRepository(this.#view)?.spec;
+        if (spec?.otherOwner !== '' || !hasFeature(this.#view, 'clusterRestores')) return;
+        const own = ownClaim(this.#view, spec.takenOverAtMs);
+        const held = await this.holder(spec, nodeId, signal);
+        const owner = held?.clusterId === own.clusterId ? otherOwner(own, held) : '';
+        if (owner !== '') await this.#storeOwner(spec, owner, signal);
+        return;
+      } catch (error) {
+        if (signal.aborted) throw error;
+        log.at('info', 'cannot check the owner of the backup location', { error });
+      }
     }
   }
 

@@ -13,7 +13,10 @@ export interface LocationClaim {
   readonly takenOverAtMs: number;
 }
 
-export const takeOverRemedy =
+/** The start of a stored `otherOwner` that has replaced this cluster. */
+const restoredCopy = 'a restored copy';
+
+const takeOverRemedy =
   'give this cluster its own location with "shoal volume repository set LOCATION", or, if the other cluster is gone, set the same location with --take-over';
 
 export const rehearsalReadsOnly =
@@ -59,17 +62,26 @@ export function otherOwner(own: LocationClaim, held: LocationClaim | undefined):
     return own.takenOverAtMs > rankOf(held) ? '' : `another cluster (${held.clusterId})`;
   if (rankOf(own) > rankOf(held)) return '';
   const since = formatRfc3339(rankOf(held)).replace(/\.\d+/, '');
-  const copy = held.incarnation > own.incarnation ? 'a restored' : 'an earlier';
-  return `${copy} copy of this cluster since ${since}`;
+  const copy = held.incarnation > own.incarnation ? restoredCopy : 'an earlier copy';
+  return `${copy} of this cluster since ${since}`;
 }
 
 export function ownedByOther(owner: string): string {
-  return `the backup location belongs to ${owner}, so this cluster only reads there and takes no backups`;
+  const text = `the backup location belongs to ${owner}, so this cluster only reads there and takes no backups`;
+  return owner.startsWith(restoredCopy)
+    ? `this cluster was restored elsewhere, so its services now run twice, on separate data; ${text}`
+    : text;
+}
+
+export function otherOwnerRemedy(owner: string): string {
+  return owner.startsWith(restoredCopy)
+    ? `switch these machines off, or run "shoal leave --force" on each and join it to the restored cluster. To keep this cluster instead, ${takeOverRemedy}`
+    : takeOverRemedy;
 }
 
 /** Says why the cluster must not write to its backup location, as far as the store knows. */
 export function whyReadOnly(view: StoreView): string | undefined {
   if (isRehearsal(view)) return rehearsalReadsOnly;
   const owner = backupRepository(view)?.spec.otherOwner ?? '';
-  return owner === '' ? undefined : `${ownedByOther(owner)}: ${takeOverRemedy}`;
+  return owner === '' ? undefined : `${ownedByOther(owner)}: ${otherOwnerRemedy(owner)}`;
 }

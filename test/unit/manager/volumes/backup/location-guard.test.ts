@@ -152,6 +152,31 @@ test('a restore stops the old cluster, until that takes the location back', asyn
   await first.backUp();
 });
 
+test('the new leader of an old cluster finds the restore, and says that the services run twice', async () => {
+  const { location, first } = await inUse();
+  await location.cluster('first', { restore: {} }).guard.claimAfterRestore(signal);
+  location.failure = new ShoalError('unavailable', 'no session yet');
+  const checked = first.guard.checkOwner(signal);
+  await location.clock.advance(5000);
+  expect(first.problems()).toEqual([]);
+  location.failure = undefined;
+  await Promise.all([checked, location.clock.advance(15_000)]);
+  expect(first.problems()).toEqual([expect.stringMatching(/^[^;]*services now run twice/)]);
+  await expect(first.backUp()).rejects.toThrow(
+    /backups: switch these machines off.*join.*--take-over/,
+  );
+});
+
+test.each([
+  [newestLevel, ['list owner']],
+  [3, []],
+])('a new leader at level %i does not claim a free location', async (level, steps) => {
+  const { location, first } = await inUse({ level });
+  location.folders.delete('owner');
+  await Promise.all([first.guard.checkOwner(signal), location.clock.advance(600_000)]);
+  expect([location.steps, first.problems()]).toEqual([steps, []]);
+});
+
 test('claims that cannot be read fail the backup, and only that one', async () => {
   const { location, first } = await inUse();
   location.failure = new ShoalError('corrupt', 'no config file');
