@@ -26,8 +26,12 @@ export const riskKinds = {
     until: 'you undo it',
   },
   'few-managers': {
-    when: 'A cluster of three or more nodes has one or two managers.',
+    when: 'A cluster has two managers, or one manager among three or more nodes.',
     until: 'the number of managers changes',
+  },
+  'tied-replicas': {
+    when: 'Several replicas must run on one node only because of a writable copy that holds nothing but shipped files.',
+    until: 'the service is removed',
   },
   'long-pause': {
     when: "A volume's last backup paused its containers for 5 seconds or more.",

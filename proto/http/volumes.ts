@@ -126,6 +126,8 @@ export interface HomeChange extends VolumePlan {
   readonly Node: string;
   /** Volumes that the same tasks need, and whose home is not the new one. */
   readonly Tied: readonly string[];
+  /** Present if a task fills the volume with a project's files. `only` if the old home last reported no other content. */
+  readonly Shipped?: 'only' | 'partly' | undefined;
 }
 
 /** A volume of the node, and what a drain does with it. */

@@ -12,6 +12,7 @@ import {
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
+import { getsShippedFiles, holdsOnlyShipped } from '../../volumes/rules/shipped-copies.ts';
 import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -51,6 +52,7 @@ export async function changeHome(
     NodeID: node.id,
     Node: nodeName(node),
     Tied: tiedElsewhere(parts.proposer.view, name, node),
+    Shipped: shippedPart(parts.proposer.view, survey),
   };
   if (!request.dryRun)
     await submitChange(parts, context, (view) =>
@@ -121,6 +123,11 @@ function checkComplete({ survey, node, copy }: Target): void {
     throw refused(
       `the copy of ${what} on node ${Node} is incomplete, because a move or restore did not finish`,
     );
+}
+
+function shippedPart(view: StoreView, { volume, row }: Survey): HomeChange['Shipped'] {
+  if (!getsShippedFiles(view, volume.Name)) return undefined;
+  return volume.Home?.State !== 'removed' && holdsOnlyShipped(view, row) ? 'only' : 'partly';
 }
 
 function tiedElsewhere(view: StoreView, name: string, node: NodeRow): readonly string[] {

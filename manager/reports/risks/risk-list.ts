@@ -13,6 +13,7 @@ import { homelessRisks } from './homeless.ts';
 import { managerRisks } from './managers.ts';
 import { pauseRisks } from './pauses.ts';
 import { repositoryRisks } from './repository.ts';
+import { tiedReplicaRisks } from './tied-replicas.ts';
 
 const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   databaseRisks,
@@ -21,6 +22,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   repositoryRisks,
   clusterBackupRisks,
   managerRisks,
+  tiedReplicaRisks,
   pauseRisks,
 ];
 

@@ -26,6 +26,8 @@ import {
 } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
 import { asksForReboot } from './reboot.ts';
+import { holdsOnlyShipped, isTiedOnlyByShipped } from './shipped-copies.ts';
+import { slotsBoundTo } from './users.ts';
 import { hasVanished, vanishedText } from './vanished.ts';
 import { backupRepository } from './backups.ts';
 import { dumpGap, pendingDumpOf } from './dumps.ts';
@@ -82,7 +84,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     volume,
     kind: 'home-unavailable',
     reason: `${describeVolume(volume)} is on ${name}, ${state}`,
-    remedy: `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}give up its data with "${recoverCommand(row)}"`,
+    remedy: `${wait}${orAdoptTwin(view, row)}, or ${isDown(node) ? '' : `shut ${name} down and `}${withoutHome(view, row)}`,
   });
   const ofRestore = clusterRestoreHold(view, row);
   if (ofRestore !== undefined) return ofRestore;
@@ -249,6 +251,15 @@ function busyHold(volume: string, node: NodeRow, container: string): VolumeHold 
     reason: `${describeVolume(volume)} is mounted on ${nodeName(node)} by the container ${container}, which is not a task`,
     remedy: 'stop that container',
   };
+}
+
+/** The way out that does not need the lost home. */
+function withoutHome(view: StoreView, row: VolumeRow): string {
+  if (!holdsOnlyShipped(view, row)) return `give up its data with "${recoverCommand(row)}"`;
+  const recover = `replace that copy by the shipped files with "shoal volume recover ${row.id} --to NODE --from empty"`;
+  return slotsBoundTo(view, row.id).every((slot) => isTiedOnlyByShipped(view, slot))
+    ? `${recover}; if the service only reads them, mounting them with :ro lets it run on any node`
+    : recover;
 }
 
 function recoverCommand({ id: volume, backups }: VolumeRow): string {

@@ -70,7 +70,7 @@ export function removalConsequences(
 
 /** What `volume adopt` or `volume recover` is about to do, with the age of the data that will count. */
 export function homeConsequences(
-  { Volume: volume, NodeID, Node, Tied }: HomeChange,
+  { Volume: volume, NodeID, Node, Tied, Shipped }: HomeChange,
   { from, nowMs }: { readonly from: 'stale' | 'empty' | undefined; readonly nowMs: number },
 ): readonly string[] {
   const { Name, Home, Copies, Services, Operation } = volume;
@@ -86,7 +86,7 @@ export function homeConsequences(
       Home.State !== 'ready' &&
       `The home of ${Name}, ${Home.Node}, ${lossTexts[Home.State]}.`,
     from === 'empty' || chosen === undefined
-      ? `${Name} starts EMPTY on ${Node}. The services see none of its data.`
+      ? freshStart(Name, Node, Shipped)
       : `${Name} continues with the copy on ${Node} (${copyFacts(chosen, nowMs)}).`,
     chosen?.State === 'stale' &&
       from !== 'empty' &&
@@ -97,6 +97,16 @@ export function homeConsequences(
     Tied.length > 0 && `The tasks wait until ${Node} is also the home of ${Tied.join(', ')}.`,
   ];
   return lines.filter((line) => typeof line === 'string');
+}
+
+function freshStart(name: string, node: string, shipped: HomeChange['Shipped']): string {
+  if (shipped === undefined)
+    return `${name} starts EMPTY on ${node}. The services see none of its data.`;
+  const loss =
+    shipped === 'only'
+      ? 'The old copy held nothing else when its node last reported.'
+      : 'The services see NOTHING that containers wrote to it.';
+  return `${name} starts on ${node} with the files that the deploy shipped. ${loss}`;
 }
 
 /** NaN if unknown, so that every comparison is false. */

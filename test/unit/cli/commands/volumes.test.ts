@@ -160,6 +160,20 @@ describe('a destructive verb', () => {
     expect(error).toMatch(/not removed:\n {2}pg on n2 .*: a move runs$/);
   });
 
+  test.each([
+    [undefined, 'starts EMPTY on n2'],
+    ['only', 'the deploy shipped. The old copy held nothing else'],
+    ['partly', 'the deploy shipped. The services see NOTHING that containers wrote'],
+  ])('recover --from empty says what comes back (shipped: %s)', async (Shipped, text) => {
+    const change = { Volume: pg, Token: 't', NodeID: 'n2', Node: 'n2', Tied: [], Shipped };
+    const flags = { to: 'n2', from: 'empty', yes: true };
+    const { err } = await run(
+      (context) => runVolumeRecover(context, { name: 'pg', flags }, signal),
+      { '/shoal/volumes/recover': [change] },
+    );
+    expect(err).toContain(text);
+  });
+
   test('recover and adopt say how old the data will be, and what is given up', async () => {
     const Copies = [copy('n1', 'home', '', { Unreachable: 'it is down' }), stale, diverged];
     const Volume = { ...pg, Home: { ...pg.Home, State: 'down' }, Copies };

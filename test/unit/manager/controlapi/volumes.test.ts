@@ -75,7 +75,12 @@ function start(copies, homes = {}) {
       const mounts = sources.map((source) =>
         specs.newMount({ type: specs.MountType.volume, source, target: `/${source}` }),
       );
-      const task = specs.newTaskSpec({ container: specs.newContainerSpec({ image: 'i', mounts }) });
+      const trees = sources.includes('conf')
+        ? [specs.newTreeMount({ target: '/conf', writable: true })]
+        : [];
+      const task = specs.newTaskSpec({
+        container: specs.newContainerSpec({ image: 'i', mounts, trees }),
+      });
       const volumes = specs.newVolumeSettings({ defaultPolicy, firstSlot: 1 });
       fixture.service(name, { spec: spec(name, { task, volumes }) });
     },
@@ -352,6 +357,20 @@ describe('adopt', () => {
     await expect(adopt('pg', node)).rejects.toThrow(message);
     expect(row('pg').home).toMatchObject({ nodeId: 'a', generation: 3 });
   });
+
+  test.each([
+    ['conf', true, 'only'],
+    ['conf', false, 'partly'],
+    ['pg', true, undefined],
+  ])(
+    'says whether a task ships files into %s (unchanged: %s)',
+    async (name, isOnlyShipped, part) => {
+      const copies = { down: { [name]: { ...live(), isOnlyShipped } }, b: { [name]: {} } };
+      const { adopt, service } = start(copies, { [name]: 'down' });
+      service('web', [name]);
+      expect((await adopt(name, 'b')).Shipped).toBe(part);
+    },
+  );
 
   test('cancels a move on all its volumes, but never takes the copy that the move fills', async () => {
     const copies = { a: { pg: live(), wal: live() }, b: { pg: sealed() }, c: { pg: {} } };

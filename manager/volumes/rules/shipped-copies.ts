@@ -1,0 +1,32 @@
+// Writable copies of a project's files. A task fills such a volume again on any new home.
+import { hasFeature } from '../../store/levels.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { copiesOf, copyOn, homeNode } from './copies.ts';
+import { isBound } from './mounts.ts';
+import { slotsBoundTo, volumeRow, type SlotUses } from './users.ts';
+import { isShipped } from './writers.ts';
+
+export function getsShippedFiles(view: StoreView, name: string): boolean {
+  return slotsBoundTo(view, name).some(({ service }) => isShipped(service.current.spec, name));
+}
+
+/** True when no container's write is known, and no backup exists. The report of a removed home is gone, so the row decides. */
+export function holdsOnlyShipped(view: StoreView, row: VolumeRow | undefined): boolean {
+  if (row === undefined || row.home.hadData || row.backups?.success !== undefined) return false;
+  const home = homeNode(view, row);
+  const isUnchanged = home
+    ? copyOn(home, row.id)?.isOnlyShipped === true
+    : hasFeature(view, 'vanishedData') && copiesOf(view, row.id).length === 0;
+  return isUnchanged && getsShippedFiles(view, row.id);
+}
+
+/** True when read-only mounts would free the slot from every home. */
+export function isTiedOnlyByShipped(view: StoreView, { service, uses }: SlotUses): boolean {
+  return uses
+    .filter(isBound)
+    .every(
+      ({ name }) =>
+        isShipped(service.current.spec, name) && holdsOnlyShipped(view, volumeRow(view, name)),
+    );
+}
