@@ -3,6 +3,7 @@ import { needsHome, usesOfTask } from '../volumes/rules/mounts.ts';
 import { returnNodeOf, writesLocally } from '../volumes/rules/reboot.ts';
 import { hasImageVolumes } from '../volumes/rules/slots.ts';
 import type { Hold } from '../specs/dependencies.ts';
+import type { UnplacedCode } from '../specs/task-code.ts';
 import type { Budget } from '../store/decider.ts';
 import type { SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -18,6 +19,7 @@ import type { UnplacedGroup } from './unplaced-tasks.ts';
 interface Explained {
   readonly task: TaskRow;
   readonly explanation: string;
+  readonly explanationCode: UnplacedCode;
 }
 
 /** The result of scheduling a service's waiting tasks. */
@@ -68,7 +70,9 @@ export function placeService(
     nodes.add(taken);
     if (taken.length === group.tasks.size) continue;
     if (explanation === '') return { placed, explained, unplaced: undefined };
-    unplaced.push(newUnplacedTasks({ specVersion: group.specVersion, explanation }));
+    unplaced.push(
+      newUnplacedTasks({ specVersion: group.specVersion, explanation, explanationCode: 'no-node' }),
+    );
   }
   return { placed, explained, unplaced };
 }
@@ -93,10 +97,11 @@ function holdGroup(
   explanation: string,
   { explained, unplaced, budget }: Results,
 ): boolean {
-  if (nodeId === '') unplaced.push(newUnplacedTasks({ specVersion, explanation }));
+  if (nodeId === '')
+    unplaced.push(newUnplacedTasks({ specVersion, explanation, explanationCode: 'held' }));
   for (const task of nodeId === '' ? [] : tasks.rows()) {
     if (task.explanation === explanation) continue;
-    explained.push({ task, explanation });
+    explained.push({ task, explanation, explanationCode: 'held' });
     if (!budget.spend(1)) return false;
   }
   return true;
@@ -111,20 +116,19 @@ function placeEach(
   { tasks, nodeId, specVersion }: UnplacedGroup,
   results: Results,
 ): boolean {
-  let firstReason = '';
+  let first: UnplacedTasks | undefined;
   for (const task of tasks.rows()) {
-    const { placed, explanation } = placeWithVolumes(nodes, task);
+    const { placed, ...why } = placeWithVolumes(nodes, task);
     nodes.add(placed);
     if (placed.length > 0) {
       const { view } = nodes;
       const isTied =
         isSticky(view.service(task.serviceId)) || usesOfTask(view, task).some(needsHome);
       if (!results.budget.spend(1) || isTied) return false;
-    } else if (nodeId === '') firstReason ||= explanation;
-    else if (explanation !== task.explanation) results.explained.push({ task, explanation });
+    } else if (nodeId === '') first ??= newUnplacedTasks({ specVersion, ...why });
+    else if (why.explanation !== task.explanation) results.explained.push({ task, ...why });
   }
-  if (firstReason !== '')
-    results.unplaced.push(newUnplacedTasks({ specVersion, explanation: firstReason }));
+  if (first !== undefined) results.unplaced.push(first);
   return true;
 }
 
@@ -139,7 +143,7 @@ function confirmGroup(
     nodes.add(placed);
     // An unchanged explanation costs no budget, so it cannot starve the tasks behind it.
     if (placed.length === 0 && explanation === task.explanation) continue;
-    if (placed.length === 0) explained.push({ task, explanation });
+    if (placed.length === 0) explained.push({ task, explanation, explanationCode: 'no-node' });
     if (!budget.spend(1)) return false;
   }
   return true;

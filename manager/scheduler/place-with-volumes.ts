@@ -2,27 +2,42 @@ import { CopyState, TaskState } from '../../proto/gen/objects.ts';
 import { copyOn, homeName, isReporting, nodeName } from '../volumes/rules/copies.ts';
 import { homeRefusal } from '../volumes/rules/extra-replicas.ts';
 import { gateOf, homedRows, type Gate } from '../volumes/rules/gate.ts';
-import { holdText } from '../volumes/rules/holds.ts';
+import { holdText, type VolumeHold } from '../volumes/rules/holds.ts';
 import { firstSlotOf, isBound, usesOfTask, type VolumeUse } from '../volumes/rules/mounts.ts';
 import { describeVolume } from '../volumes/rules/policy.ts';
 import { returnNodeOf } from '../volumes/rules/reboot.ts';
+import type { UnplacedCode } from '../specs/task-code.ts';
 import type { NodeRow, TaskRow } from '../store/rows.ts';
 import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { confirm, placeGroup, type GroupPlacement, type Nodes } from './place-group.ts';
 import { stickyNodeOf } from './sticky-node.ts';
 
+interface CodedPlacement extends GroupPlacement {
+  /** The code of `explanation`, if there is one. */
+  readonly explanationCode: UnplacedCode;
+}
+
 /**
  * Schedules one task that mounts local volumes or is sticky: at their home if they have one, else on its sticky node, and otherwise
  * preferably where its slot last ran. The result's placement names the homes to claim.
  */
-export function placeWithVolumes(nodes: Nodes, task: TaskRow): GroupPlacement {
+export function placeWithVolumes(nodes: Nodes, task: TaskRow): CodedPlacement {
   const gate = gateOf(nodes.view, task);
-  if (gate.hold !== undefined) return { placed: [], explanation: holdText(gate.hold) };
+  if (gate.hold !== undefined) return heldBy(gate.hold);
   const { placed, explanation } = placeAt(nodes, task, gate);
   const refusal = placed[0] && homeRefusal(nodes.view, task, placed[0].node.id);
-  if (refusal !== undefined) return { placed: [], explanation: holdText(refusal) };
-  return { placed: placed.map((one) => ({ ...one, homes: gate.claims })), explanation };
+  if (refusal !== undefined) return heldBy(refusal);
+  return {
+    placed: placed.map((one) => ({ ...one, homes: gate.claims })),
+    explanation,
+    explanationCode: 'no-node',
+  };
+}
+
+function heldBy(hold: VolumeHold): CodedPlacement {
+  const explanationCode = hold.isExtraReplica ? 'extra-replica' : 'held';
+  return { placed: [], explanation: holdText(hold), explanationCode };
 }
 
 function placeAt(nodes: Nodes, task: TaskRow, { anchor, preferred }: Gate): GroupPlacement {

@@ -162,8 +162,8 @@ function draftsOf(view: StoreView, placement: ServicePlacement, now: DecideTime)
     });
   }
   for (const explained of chunksOf(placement.explained)) {
-    const ops = explained.map(({ task, explanation }) =>
-      putPlacement(task, { nodeId: task.nodeId, explanation }),
+    const ops = explained.map(({ task, ...why }) =>
+      putPlacement(task, { nodeId: task.nodeId, ...storable(view, why) }),
     );
     drafts.push({ reason: reasonOf(explained[0]?.explanation), reads: [], claims: [], ops });
   }
@@ -187,9 +187,16 @@ function explanationOf(
   if (unplaced === undefined) return [];
   const isSame = unplaced.length === known.length && unplaced.every(isKnown);
   if (isSame && stickyNodeId === (placement?.stickyNodeId ?? '')) return [];
-  const value = withUnknown(newServicePlacement({ unplaced, stickyNodeId }), placement?.unknown);
+  const fields = { unplaced: unplaced.map((one) => storable(view, one)), stickyNodeId };
+  const value = withUnknown(newServicePlacement(fields), placement?.unknown);
   const op = putOp({ ...homeOf.servicePlacement, key: id }, { kind: 'servicePlacement', value });
   return [{ reason: reasonOf(unplaced[0]?.explanation), reads: [], claims: [], ops: [op] }];
+}
+
+type Explanation = Pick<UnplacedTasks, 'explanation' | 'explanationCode'>;
+
+function storable<Why extends Explanation>(view: StoreView, why: Why): Why {
+  return hasFeature(view, 'statusCodes') ? why : { ...why, explanationCode: '' };
 }
 
 /** The timeline's reason for an explanation. A task that waits for a volume or a dependency has not been judged by the filters. */

@@ -1,14 +1,16 @@
 import { swarmErrorCode, unplacedCode } from '../../common/pure/older-texts.ts';
 import type { TaskRow } from '../store/rows.ts';
-import { taskError } from '../store/task-state.ts';
+import { whyUnplaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { isStoppedForReboot } from './exits.ts';
 
 /** Why a node has given a task an error. `exited` is an exit code other than 0, and `failed` is any other cause. */
 type ReportedCode = 'unhealthy' | 'exited' | 'reboot' | 'failed';
 
-/** Why a task has an error. `held` is a wait for a dependency or a volume. */
-type TaskCode = ReportedCode | 'no-address' | 'no-node' | 'extra-replica' | 'held';
+/** Why the scheduler has not placed a task. `held` is a wait for a dependency or a volume. */
+export type UnplacedCode = 'no-node' | 'extra-replica' | 'held';
+
+type TaskCode = ReportedCode | 'no-address' | UnplacedCode;
 
 /** The code of `task.error`; undefined if that is empty. */
 export function reportedCode(task: TaskRow): ReportedCode | undefined {
@@ -20,6 +22,7 @@ export function reportedCode(task: TaskRow): ReportedCode | undefined {
 export function taskCode(task: TaskRow, view: StoreView): TaskCode | undefined {
   if (task.error !== '') return reportedCode(task);
   if (task.networkError !== '') return 'no-address';
-  const explanation = taskError(task, view);
+  const { explanation = '', explanationCode = '' } = whyUnplaced(task, view) ?? {};
+  if (explanationCode !== '') return explanationCode as UnplacedCode;
   return explanation === '' ? undefined : (unplacedCode(explanation) ?? 'held');
 }

@@ -112,7 +112,7 @@ export const featureLevel = {
   risks: 4,
   /** The progress of a restore from the backup location, and rehearsals. */
   clusterRestores: 4,
-  /** A task's output and the codes of a failed volume operation and a held update are stored apart from their sentences. */
+  /** A task's output and the codes of a task's error, a failed volume operation and a held update are stored apart from their sentences. */
   statusCodes: 4,
   /** Labels take every form of a duration, such as `1d`. */
   durationForms: 4,

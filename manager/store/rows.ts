@@ -153,6 +153,7 @@ export interface TaskRow {
   readonly nodeId: NodeId;
   readonly placedAtMs: number;
   readonly explanation: string;
+  readonly explanationCode: string;
   readonly genericResources: readonly GenericResource[];
   // Start of the network facet: the addresses from the allocator.
   readonly addresses: readonly TaskAddress[];

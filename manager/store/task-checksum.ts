@@ -33,6 +33,7 @@ function fieldsChange(place: number, before: TaskRow, after: TaskRow): number {
   sum += text(place, 10, before.nodeId, after.nodeId);
   sum += number(place, 11, before.placedAtMs, after.placedAtMs);
   sum += text(place, 12, before.explanation, after.explanation);
+  sum += text(place, 281, before.explanationCode, after.explanationCode);
   sum += any(place, 13, before.addresses, after.addresses);
   sum += number(place, 14, before.allocatedAtMs, after.allocatedAtMs);
   sum += text(place, 15, before.networkError, after.networkError);

@@ -131,6 +131,7 @@ function placementOf(task: TaskRow): TaskPlacement {
     nodeId: task.nodeId,
     placedAtMs: task.placedAtMs,
     explanation: task.explanation,
+    explanationCode: task.explanationCode,
     genericResources: task.genericResources,
     ...kept(task.unknown?.placement),
   };
@@ -182,6 +183,7 @@ function setPlacement(task: TaskDraft, value: TaskPlacement | undefined): void {
   task.nodeId = asId<'node'>(value?.nodeId ?? '');
   task.placedAtMs = value?.placedAtMs ?? 0;
   task.explanation = value?.explanation ?? '';
+  task.explanationCode = value?.explanationCode ?? '';
   task.genericResources =
     value === undefined || value.genericResources.length === 0 ? nothing : value.genericResources;
   setUnknown(task, 'placement', value?.unknown);
@@ -258,6 +260,7 @@ function emptyTask(id: string, revision: SpecRevisionRow): TaskDraft {
     nodeId: noNode,
     placedAtMs: 0,
     explanation: '',
+    explanationCode: '',
     genericResources: nothing,
     addresses: nothing,
     allocatedAtMs: 0,
@@ -305,6 +308,7 @@ function copyTask(task: TaskRow): TaskDraft {
     nodeId: task.nodeId,
     placedAtMs: task.placedAtMs,
     explanation: task.explanation,
+    explanationCode: task.explanationCode,
     genericResources: task.genericResources,
     addresses: task.addresses,
     allocatedAtMs: task.allocatedAtMs,

@@ -64,18 +64,22 @@ export function isUnplaced(task: TaskRow): boolean {
 
 /** Returns the error shown for a task: the node's, else the allocator's, else the scheduler's. */
 export function taskError(task: TaskRow, view: StoreView): string {
-  return task.error || task.networkError || (isUnplaced(task) ? whyUnplaced(task, view) : '');
+  return task.error || task.networkError || (whyUnplaced(task, view)?.explanation ?? '');
 }
 
 /**
  * Returns why a task is not scheduled. The text is stored on a preassigned task, and otherwise on
  * the service, per spec version.
  */
-function whyUnplaced(task: TaskRow, view: StoreView): string {
-  if (task.nodeId !== '') return task.explanation;
+export function whyUnplaced(
+  task: TaskRow,
+  view: StoreView,
+): Pick<TaskRow, 'explanation' | 'explanationCode'> | undefined {
+  if (!isUnplaced(task)) return undefined;
+  if (task.nodeId !== '') return task;
   const unplaced = view.service(task.serviceId)?.placement?.unplaced;
   const { version } = task.revision;
-  return unplaced?.find(({ specVersion }) => specVersion === version)?.explanation ?? '';
+  return unplaced?.find(({ specVersion }) => specVersion === version);
 }
 
 /** True for a task that is to be shut down or removed. */

@@ -7479,6 +7479,8 @@ export interface UnplacedTasks {
   readonly specVersion: number;
   /** The scheduler's reason, shown as the error of each pending task. */
   readonly explanation: string;
+  /** `no-node`, `extra-replica` or `held`. Empty below level 4. */
+  readonly explanationCode: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7488,6 +7490,7 @@ export function newUnplacedTasks(fields: Partial<UnplacedTasks> = {}): UnplacedT
   const value: UnplacedTasks = {
     specVersion: fields.specVersion ?? 0,
     explanation: fields.explanation ?? '',
+    explanationCode: fields.explanationCode ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7507,15 +7510,17 @@ export function decodeUnplacedTasks(bytes: Uint8Array): UnplacedTasks {
 export function writeUnplacedTasks(writer: Writer, value: UnplacedTasks): void {
   if (value.specVersion !== 0) writer.uint64(8, value.specVersion, 'UnplacedTasks.specVersion');
   if (value.explanation !== '') writer.string(18, value.explanation);
+  if (value.explanationCode !== '') writer.string(2242, value.explanationCode);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const unplacedTasksFields: readonly number[] = [1, 2];
+const unplacedTasksFields: readonly number[] = [1, 2, 280];
 
 export function readUnplacedTasks(reader: Reader): UnplacedTasks {
   const value: Draft<UnplacedTasks> = {
     specVersion: 0,
     explanation: '',
+    explanationCode: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7526,6 +7531,9 @@ export function readUnplacedTasks(reader: Reader): UnplacedTasks {
         break;
       case 18:
         value.explanation = reader.string('explanation');
+        break;
+      case 2242:
+        value.explanationCode = reader.string('explanationCode');
         break;
       default:
         unknown = reader.skip(tag, unplacedTasksFields, unknown);
@@ -8345,6 +8353,8 @@ export interface TaskPlacement {
   readonly explanation: string;
   /** The node's generic resources that the task holds until it ends. */
   readonly genericResources: readonly GenericResource[];
+  /** As in `UnplacedTasks`. */
+  readonly explanationCode: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8356,6 +8366,7 @@ export function newTaskPlacement(fields: Partial<TaskPlacement> = {}): TaskPlace
     placedAtMs: fields.placedAtMs ?? 0,
     explanation: fields.explanation ?? '',
     genericResources: fields.genericResources ?? noItems,
+    explanationCode: fields.explanationCode ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8381,10 +8392,11 @@ export function writeTaskPlacement(writer: Writer, value: TaskPlacement): void {
     writeGenericResource(writer, item);
     writer.finish(mark);
   }
+  if (value.explanationCode !== '') writer.string(2242, value.explanationCode);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskPlacementFields: readonly number[] = [1, 2, 3, 4];
+const taskPlacementFields: readonly number[] = [1, 2, 3, 4, 280];
 
 export function readTaskPlacement(reader: Reader): TaskPlacement {
   const value: Draft<TaskPlacement> = {
@@ -8392,6 +8404,7 @@ export function readTaskPlacement(reader: Reader): TaskPlacement {
     placedAtMs: 0,
     explanation: '',
     genericResources: noItems,
+    explanationCode: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8412,6 +8425,9 @@ export function readTaskPlacement(reader: Reader): TaskPlacement {
         reader.leave(outerEnd);
         break;
       }
+      case 2242:
+        value.explanationCode = reader.string('explanationCode');
+        break;
       default:
         unknown = reader.skip(tag, taskPlacementFields, unknown);
     }

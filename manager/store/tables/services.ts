@@ -59,7 +59,10 @@ export const services: TableDescription<ServiceRow, Service> = {
       property: 'placement',
       versionProperty: 'placementVersion',
       levelOf: (value: ServicePlacement) =>
-        levelNeeded({ composeBehaviours: value.stickyNodeId !== '' }),
+        levelNeeded({
+          composeBehaviours: value.stickyNodeId !== '',
+          statusCodes: value.unplaced.some(({ explanationCode }) => explanationCode !== ''),
+        }),
     }),
     plainFacet({
       facet: Facet.network,

@@ -33,7 +33,10 @@ export const tasks: TableDescription<TaskRow, Task> = {
       isDeletable: true,
       version: (row) => row.placementVersion,
       levelOf: (value: TaskPlacement) =>
-        levelNeeded({ containerOptions: value.genericResources.length > 0 }),
+        levelNeeded({
+          containerOptions: value.genericResources.length > 0,
+          statusCodes: value.explanationCode !== '',
+        }),
       put: (row, value: TaskPlacement | undefined, at, lookup) =>
         putTaskPlacement(row, value && internPlacement(lookup, value), at),
     },

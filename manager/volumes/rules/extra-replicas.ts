@@ -34,7 +34,7 @@ export function databaseHold(view: StoreView, spec: ServiceSpec): VolumeHold | u
     const [volume, database] = [volumeOf(spec, mount), databaseIn(view, spec, mount)];
     if (database === undefined) continue;
     const why = `${describeVolume(volume)} holds ${database} data, which a second replica would damage or split`;
-    return waiting(spec, volume, `an extra replica does not start, because ${why}`);
+    return extraReplicaHold(spec, volume, why);
   }
   return undefined;
 }
@@ -58,7 +58,7 @@ export function recordedRefusal(view: StoreView, task: TaskRow): VolumeHold | un
 
 function refusalAt(view: StoreView, task: TaskRow, row: VolumeRow): VolumeHold {
   const why = `it fits only ${homeName(view, row)}, where it would be a second writer of ${describeVolume(row.id)}`;
-  return waiting(task.revision.spec, row.id, `an extra replica does not start, because ${why}`);
+  return extraReplicaHold(task.revision.spec, row.id, why);
 }
 
 /** An extra replica is at the home if an older release placed it, or if its copy was adopted. */
@@ -72,6 +72,11 @@ function occupiedHomeHold(view: StoreView, task: TaskRow): VolumeHold | undefine
     return waiting(task.revision.spec, name, reason);
   }
   return undefined;
+}
+
+function extraReplicaHold(spec: ServiceSpec, volume: string, why: string): VolumeHold {
+  const reason = `an extra replica does not start, because ${why}`;
+  return { ...waiting(spec, volume, reason), isExtraReplica: true };
 }
 
 function waiting({ name }: ServiceSpec, volume: string, reason: string): VolumeHold {

@@ -42,6 +42,8 @@ export interface VolumeHold {
   readonly reason: string;
   /** The ways out; empty for a transient hold. */
   readonly remedy: string;
+  /** The task is a further replica, which would be a second writer. */
+  readonly isExtraReplica?: true;
 }
 
 /** The hold as one text, for `service ps` and `explain`. */
