@@ -8,6 +8,11 @@ export function swarmErrorCode(error: string): 'unhealthy' | 'exited' | undefine
   return error.startsWith('task: non-zero exit') ? 'exited' : undefined;
 }
 
+/** True for the error of a task that is being stopped as unhealthy. */
+export function isStoppingUnhealthy(error: string): boolean {
+  return error === 'unhealthy container';
+}
+
 /** The code of the scheduler's explanation; undefined for a wait that ends by itself. */
 export function unplacedCode(explanation: string): 'no-node' | 'extra-replica' | undefined {
   if (explanation.startsWith('an extra replica does not start')) return 'extra-replica';

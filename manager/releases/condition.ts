@@ -16,7 +16,7 @@ import { exitsSince } from '../../common/pure/restart-rules.ts';
 import { isDown } from '../volumes/rules/copies.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { isParked } from '../volumes/rules/in-place.ts';
-import { swarmErrorCode, withoutEnvDetails } from '../../common/pure/older-texts.ts';
+import { withoutEnvDetails } from '../../common/pure/older-texts.ts';
 import {
   crashesMax,
   endedByItself,
@@ -28,7 +28,7 @@ import {
   repeats,
   steadyMs,
 } from '../specs/serving.ts';
-import { taskCode } from '../specs/task-code.ts';
+import { reportedCode, taskCode } from '../specs/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../proto/http/conditions.ts';
 
 /** Tasks that a verdict names. */
@@ -223,10 +223,11 @@ function isCrashLoop(crashes: readonly TaskRow[]): boolean {
 
 /** How the newest of the tasks ended, as a predicate. */
 function endingOf(tasks: readonly TaskRow[]): string {
-  const { reportedState, error = '', exitCode = 0 } = newestFirst(tasks)[0] ?? {};
+  const [task] = newestFirst(tasks);
+  const { reportedState, error = '', exitCode = 0 } = task ?? {};
   if (reportedState === TaskState.rejected) return `could not start (${withoutEnvDetails(error)})`;
   if (reportedState === TaskState.shutdown) return 'was stopped';
-  const code = swarmErrorCode(error);
+  const code = task && reportedCode(task);
   const isPlainExit = error === '' || code === 'exited' || (code === 'unhealthy' && exitCode !== 0);
   return isPlainExit ? `exited with code ${exitCode}` : `failed (${withoutEnvDetails(error)})`;
 }

@@ -7,11 +7,19 @@ import { isRestarting } from '../store/task-state.ts';
 export function lastExitOf(task: TaskRow): TaskRow | undefined {
   const atMs = task.restart?.latest.at(-1)?.atMs;
   if (task.restart === undefined || atMs === undefined) return undefined;
-  const { exitCode, error } = task.restart;
+  const { exitCode, error, errorCode } = task.restart;
   const reportedState = error === '' ? TaskState.complete : TaskState.failed;
   // The node's clock may differ from the cluster's.
   const appliedAtMs = task.appliedAtMs - Math.max(0, task.timestampMs - atMs);
-  return { ...task, reportedState, exitCode, error, appliedAtMs, updatedAtMs: appliedAtMs };
+  return {
+    ...task,
+    reportedState,
+    exitCode,
+    error,
+    errorCode,
+    appliedAtMs,
+    updatedAtMs: appliedAtMs,
+  };
 }
 
 /** Cluster time since which a task that is up has been so. */

@@ -12,10 +12,24 @@ export type UnplacedCode = 'no-node' | 'extra-replica' | 'held';
 
 type TaskCode = ReportedCode | 'no-address' | UnplacedCode;
 
+/** A stop for a reboot counts as one only while the task awaits its restart. */
+const byErrorCode: ReadonlyMap<string, ReportedCode> = new Map([
+  ['unhealthy', 'unhealthy'],
+  ['ended-unhealthy', 'unhealthy'],
+  ['exited', 'exited'],
+  ['reboot', 'failed'],
+]);
+
+/** The code that a node has sent; empty if this release does not know it. */
+export function knownCode(errorCode: string): string {
+  return byErrorCode.has(errorCode) ? errorCode : '';
+}
+
 /** The code of `task.error`; undefined if that is empty. */
 export function reportedCode(task: TaskRow): ReportedCode | undefined {
   if (task.error === '') return undefined;
-  return isStoppedForReboot(task) ? 'reboot' : (swarmErrorCode(task.error) ?? 'failed');
+  if (isStoppedForReboot(task)) return 'reboot';
+  return byErrorCode.get(task.errorCode) ?? swarmErrorCode(task.error) ?? 'failed';
 }
 
 /** The code of `taskError`; undefined if that is empty. Decide by the code, and only show the text. */

@@ -161,6 +161,7 @@ export function statusOf(task: TaskRow): TaskStatus {
     localRestarts: task.localRestarts,
     restart: task.restart,
     output: task.output,
+    errorCode: task.errorCode,
     runningSinceMs: task.runningSinceMs,
     ...kept(task.unknown?.status),
   };
@@ -209,6 +210,7 @@ function setStatus(task: TaskDraft, value: TaskStatus): void {
   task.localRestarts = value.localRestarts;
   task.restart = value.restart;
   task.output = value.output;
+  task.errorCode = value.errorCode;
   task.runningSinceMs = value.runningSinceMs;
   setUnknown(task, 'status', value.unknown);
 }
@@ -277,6 +279,7 @@ function emptyTask(id: string, revision: SpecRevisionRow): TaskDraft {
     localRestarts: 0,
     restart: undefined,
     output: '',
+    errorCode: '',
     runningSinceMs: 0,
     rowVersion: 0,
     desiredVersion: 0,
@@ -325,6 +328,7 @@ function copyTask(task: TaskRow): TaskDraft {
     localRestarts: task.localRestarts,
     restart: task.restart,
     output: task.output,
+    errorCode: task.errorCode,
     runningSinceMs: task.runningSinceMs,
     rowVersion: task.rowVersion,
     desiredVersion: task.desiredVersion,

@@ -2746,6 +2746,8 @@ export interface TaskReport {
   readonly taskId: string;
   readonly status: TaskStatus | undefined;
   readonly identity: FoundIdentity | undefined;
+  /** Stands for `status.error_code`, which an older manager would store below its level. */
+  readonly errorCode: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2756,6 +2758,7 @@ export function newTaskReport(fields: Partial<TaskReport> = {}): TaskReport {
     taskId: fields.taskId ?? '',
     status: fields.status,
     identity: fields.identity,
+    errorCode: fields.errorCode ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2784,16 +2787,18 @@ export function writeTaskReport(writer: Writer, value: TaskReport): void {
     writeFoundIdentity(writer, value.identity);
     writer.finish(mark);
   }
+  if (value.errorCode !== '') writer.string(2242, value.errorCode);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskReportFields: readonly number[] = [1, 2, 120];
+const taskReportFields: readonly number[] = [1, 2, 120, 280];
 
 export function readTaskReport(reader: Reader): TaskReport {
   const value: Draft<TaskReport> = {
     taskId: '',
     status: undefined,
     identity: undefined,
+    errorCode: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2814,6 +2819,9 @@ export function readTaskReport(reader: Reader): TaskReport {
         reader.leave(outerEnd);
         break;
       }
+      case 2242:
+        value.errorCode = reader.string('errorCode');
+        break;
       default:
         unknown = reader.skip(tag, taskReportFields, unknown);
     }

@@ -8598,6 +8598,11 @@ export interface TaskStatus {
    * note to `message`, where it stays below level 4.
    */
   readonly output: string;
+  /**
+   * The code of `error`: `unhealthy` while the container is being stopped and `ended-unhealthy` afterwards,
+   * `exited` or `reboot`. Empty for any other error, and below level 4. A node sends it in `TaskReport`.
+   */
+  readonly errorCode: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8618,6 +8623,7 @@ export function newTaskStatus(fields: Partial<TaskStatus> = {}): TaskStatus {
     runningSinceMs: fields.runningSinceMs ?? 0,
     restart: fields.restart,
     output: fields.output ?? '',
+    errorCode: fields.errorCode ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8656,10 +8662,11 @@ export function writeTaskStatus(writer: Writer, value: TaskStatus): void {
     writer.finish(mark);
   }
   if (value.output !== '') writer.string(2242, value.output);
+  if (value.errorCode !== '') writer.string(2250, value.errorCode);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 110, 280];
+const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 110, 280, 281];
 
 export function readTaskStatus(reader: Reader): TaskStatus {
   const value: Draft<TaskStatus> = {
@@ -8676,6 +8683,7 @@ export function readTaskStatus(reader: Reader): TaskStatus {
     runningSinceMs: 0,
     restart: undefined,
     output: '',
+    errorCode: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8726,6 +8734,9 @@ export function readTaskStatus(reader: Reader): TaskStatus {
       case 2242:
         value.output = reader.string('output');
         break;
+      case 2250:
+        value.errorCode = reader.string('errorCode');
+        break;
       default:
         unknown = reader.skip(tag, taskStatusFields, unknown);
     }
@@ -8756,6 +8767,8 @@ export interface TaskRestart {
   readonly isBlocked: boolean;
   /** The task has its error because the container was stopped for a reboot of its node. */
   readonly isSuspended: boolean;
+  /** The code of `error`, as in `TaskStatus`. */
+  readonly errorCode: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8774,6 +8787,7 @@ export function newTaskRestart(fields: Partial<TaskRestart> = {}): TaskRestart {
     loopMs: fields.loopMs ?? 0,
     isBlocked: fields.isBlocked ?? false,
     isSuspended: fields.isSuspended ?? false,
+    errorCode: fields.errorCode ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8806,10 +8820,11 @@ export function writeTaskRestart(writer: Writer, value: TaskRestart): void {
   if (value.loopMs !== 0) writer.uint64(72, value.loopMs, 'TaskRestart.loopMs');
   if (value.isBlocked) writer.bool(2240, value.isBlocked);
   if (value.isSuspended) writer.bool(2248, value.isSuspended);
+  if (value.errorCode !== '') writer.string(2258, value.errorCode);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskRestartFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 280, 281];
+const taskRestartFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 280, 281, 282];
 
 export function readTaskRestart(reader: Reader): TaskRestart {
   const value: Draft<TaskRestart> = {
@@ -8824,6 +8839,7 @@ export function readTaskRestart(reader: Reader): TaskRestart {
     loopMs: 0,
     isBlocked: false,
     isSuspended: false,
+    errorCode: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8864,6 +8880,9 @@ export function readTaskRestart(reader: Reader): TaskRestart {
         break;
       case 2248:
         value.isSuspended = reader.bool('isSuspended');
+        break;
+      case 2258:
+        value.errorCode = reader.string('errorCode');
         break;
       default:
         unknown = reader.skip(tag, taskRestartFields, unknown);

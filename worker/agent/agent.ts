@@ -12,7 +12,7 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { DataPlaneFacts } from '../../proto/gen/diagnosis.ts';
-import { newTaskReport } from '../../proto/gen/dispatcher.ts';
+import { reportOf, statusIn } from './task-reports.ts';
 import type { Assignment, NodeNetwork, SessionMessage } from '../../proto/gen/dispatcher.ts';
 import { encodeNodeDescription } from '../../proto/gen/objects.ts';
 import type { NodeDescription, TaskStatus } from '../../proto/gen/objects.ts';
@@ -314,7 +314,7 @@ export class Agent implements AsyncDisposable {
   #adopt(): void {
     const { assignments, statuses } = this.#parts.journal.content;
     for (const [taskId, assignment] of assignments)
-      this.#tasks.adopt(assignment, statuses.get(taskId)?.status);
+      this.#tasks.adopt(assignment, statusIn(statuses.get(taskId)));
   }
 
   async #followEngine(signal: AbortSignal): Promise<void> {
@@ -439,7 +439,7 @@ export class Agent implements AsyncDisposable {
         this.attachments?.sessionOpened(channel, open);
         if (this.#description !== undefined) session.describe(this.#description);
         for (const report of this.#tasks.reports())
-          if (report.status !== undefined) this.#reporter.push(report.taskId, report.status);
+          this.#reporter.push(report.taskId, report.status);
       },
     });
     await session.run(signal);
@@ -481,7 +481,7 @@ export class Agent implements AsyncDisposable {
       assignments.map((value) => newJournalRecord({ record: { kind: 'assign', value } })),
     );
     for (const assignment of assignments) {
-      this.#tasks.assign(assignment, journal.content.statuses.get(assignment.taskId)?.status);
+      this.#tasks.assign(assignment, statusIn(journal.content.statuses.get(assignment.taskId)));
     }
     for (const taskId of remove) this.#tasks.remove(taskId);
   }
@@ -492,7 +492,7 @@ export class Agent implements AsyncDisposable {
   }
 
   #report(taskId: string, status: TaskStatus): void {
-    const value = newTaskReport({ taskId, status });
+    const value = reportOf(taskId, status);
     this.#parts.journal.append([newJournalRecord({ record: { kind: 'status', value } })]);
     this.#reporter.push(taskId, status);
     const assignment = this.#parts.journal.content.assignments.get(taskId);

@@ -2,7 +2,7 @@ import { bareMessage, healthNoteOf, reportedMessage } from '../../common/pure/he
 import { backoffMs } from '../../common/pure/backoff.ts';
 import { TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView } from '../executor/contract.ts';
-import { type StateChange, unhealthy } from '../task/step.ts';
+import type { StateChange } from '../task/step.ts';
 
 /** Each report is a Raft write, and the output of many checks differs every time. */
 const reportBackoff = { firstMs: 10_000, maxMs: 600_000 };
@@ -24,8 +24,8 @@ export class HealthNotes {
   }
 
   /** The message of a report. It has the note if the task is unhealthy, or was stopped before it became healthy. */
-  messageOf(status: TaskStatus, { state, message, error }: StateChange): string {
-    const isUnhealthy = error === unhealthy || status.error === unhealthy;
+  messageOf(status: TaskStatus, { state, message, errorCode }: StateChange): string {
+    const isUnhealthy = errorCode === 'unhealthy' || status.errorCode === 'unhealthy';
     const isGivenUp = status.state === TaskState.starting && state === TaskState.shutdown;
     return isUnhealthy || isGivenUp ? this.#noted({ ...status, message }) : message;
   }

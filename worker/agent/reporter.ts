@@ -3,13 +3,10 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
-import {
-  encodeTaskReport,
-  newReportStatusRequest,
-  newTaskReport,
-} from '../../proto/gen/dispatcher.ts';
+import { encodeTaskReport, newReportStatusRequest } from '../../proto/gen/dispatcher.ts';
 import type { TaskReport } from '../../proto/gen/dispatcher.ts';
 import type { DispatcherClient } from '../../proto/rpc/dispatcher.ts';
+import { reportOf } from './task-reports.ts';
 
 /** Maximum number of task statuses in one report to the manager. */
 const reportTasksMax = 256;
@@ -36,7 +33,7 @@ export interface ReporterRun {
  * a busy node sends few, large reports.
  */
 export class Reporter {
-  readonly #waiting = new Map<string, TaskStatus>();
+  readonly #waiting = new Map<string, TaskReport>();
   readonly #pushed = new Wakeup();
   readonly #identityOf: (taskId: string) => TaskReport['identity'];
 
@@ -46,7 +43,7 @@ export class Reporter {
 
   /** Queues a task status, replacing any older queued status of the same task. */
   push(taskId: string, status: TaskStatus): void {
-    this.#waiting.set(taskId, status);
+    this.#waiting.set(taskId, reportOf(taskId, status));
     this.#pushed.notify();
   }
 
@@ -85,8 +82,8 @@ export class Reporter {
   #nextBatch(): TaskReport[] {
     const batch: TaskReport[] = [];
     let bytes = 0;
-    for (const [taskId, status] of this.#waiting) {
-      const report = newTaskReport({ taskId, status, identity: this.#identityOf(taskId) });
+    for (const [taskId, waiting] of this.#waiting) {
+      const report = { ...waiting, identity: this.#identityOf(taskId) };
       bytes += encodeTaskReport(report).length;
       if (batch.length > 0 && bytes > limits.rpcBatchBytes) break;
       batch.push(report);
@@ -98,7 +95,7 @@ export class Reporter {
   /** Removes acknowledged statuses from the queue, unless a newer status has replaced them. */
   #acknowledge(reports: readonly TaskReport[]): void {
     for (const { taskId, status } of reports) {
-      if (this.#waiting.get(taskId) === status) this.#waiting.delete(taskId);
+      if (this.#waiting.get(taskId)?.status === status) this.#waiting.delete(taskId);
     }
   }
 }

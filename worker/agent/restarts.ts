@@ -24,6 +24,7 @@ const confirmationMs = 10_000;
 /** The shortest pause before a restart, so that a policy without a delay does not spin. */
 const pauseMsMin = 100;
 
+const suspended = { error: suspendedError, errorCode: 'reboot' };
 const wait: TaskStep = { report: undefined, action: 'none' };
 
 export interface RestartChange extends StateChange {
@@ -83,7 +84,7 @@ export class Restarts {
     const { state, error } = currentRun(status);
     const isSuspending = assignment.inPlace?.suspended === true && container.state === 'running';
     if (isSuspending && error === '') {
-      const report = { state: TaskState.starting, message: 'stopping', error: suspendedError };
+      const report = { state: TaskState.starting, message: 'stopping', ...suspended };
       return { report: verdict(status, report), action: 'stop' };
     }
     const { report, action } = stepTask({ ...facts, state, unfit: error });
@@ -100,8 +101,9 @@ export class Restarts {
       0,
       Math.floor((container?.finishedAtMs || atMs) - (this.#upAtMs ?? Infinity)),
     );
+    const { errorCode = '' } = end;
     const restart =
-      end.error === suspendedError
+      errorCode === 'reboot'
         ? newTaskRestart({ ...status.restart, phase: RestartPhase.restartWaiting, delayMs: 0 })
         : planRestart(assignment, status.restart, {
             exitCode: container?.exitCode ?? 0,
@@ -118,19 +120,21 @@ export class Restarts {
       state: status.state < TaskState.starting ? TaskState.starting : status.state,
       message: isLoop ? crashLoopText(restart.delayMs) : restartDelayText,
       error: end.error || 'the container exited with code 0',
-      restart,
+      errorCode,
+      restart: errorCode === 'reboot' ? restart : { ...restart, errorCode },
     };
     return { report, action: 'none', againInMs: 0 };
   }
 
   #stepWaiting(task: Task, restart: TaskRestart, facts: TaskStepInput): RestartStep {
     const { assignment, status, container } = task;
-    const { state, error } = status;
+    const { state, error, errorCode } = status;
     if (this.#hasStarted || container?.state === 'running') {
       this.#hasStarted = false;
       const message = 'waiting for the container to become healthy';
       const starting = { ...restart, phase: RestartPhase.restartStarting };
-      return { report: { state, message, error, restart: starting }, action: 'none', againInMs: 0 };
+      const report = { state, message, error, errorCode, restart: starting };
+      return { report, action: 'none', againInMs: 0 };
     }
     if (facts.failure !== undefined) {
       const step = stepTask({ ...facts, unfit: '' });
@@ -138,8 +142,8 @@ export class Restarts {
       return step.report?.state === TaskState.failed ? this.#stepEnded(task, step.report) : step;
     }
     if (assignment.inPlace?.suspended === true) {
-      const report = { state, message: restartDelayText, error: suspendedError };
-      return { report: error === suspendedError ? undefined : report, action: 'none' };
+      const report = { state, message: restartDelayText, ...suspended };
+      return { report: errorCode === 'reboot' ? undefined : report, action: 'none' };
     }
     const unconfirmedMs = this.#unconfirmedMs(task);
     if (unconfirmedMs === Infinity) return wait;
@@ -164,7 +168,7 @@ export class Restarts {
 export function currentRun(status: TaskStatus): TaskStatus {
   const isStarting = status.restart?.phase === RestartPhase.restartStarting;
   return isStarting && status.state <= TaskState.running
-    ? { ...status, state: TaskState.starting, error: '' }
+    ? { ...status, state: TaskState.starting, error: '', errorCode: '' }
     : status;
 }
 
@@ -187,5 +191,8 @@ function lastStep(status: TaskStatus, facts: TaskStepInput): TaskStep {
   if (report?.state !== TaskState.shutdown || status.restart === undefined || status.error === '')
     return { report, action };
   const message = withHealthNote(report.message, status);
-  return { report: { ...report, message, error: status.error }, action };
+  return {
+    report: { ...report, message, error: status.error, errorCode: status.errorCode },
+    action,
+  };
 }

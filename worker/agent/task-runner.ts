@@ -25,7 +25,6 @@ import {
   leavesVolumes,
   type IdentitySource,
 } from '../task/image-volumes.ts';
-import { suspendedError } from '../../common/pure/restart-rules.ts';
 
 /** Stop grace period when the spec sets none, in milliseconds (swarm mode's default). */
 const defaultStopGraceMs = 10_000;
@@ -219,6 +218,7 @@ export class TaskRunner {
       desired: this.#assignment.desiredState,
       state: this.#status.state,
       unfit: this.#status.error,
+      unfitCode: this.#status.errorCode,
       container,
       failure: this.#failure,
       lostAddresses: lostAddresses(this.#assignment, container),
@@ -307,7 +307,7 @@ export class TaskRunner {
     const { state, error } = this.#status;
     const isStopping = this.#assignment.desiredState > TaskState.running;
     const isWell = state === TaskState.running && error === '';
-    const isPlanned = (isStopping && isWell) || error === suspendedError;
+    const isPlanned = (isStopping && isWell) || this.#status.errorCode === 'reboot';
     return isPlanned && this.#assignment.networks.some(isRouted);
   }
 
@@ -556,6 +556,7 @@ export class TaskRunner {
           .messageOf(this.#status, { ...change, message })
           .slice(0, limits.taskTextLength),
         error: change.error.slice(0, limits.taskTextLength),
+        errorCode: change.errorCode ?? '',
         containerId: container?.containerId ?? this.#status.containerId,
         pid: container?.pid ?? 0,
         exitCode: container?.exitCode ?? this.#status.exitCode,
@@ -564,7 +565,7 @@ export class TaskRunner {
         restart: restart && {
           ...restart,
           isBlocked: false,
-          isSuspended: change.error === suspendedError,
+          isSuspended: change.errorCode === 'reboot',
         },
       }),
     );

@@ -4,12 +4,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import { Semaphore } from '../../common/run/semaphore.ts';
-import {
-  newTaskReport,
-  type Assignment,
-  type FoundIdentity,
-  type TaskReport,
-} from '../../proto/gen/dispatcher.ts';
+import { type Assignment, type FoundIdentity } from '../../proto/gen/dispatcher.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 import type { Executor, ExecutorEvent } from '../executor/contract.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
@@ -63,9 +58,8 @@ export class TaskSet {
   }
 
   /** The last reported status of every task on this node. */
-  *reports(): Iterable<TaskReport> {
-    for (const [taskId, runner] of this.#runners)
-      yield newTaskReport({ taskId, status: runner.status });
+  *reports(): Iterable<{ readonly taskId: string; readonly status: TaskStatus }> {
+    for (const [taskId, runner] of this.#runners) yield { taskId, status: runner.status };
   }
 
   identityOf(taskId: string): FoundIdentity | undefined {

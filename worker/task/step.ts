@@ -34,6 +34,8 @@ export interface TaskStepInput {
    * error.
    */
   readonly unfit: string;
+  /** The code of `unfit`, unless that is empty. */
+  readonly unfitCode: string;
   readonly container: ContainerInfo | undefined;
   readonly failure: ActionFailure | undefined;
   /**
@@ -55,6 +57,8 @@ export interface StateChange {
   readonly state: TaskState;
   readonly message: string;
   readonly error: string;
+  /** See `TaskStatus.errorCode`. */
+  readonly errorCode?: string;
 }
 
 /** The next action on a task's container, optionally with a status to report. */
@@ -65,7 +69,7 @@ export interface TaskStep {
 }
 
 /** The error of a task while it is being stopped as unhealthy. */
-export const unhealthy = 'unhealthy container';
+const unhealthy = 'unhealthy container';
 
 const wait: TaskStep = { report: undefined, action: 'none' };
 
@@ -117,8 +121,10 @@ function stepDown(facts: TaskStepInput): TaskStep {
  */
 function stepUnfit(facts: TaskStepInput, reason: string): TaskStep {
   if (facts.container?.state === 'running') return stopRunning(facts, reason);
-  const error = reason === unhealthy ? unhealthyError(facts.container?.exitCode ?? 0) : reason;
-  return report(facts, TaskState.failed, 'started', error);
+  if (facts.unfitCode !== 'unhealthy')
+    return coded(facts.unfitCode, report(facts, TaskState.failed, 'started', reason));
+  const error = unhealthyError(facts.container?.exitCode ?? 0);
+  return coded('ended-unhealthy', report(facts, TaskState.failed, 'started', error));
 }
 
 /** Swarm mode's exact error text for an unhealthy container, which monitoring tools match. */
@@ -183,7 +189,7 @@ function stepRunning(facts: TaskStepInput, container: ContainerInfo): TaskStep {
     case 'unknown':
       return report(facts, TaskState.starting, 'waiting for the container to become healthy', '');
     case 'unhealthy':
-      return stopRunning(facts, unhealthy);
+      return coded('unhealthy', stopRunning(facts, unhealthy));
     case 'none':
     case 'healthy':
       return report(facts, TaskState.running, startedMessage(facts.anonymousVolumes ?? []), '');
@@ -193,7 +199,12 @@ function stepRunning(facts: TaskStepInput, container: ContainerInfo): TaskStep {
 function stepExited(facts: TaskStepInput, container: ContainerInfo): TaskStep {
   if (container.error !== '') return report(facts, TaskState.failed, 'started', container.error);
   if (container.exitCode === 0) return report(facts, TaskState.complete, 'finished', '');
-  return report(facts, TaskState.failed, 'started', `task: non-zero exit (${container.exitCode})`);
+  const error = `task: non-zero exit (${container.exitCode})`;
+  return coded('exited', report(facts, TaskState.failed, 'started', error));
+}
+
+function coded(errorCode: string, step: TaskStep): TaskStep {
+  return { ...step, report: step.report && { ...step.report, errorCode } };
 }
 
 function act(action: 'stop' | 'remove'): TaskStep {

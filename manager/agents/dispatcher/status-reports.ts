@@ -1,3 +1,4 @@
+import { knownCode } from '../../specs/task-code.ts';
 import { equalBytes } from '../../../common/pure/bytes.ts';
 import { reportedMessage } from '../../../common/pure/health-note.ts';
 import { asId } from '../../../common/pure/ids.ts';
@@ -61,7 +62,8 @@ export function planReports(
       continue;
     }
     if (report.status === undefined) continue;
-    const value = bounded(withRestart(view, task, report.status), view);
+    const errorCode = hasFeature(view, 'statusCodes') ? knownCode(report.errorCode) : '';
+    const value = bounded(withRestart(view, task, { ...report.status, errorCode }), view);
     if (isNews(task, value)) {
       ops.push(putOp({ ...homeOf.taskStatus, key: task.id }, { kind: 'taskStatus', value }));
     }
@@ -91,7 +93,12 @@ function withRestart(view: StoreView, task: TaskRow, status: TaskStatus): TaskSt
   return {
     ...status,
     state: isBehind ? TaskState.running : status.state,
-    restart: { ...restart, error, latest: restart.latest.slice(-exitTimesMax) },
+    restart: {
+      ...restart,
+      error,
+      errorCode: knownCode(restart.errorCode),
+      latest: restart.latest.slice(-exitTimesMax),
+    },
   };
 }
 

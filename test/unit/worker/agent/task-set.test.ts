@@ -476,7 +476,11 @@ describe('a task that was there before', () => {
   });
 
   test('and was being stopped as unhealthy has failed of that, whether or not it is over', async () => {
-    const status = newTaskStatus({ state: TaskState.running, error: 'unhealthy container' });
+    const status = newTaskStatus({
+      state: TaskState.running,
+      error: 'unhealthy container',
+      errorCode: 'unhealthy',
+    });
     rig.executor.put('a', { state: 'exited' });
     rig.executor.put('b');
     for (const taskId of ['a', 'b'])

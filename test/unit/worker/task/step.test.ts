@@ -19,6 +19,7 @@ function facts(fields: Partial<TaskStepInput>): TaskStepInput {
     desired: TaskState.running,
     state: TaskState.assigned,
     unfit: '',
+    unfitCode: 'unhealthy',
     container: undefined,
     failure: undefined,
     lostAddresses: [],
@@ -233,6 +234,7 @@ const anyFacts: fc.Arbitrary<TaskStepInput> = fc.record({
     TaskState.rejected,
   ),
   container: fc.option(container, { nil: undefined }),
+  unfitCode: fc.constantFrom('', 'unhealthy'),
   unfit: fc.constantFrom('', 'unhealthy container'),
   lostAddresses: fc.constantFrom([], ['10.0.0.7']),
   failure: fc.constantFrom(
