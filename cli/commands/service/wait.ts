@@ -119,10 +119,15 @@ async function followService(
     if (step.verdict.kind !== 'waiting') {
       return { result: await withCause(context, step.verdict, progress.taskError, signal) };
     }
-    const refused = tasks.find(
-      ({ error, desiredState }) =>
-        desiredState === 'running' && unplacedCode(error) === 'extra-replica',
-    );
+    const named = condition?.Cause === 'extra-replica' ? (condition.TaskIDs ?? []) : [];
+    const refused =
+      tasks.find(
+        ({ error, desiredState }) =>
+          desiredState === 'running' && unplacedCode(error) === 'extra-replica',
+      ) ??
+      tasks.find(
+        ({ id, state, error }) => named.includes(id) && state === 'pending' && error !== '',
+      );
     if (refused === undefined) unrefusedAtMs = nowMs;
     else if (nowMs - unrefusedAtMs >= refusedMs)
       return { result: { kind: 'failed', message: `${name}: ${refused.error}` } };

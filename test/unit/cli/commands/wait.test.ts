@@ -195,6 +195,15 @@ test('the wait fails when an extra replica stays refused, but not for an outdate
   expect(await wait({ looks: [refused, { tasks: running }] })).toMatchObject({ code: 0 });
 });
 
+test('the condition names a refused replica, whatever its error says', async () => {
+  const tasks = [{ id: 'a', state: 'pending', error: 'other words' }];
+  const condition = { State: 'starting', Cause: 'extra-replica', TaskIDs: ['a'], UpToDate: 0 };
+  expect(await wait({ looks: [{ tasks, condition }] })).toMatchObject({
+    code: 1,
+    message: 'web: other words',
+  });
+});
+
 test("the manager's condition overrules the states of the tasks", async () => {
   const ended = [{ id: 'a', state: 'complete', desired: 'shutdown' }];
   expect((await wait({ looks: [{ tasks: ended, condition: { State: 'done' } }] })).code).toBe(0);
