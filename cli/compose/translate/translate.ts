@@ -44,6 +44,9 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
     ]).map(([key, file]) => translateFile(file, facts, root.at(kind, key)));
   for (const [key, volume] of Object.entries(model.volumes ?? {}))
     root.at('volumes', key).ignoreOthers(volume, 'name external labels driver driver_opts');
+  // Beside a service's own, it is probably the YAML anchor of that one.
+  if ('x-shoal' in model && !services.some(([, service]) => 'x-shoal' in service))
+    root.at('x-shoal').ignored('it belongs directly in a service');
   const request: ReleaseRequest = {
     Services: services.map(([name, service]) =>
       translateService({

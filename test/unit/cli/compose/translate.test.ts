@@ -160,6 +160,12 @@ test('a network becomes an overlay, on which the service has all its names', () 
   expect(findings).toContain('ignored networks.back.ipam.config.1');
 });
 
+test('x-shoal at the top level is reported, unless it may be an anchor', () => {
+  const extension = { 'x-shoal': { volumes: 'shared' } };
+  expect(translate({}, extension).findings).toEqual(['ignored x-shoal']);
+  expect(translate(extension, extension).findings).toEqual([]);
+});
+
 test('long names stay distinct', () => {
   const [one, two] = ['a', 'b'].map((end) => objectName('n'.repeat(70) + end));
   expect([one.length, one === two]).toEqual([63, false]);
