@@ -136,12 +136,7 @@ test.each([
     says: 'Stored snapshot',
   },
   { line: 'volume verify --cluster', waits: /Checking/, says: 'is intact' },
-  {
-    line: 'volume repair --cluster',
-    waits: /Checking/,
-    says: 'no known damage',
-    signal: 'SIGTERM',
-  },
+  { line: 'volume repair --cluster', waits: /Checking/, says: 'no known damage' },
   {
     before: () => Promise.all([worker, manager].map((one) => shoal('leave --force', one))),
     line: 'restore --from DIR/backups --password-file DIR/password --yes --nodes 1 --listen-addr BLANK --advertise-addr BLANK',
