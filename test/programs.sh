@@ -45,7 +45,7 @@ prepare_engine() {
   [ -z "$packages" ] || lacking="apt-get could not install: $packages"
 }
 
-# Puts Docker Compose on the PATH for the long tier, from conda-forge if it is missing or older than the loader's reference.
+# Puts Docker Compose on the PATH, from conda-forge if it is missing or older than the loader's reference.
 prepare_compose() {
   compose_root="$PWD/node_modules/.cache/compose"
   case $(docker-compose version --short 2>/dev/null) in [5-9].*) return ;; esac
