@@ -115,7 +115,7 @@ async function addProgram(tree: string, { root, node }: DebSource): Promise<void
   await fs.cp(node, paths.join(tree, home, 'runtime/node'));
   const license = paths.join(
     paths.dirname(node),
-    node.endsWith('/bin/node') ? '../../../../LICENSE' : 'LICENSE',
+    node.endsWith('/bin/node') ? '../LICENSE' : 'LICENSE',
   );
   await fs.cp(license, paths.join(tree, home, 'runtime/LICENSE'));
   await fs.mkdir(paths.join(tree, 'usr/bin'));

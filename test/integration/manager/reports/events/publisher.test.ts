@@ -404,7 +404,7 @@ describe('with three servers', { tags: ['long'] }, () => {
     const release = releases.find(({ version }) => version === '0.2.0');
     invariant(release !== undefined, '0.2.0 is a release');
     unpackRelease(release, directory);
-    const old = await import(join(directory, 'manager/reports/events/nats/broker.ts'));
+    const old = await import(join(directory, 'manager/events/nats/broker.ts'));
     for (const manager of [new TestManager({ Broker: old.NatsBroker }), new TestManager()])
       manager.run('leader');
     await expectStream(['c1'], 'OWN');
