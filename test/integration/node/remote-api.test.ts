@@ -123,10 +123,11 @@ describe('every route of the route table', () => {
 
   test('keeps an operator from the engine, the keys and the settings', async () => {
     const adminOnly =
-      /^\/(containers|exec|swarm\/|shoal\/(backup$|restore|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
-    // `shoal status` shows a restore's progress to every role.
-    const isProgress = ({ method, path }) => method === 'GET' && path === '/shoal/restore';
-    const own = routes.filter((route) => adminOnly.test(route.path) && !isProgress(route));
+      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
+    // These return only a status, never the cluster's state.
+    const exempt = /^(GET \/shoal\/restore|(GET|POST) \/shoal\/backup\/cluster)$/;
+    const isExempt = ({ method, path }) => exempt.test(`${method} ${path}`);
+    const own = routes.filter((route) => adminOnly.test(route.path) && !isExempt(route));
     const refused = [...own, ...engineRoutes];
     for (const { method, target, body } of [...refused, { method: 'DELETE', target: '/nodes/x' }]) {
       const status = await statusOf(method, target, { token: tokens.operator, body });
