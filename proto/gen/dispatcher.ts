@@ -981,6 +981,8 @@ export interface Assignment {
   readonly rotatesLogs: boolean;
   /** Requests may be waiting for the task, so the node runs its health check at once instead of after the first interval. */
   readonly checksEarly: boolean;
+  /** Present if the task is to stop, and may finish its route's requests beyond its grace period. */
+  readonly requestDrain: RequestDrain | undefined;
   /** Present if the node starts the same container again when it ends. */
   readonly inPlace: InPlaceRestarts | undefined;
   /** Present if the slot keeps its host name and its image's volumes. The node then reports a `FoundIdentity`. */
@@ -1013,6 +1015,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     volumesToSeed: fields.volumesToSeed ?? noItems,
     rotatesLogs: fields.rotatesLogs ?? false,
     checksEarly: fields.checksEarly ?? false,
+    requestDrain: fields.requestDrain,
     inPlace: fields.inPlace,
     identity: fields.identity,
   };
@@ -1081,6 +1084,11 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   for (const item of value.volumesToSeed) writer.string(242, item);
   if (value.rotatesLogs) writer.bool(384, value.rotatesLogs);
   if (value.checksEarly) writer.bool(800, value.checksEarly);
+  if (value.requestDrain !== undefined) {
+    const mark = writer.begin(810);
+    writeRequestDrain(writer, value.requestDrain);
+    writer.finish(mark);
+  }
   if (value.inPlace !== undefined) {
     const mark = writer.begin(882);
     writeInPlaceRestarts(writer, value.inPlace);
@@ -1094,7 +1102,7 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 110, 120];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1119,6 +1127,7 @@ export function readAssignment(reader: Reader): Assignment {
     volumesToSeed: noItems,
     rotatesLogs: false,
     checksEarly: false,
+    requestDrain: undefined,
     inPlace: undefined,
     identity: undefined,
   };
@@ -1210,6 +1219,12 @@ export function readAssignment(reader: Reader): Assignment {
       case 800:
         value.checksEarly = reader.bool('checksEarly');
         break;
+      case 810: {
+        const outerEnd = reader.enter('requestDrain');
+        value.requestDrain = readRequestDrain(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 882: {
         const outerEnd = reader.enter('inPlace');
         value.inPlace = readInPlaceRestarts(reader);
@@ -1224,6 +1239,75 @@ export function readAssignment(reader: Reader): Assignment {
       }
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Where the proxies of all nodes connect to a task. They close their idle connections when it leaves the route. */
+export interface RequestDrain {
+  /** The task's ingress address, without prefix length. */
+  readonly address: string;
+  readonly port: number;
+  /** A silent connection on which the task has sent last counts too: a WebSocket, or a response that pauses. */
+  readonly includesStreams: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RequestDrain of `fields`, with defaults for the rest. */
+export function newRequestDrain(fields: Partial<RequestDrain> = {}): RequestDrain {
+  const value: RequestDrain = {
+    address: fields.address ?? '',
+    port: fields.port ?? 0,
+    includesStreams: fields.includesStreams ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRequestDrain(value: RequestDrain): Uint8Array {
+  const writer = new Writer();
+  writeRequestDrain(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRequestDrain(bytes: Uint8Array): RequestDrain {
+  return readRequestDrain(new Reader(bytes, 'RequestDrain'));
+}
+
+export function writeRequestDrain(writer: Writer, value: RequestDrain): void {
+  if (value.address !== '') writer.string(10, value.address);
+  if (value.port !== 0) writer.uint32(16, value.port, 'RequestDrain.port');
+  if (value.includesStreams) writer.bool(24, value.includesStreams);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const requestDrainFields: readonly number[] = [1, 2, 3];
+
+export function readRequestDrain(reader: Reader): RequestDrain {
+  const value: Draft<RequestDrain> = {
+    address: '',
+    port: 0,
+    includesStreams: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.address = reader.string('address');
+        break;
+      case 16:
+        value.port = reader.uint32('port');
+        break;
+      case 24:
+        value.includesStreams = reader.bool('includesStreams');
+        break;
+      default:
+        unknown = reader.skip(tag, requestDrainFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

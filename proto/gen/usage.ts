@@ -123,6 +123,8 @@ export interface ServiceUsageReport {
   readonly cpuPercent: number;
   /** Without the inactive file cache. */
   readonly memoryBytes: number;
+  /** The parts of `cpu_percent`, if the request names services. An older node sends none. */
+  readonly taskCpu: readonly TaskCpu[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -135,6 +137,7 @@ export function newServiceUsageReport(fields: Partial<ServiceUsageReport> = {}):
     unmeasured: fields.unmeasured ?? 0,
     cpuPercent: fields.cpuPercent ?? 0,
     memoryBytes: fields.memoryBytes ?? 0,
+    taskCpu: fields.taskCpu ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -157,10 +160,15 @@ export function writeServiceUsageReport(writer: Writer, value: ServiceUsageRepor
   if (value.unmeasured !== 0) writer.uint32(24, value.unmeasured, 'ServiceUsageReport.unmeasured');
   if (!Object.is(value.cpuPercent, 0)) writer.double(33, value.cpuPercent);
   if (value.memoryBytes !== 0) writer.uint64(40, value.memoryBytes, 'ServiceUsageReport.memoryBytes');
+  for (const item of value.taskCpu) {
+    const mark = writer.begin(50);
+    writeTaskCpu(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceUsageReportFields: readonly number[] = [1, 2, 3, 4, 5];
+const serviceUsageReportFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readServiceUsageReport(reader: Reader): ServiceUsageReport {
   const value: Draft<ServiceUsageReport> = {
@@ -169,6 +177,7 @@ export function readServiceUsageReport(reader: Reader): ServiceUsageReport {
     unmeasured: 0,
     cpuPercent: 0,
     memoryBytes: 0,
+    taskCpu: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -189,8 +198,178 @@ export function readServiceUsageReport(reader: Reader): ServiceUsageReport {
       case 40:
         value.memoryBytes = reader.uint64('memoryBytes');
         break;
+      case 50: {
+        const outerEnd = reader.enter('taskCpu');
+        value.taskCpu = reader.added('taskCpu', value.taskCpu, readTaskCpu(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceUsageReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface TaskCpu {
+  readonly taskId: string;
+  readonly cpuPercent: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TaskCpu of `fields`, with defaults for the rest. */
+export function newTaskCpu(fields: Partial<TaskCpu> = {}): TaskCpu {
+  const value: TaskCpu = {
+    taskId: fields.taskId ?? '',
+    cpuPercent: fields.cpuPercent ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTaskCpu(value: TaskCpu): Uint8Array {
+  const writer = new Writer();
+  writeTaskCpu(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTaskCpu(bytes: Uint8Array): TaskCpu {
+  return readTaskCpu(new Reader(bytes, 'TaskCpu'));
+}
+
+export function writeTaskCpu(writer: Writer, value: TaskCpu): void {
+  if (value.taskId !== '') writer.string(10, value.taskId);
+  if (!Object.is(value.cpuPercent, 0)) writer.double(17, value.cpuPercent);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const taskCpuFields: readonly number[] = [1, 2];
+
+export function readTaskCpu(reader: Reader): TaskCpu {
+  const value: Draft<TaskCpu> = {
+    taskId: '',
+    cpuPercent: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.taskId = reader.string('taskId');
+        break;
+      case 17:
+        value.cpuPercent = reader.double('cpuPercent');
+        break;
+      default:
+        unknown = reader.skip(tag, taskCpuFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ReportCallersRequest {
+  readonly serviceIds: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReportCallersRequest of `fields`, with defaults for the rest. */
+export function newReportCallersRequest(fields: Partial<ReportCallersRequest> = {}): ReportCallersRequest {
+  const value: ReportCallersRequest = {
+    serviceIds: fields.serviceIds ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReportCallersRequest(value: ReportCallersRequest): Uint8Array {
+  const writer = new Writer();
+  writeReportCallersRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReportCallersRequest(bytes: Uint8Array): ReportCallersRequest {
+  return readReportCallersRequest(new Reader(bytes, 'ReportCallersRequest'));
+}
+
+export function writeReportCallersRequest(writer: Writer, value: ReportCallersRequest): void {
+  for (const item of value.serviceIds) writer.string(10, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const reportCallersRequestFields: readonly number[] = [1];
+
+export function readReportCallersRequest(reader: Reader): ReportCallersRequest {
+  const value: Draft<ReportCallersRequest> = {
+    serviceIds: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.serviceIds = reader.added('serviceIds', value.serviceIds, reader.string('serviceIds'));
+        break;
+      default:
+        unknown = reader.skip(tag, reportCallersRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface CallersReport {
+  /** The services with a connection that is open, or that began since the previous report. */
+  readonly calledServiceIds: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A CallersReport of `fields`, with defaults for the rest. */
+export function newCallersReport(fields: Partial<CallersReport> = {}): CallersReport {
+  const value: CallersReport = {
+    calledServiceIds: fields.calledServiceIds ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeCallersReport(value: CallersReport): Uint8Array {
+  const writer = new Writer();
+  writeCallersReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeCallersReport(bytes: Uint8Array): CallersReport {
+  return readCallersReport(new Reader(bytes, 'CallersReport'));
+}
+
+export function writeCallersReport(writer: Writer, value: CallersReport): void {
+  for (const item of value.calledServiceIds) writer.string(10, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const callersReportFields: readonly number[] = [1];
+
+export function readCallersReport(reader: Reader): CallersReport {
+  const value: Draft<CallersReport> = {
+    calledServiceIds: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.calledServiceIds = reader.added('calledServiceIds', value.calledServiceIds, reader.string('calledServiceIds'));
+        break;
+      default:
+        unknown = reader.skip(tag, callersReportFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -7,21 +7,27 @@ import type {
   ServerCall,
 } from '../../common/ports/rpc.ts';
 import {
+  type CallersReport,
+  decodeCallersReport,
   decodeHistoryReport,
   decodeHostUseReport,
   decodeNodeUsageReport,
+  decodeReportCallersRequest,
   decodeReportHistoryRequest,
   decodeReportHostUseRequest,
   decodeReportUsageRequest,
+  encodeCallersReport,
   encodeHistoryReport,
   encodeHostUseReport,
   encodeNodeUsageReport,
+  encodeReportCallersRequest,
   encodeReportHistoryRequest,
   encodeReportHostUseRequest,
   encodeReportUsageRequest,
   type HistoryReport,
   type HostUseReport,
   type NodeUsageReport,
+  type ReportCallersRequest,
   type ReportHistoryRequest,
   type ReportHostUseRequest,
   type ReportUsageRequest,
@@ -75,6 +81,58 @@ export function usageReportsHandlers(
       method: usageReportsMethods.reportUsage,
       handle: (request, call) =>
         server.reportUsage(request as ReportUsageRequest, call),
+    },
+  ];
+}
+
+/** The methods of CallerReports: names, roles and codecs. */
+export const callerReportsMethods: {
+  readonly reportCallers: RpcMethod<ReportCallersRequest, CallersReport>;
+} = {
+  reportCallers: {
+    name: 'CallerReports/reportCallers',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeReportCallersRequest,
+    decodeRequest: decodeReportCallersRequest,
+    encodeResponse: encodeCallersReport,
+    decodeResponse: decodeCallersReport,
+  },
+};
+
+/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+export interface CallerReportsServer {
+  /** Looks for connections from other containers to the node's tasks. Fails if the kernel does not list them. */
+  reportCallers(request: ReportCallersRequest, call: ServerCall): Promise<CallersReport>;
+}
+
+/** Served through `NodeCalls`. An older node fails with `notImplemented`. */
+export interface CallerReportsClient {
+  /** Looks for connections from other containers to the node's tasks. Fails if the kernel does not list them. */
+  reportCallers(
+    request: ReportCallersRequest,
+    options: CallOptions,
+  ): Promise<CallersReport>;
+}
+
+/** Calls CallerReports over `channel`. */
+export function callerReportsClient(channel: RpcChannel): CallerReportsClient {
+  return {
+    reportCallers: (request, options) =>
+      channel.unary(callerReportsMethods.reportCallers, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve CallerReports with `server`. */
+export function callerReportsHandlers(
+  server: CallerReportsServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: callerReportsMethods.reportCallers,
+      handle: (request, call) =>
+        server.reportCallers(request as ReportCallersRequest, call),
     },
   ];
 }
