@@ -32,8 +32,8 @@ export function clampReport(view: StoreView, report: TrafficReport): TrafficRepo
 export function asFirst({ more, versions }: TrafficReport): TrafficReport {
   const open = versions
     .filter(({ inFlight, webSockets }) => inFlight + webSockets > 0)
-    .map(({ serviceId, specVersion, inFlight, webSockets }) =>
-      newVersionTraffic({ serviceId, specVersion, inFlight, webSockets }),
+    .map(({ serviceId, specVersion, inFlight, hanging, webSockets }) =>
+      newVersionTraffic({ serviceId, specVersion, inFlight, hanging, webSockets }),
     );
   return newTrafficReport({ first: true, more, versions: open });
 }
@@ -46,9 +46,14 @@ function clampVersion(one: VersionTraffic): VersionTraffic {
     requests,
     errors: clamp(one.errors, Math.min(requestsMax, requests + openMax)),
     retried: clamp(one.retried, requestsMax),
+    abandoned: clamp(one.abandoned, requests),
+    clientErrors: clamp(one.clientErrors, requests),
+    newlyRefused: clamp(one.newlyRefused, requestsMax),
+    newlyStalled: clamp(one.newlyStalled, requestsMax),
     latencySumMs: clamp(one.latencySumMs, requests * durationMsMax),
     busyMs: clamp(one.busyMs, openMax * durationMsMax),
     inFlight: clamp(one.inFlight, openMax),
+    hanging: clamp(one.hanging, clamp(one.inFlight, openMax)),
     webSockets: clamp(one.webSockets, openMax),
   });
 }

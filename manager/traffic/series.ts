@@ -1,24 +1,26 @@
 import type { VersionTraffic } from '../../proto/gen/traffic.ts';
 import { openMax } from './clamp.ts';
-import { trafficWindowMsMax, type TrafficFigures } from './traffic-view.ts';
+import { noTraffic, trafficWindowMsMax, type TrafficFigures } from './traffic-view.ts';
 
 /** Samples older than this are thinned to one in `coarseMs`. */
 const fineMs = 10_000;
 const coarseMs = 5_000;
 
-type Counts = Pick<VersionTraffic, 'requests' | 'errors' | 'retried' | 'latencySumMs' | 'busyMs'>;
+type Counts = Omit<TrafficFigures, 'meanInFlight' | 'inFlight' | 'hanging' | 'webSockets'> &
+  Pick<VersionTraffic, 'busyMs'>;
 
 /** The running totals at one time. */
 interface Sample extends Counts {
   readonly atMs: number;
 }
 
-const zero: Sample = { atMs: 0, requests: 0, errors: 0, retried: 0, latencySumMs: 0, busyMs: 0 };
+const zero: Sample = { ...noTraffic, atMs: 0, busyMs: 0 };
 
 /** The recent traffic of one spec version of a service on one node. */
 export class Series {
   #samples: Sample[] = [];
   #inFlight = 0;
+  #hanging = 0;
   #webSockets = 0;
 
   get isOpen(): boolean {
@@ -37,20 +39,20 @@ export class Series {
     const busyMs = toMs > fromMs ? report.busyMs : 0;
     this.#samples.push(plus(start, { ...report, busyMs }, 1, toMs));
     this.#inFlight = report.inFlight;
+    this.#hanging = report.hanging;
     this.#webSockets = report.webSockets;
     this.#thin(toMs);
   }
 
   figures(endMs: number, windowMs: number): TrafficFigures {
     const start = windowMs === Infinity ? zero : this.#at(endMs - windowMs);
-    const { requests, errors, retried, latencySumMs, busyMs } = plus(this.#at(endMs), start, -1, 0);
+    const { atMs: _, busyMs, ...counts } = plus(this.#at(endMs), start, -1, 0);
     return {
-      requests,
-      errors: Math.min(errors, requests),
-      retried,
-      latencySumMs,
+      ...counts,
+      errors: Math.min(counts.errors, counts.requests),
       meanInFlight: Math.min(openMax, busyMs / windowMs),
       inFlight: this.#inFlight,
+      hanging: this.#hanging,
       webSockets: this.#webSockets,
     };
   }
@@ -84,6 +86,10 @@ function plus(left: Counts, right: Counts, factor: number, atMs: number): Sample
     requests: left.requests + factor * right.requests,
     errors: left.errors + factor * right.errors,
     retried: left.retried + factor * right.retried,
+    abandoned: left.abandoned + factor * right.abandoned,
+    clientErrors: left.clientErrors + factor * right.clientErrors,
+    newlyRefused: left.newlyRefused + factor * right.newlyRefused,
+    newlyStalled: left.newlyStalled + factor * right.newlyStalled,
     latencySumMs: left.latencySumMs + factor * right.latencySumMs,
     busyMs: left.busyMs + factor * right.busyMs,
   };

@@ -13,12 +13,22 @@ export interface TrafficFigures {
   readonly errors: number;
   /** Failed connections and attempts that the proxy repeated on another task. They are in neither count above. */
   readonly retried: number;
+  /** The `requests` whose client left before the response headers. They are not in `errors`. */
+  readonly abandoned: number;
+  /** The `requests` whose client got a 4xx status. */
+  readonly clientErrors: number;
+  /** Requests that an update's new tasks answered with a 4xx status, although the old tasks served their path. */
+  readonly newlyRefused: number;
+  /** Requests that hung or were abandoned on an update's new tasks, although they did not on the old tasks. */
+  readonly newlyStalled: number;
   /** The time until the response headers, summed over `requests`. */
   readonly latencySumMs: number;
   /** The average number of requests in flight during the window. 0 for totals. */
   readonly meanInFlight: number;
   /** Requests in flight at the last report, without WebSockets. */
   readonly inFlight: number;
+  /** Those of `inFlight` that a task has had for 5 s without sending response headers. They are not yet in `requests`. Long polls hang too. */
+  readonly hanging: number;
   readonly webSockets: number;
 }
 
@@ -26,9 +36,14 @@ export const noTraffic: TrafficFigures = {
   requests: 0,
   errors: 0,
   retried: 0,
+  abandoned: 0,
+  clientErrors: 0,
+  newlyRefused: 0,
+  newlyStalled: 0,
   latencySumMs: 0,
   meanInFlight: 0,
   inFlight: 0,
+  hanging: 0,
   webSockets: 0,
 };
 
@@ -76,9 +91,14 @@ export function addFigures(left: TrafficFigures, right: TrafficFigures): Traffic
     requests: left.requests + right.requests,
     errors: left.errors + right.errors,
     retried: left.retried + right.retried,
+    abandoned: left.abandoned + right.abandoned,
+    clientErrors: left.clientErrors + right.clientErrors,
+    newlyRefused: left.newlyRefused + right.newlyRefused,
+    newlyStalled: left.newlyStalled + right.newlyStalled,
     latencySumMs: left.latencySumMs + right.latencySumMs,
     meanInFlight: left.meanInFlight + right.meanInFlight,
     inFlight: left.inFlight + right.inFlight,
+    hanging: left.hanging + right.hanging,
     webSockets: left.webSockets + right.webSockets,
   };
 }

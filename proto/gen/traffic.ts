@@ -97,6 +97,16 @@ export interface VersionTraffic {
   readonly inFlight: number;
   /** Open WebSockets and other upgraded connections. */
   readonly webSockets: number;
+  /** The `requests` whose client left before the response headers. */
+  readonly abandoned: number;
+  /** The `requests` whose client got a 4xx status. */
+  readonly clientErrors: number;
+  /** The requests `in_flight` that a task has had for 5 s without sending response headers. */
+  readonly hanging: number;
+  /** Requests that an update's new tasks answered with a 4xx status, although the old tasks served their path. */
+  readonly newlyRefused: number;
+  /** Requests that hung or were abandoned on an update's new tasks, although they did not on the old tasks. */
+  readonly newlyStalled: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -113,6 +123,11 @@ export function newVersionTraffic(fields: Partial<VersionTraffic> = {}): Version
     busyMs: fields.busyMs ?? 0,
     inFlight: fields.inFlight ?? 0,
     webSockets: fields.webSockets ?? 0,
+    abandoned: fields.abandoned ?? 0,
+    clientErrors: fields.clientErrors ?? 0,
+    hanging: fields.hanging ?? 0,
+    newlyRefused: fields.newlyRefused ?? 0,
+    newlyStalled: fields.newlyStalled ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -139,10 +154,15 @@ export function writeVersionTraffic(writer: Writer, value: VersionTraffic): void
   if (!Object.is(value.busyMs, 0)) writer.double(57, value.busyMs);
   if (value.inFlight !== 0) writer.uint32(64, value.inFlight, 'VersionTraffic.inFlight');
   if (value.webSockets !== 0) writer.uint32(72, value.webSockets, 'VersionTraffic.webSockets');
+  if (value.abandoned !== 0) writer.uint64(80, value.abandoned, 'VersionTraffic.abandoned');
+  if (value.clientErrors !== 0) writer.uint64(88, value.clientErrors, 'VersionTraffic.clientErrors');
+  if (value.hanging !== 0) writer.uint32(96, value.hanging, 'VersionTraffic.hanging');
+  if (value.newlyRefused !== 0) writer.uint64(104, value.newlyRefused, 'VersionTraffic.newlyRefused');
+  if (value.newlyStalled !== 0) writer.uint64(112, value.newlyStalled, 'VersionTraffic.newlyStalled');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const versionTrafficFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const versionTrafficFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14];
 
 export function readVersionTraffic(reader: Reader): VersionTraffic {
   const value: Draft<VersionTraffic> = {
@@ -155,6 +175,11 @@ export function readVersionTraffic(reader: Reader): VersionTraffic {
     busyMs: 0,
     inFlight: 0,
     webSockets: 0,
+    abandoned: 0,
+    clientErrors: 0,
+    hanging: 0,
+    newlyRefused: 0,
+    newlyStalled: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -186,6 +211,21 @@ export function readVersionTraffic(reader: Reader): VersionTraffic {
         break;
       case 72:
         value.webSockets = reader.uint32('webSockets');
+        break;
+      case 80:
+        value.abandoned = reader.uint64('abandoned');
+        break;
+      case 88:
+        value.clientErrors = reader.uint64('clientErrors');
+        break;
+      case 96:
+        value.hanging = reader.uint32('hanging');
+        break;
+      case 104:
+        value.newlyRefused = reader.uint64('newlyRefused');
+        break;
+      case 112:
+        value.newlyStalled = reader.uint64('newlyStalled');
         break;
       default:
         unknown = reader.skip(tag, versionTrafficFields, unknown);

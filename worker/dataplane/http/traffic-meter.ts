@@ -6,16 +6,22 @@ import {
   type VersionTraffic,
 } from '../../../proto/gen/traffic.ts';
 
+/** The status that the counts and the access log record when the client left before the response. */
+export const abandonedStatus = 499;
+
 /** Counts the traffic of one spec version of a service between two reports. `VersionTraffic` explains the figures. */
 export class VersionCounter {
   readonly #changed: () => void;
   #requests = 0;
   #errors = 0;
   #retried = 0;
+  #abandoned = 0;
+  #clientErrors = 0;
   #latencySumMs = 0;
   /** The end times of requests minus their start times. Adding the time for each open one gives the integral. */
   #busyMs = 0;
   #inFlight = 0;
+  #hanging = 0;
   #webSockets = 0;
 
   constructor(changed: () => void) {
@@ -41,6 +47,8 @@ export class VersionCounter {
   answered(status: number, latencyMs: number): void {
     this.#requests += 1;
     if (status >= 500) this.#errors += 1;
+    else if (status === abandonedStatus) this.#abandoned += 1;
+    else if (status >= 400) this.#clientErrors += 1;
     this.#latencySumMs += latencyMs;
     this.#changed();
   }
@@ -53,6 +61,12 @@ export class VersionCounter {
 
   retried(): void {
     this.#retried += 1;
+    this.#changed();
+  }
+
+  /** Notes that a request in flight has begun or ceased to hang. */
+  hangs(change: 1 | -1): void {
+    this.#hanging += change;
     this.#changed();
   }
 
@@ -73,12 +87,16 @@ export class VersionCounter {
       requests: this.#requests,
       errors: this.#errors,
       retried: this.#retried,
+      abandoned: this.#abandoned,
+      clientErrors: this.#clientErrors,
       latencySumMs: this.#latencySumMs,
       busyMs: Math.max(0, this.#busyMs + this.#inFlight * nowMs),
       inFlight: this.#inFlight,
+      hanging: this.#hanging,
       webSockets: this.#webSockets,
     };
     [this.#requests, this.#errors, this.#retried, this.#latencySumMs] = [0, 0, 0, 0];
+    [this.#abandoned, this.#clientErrors] = [0, 0];
     this.#busyMs = -this.#inFlight * nowMs;
     return figures;
   }
@@ -158,7 +176,7 @@ export class TrafficMeter {
 function onlyOpen(versions: readonly VersionTraffic[]): VersionTraffic[] {
   return versions
     .filter(({ inFlight, webSockets }) => inFlight + webSockets > 0)
-    .map(({ serviceId, specVersion, inFlight, webSockets }) =>
-      newVersionTraffic({ serviceId, specVersion, inFlight, webSockets }),
+    .map(({ serviceId, specVersion, inFlight, hanging, webSockets }) =>
+      newVersionTraffic({ serviceId, specVersion, inFlight, hanging, webSockets }),
     );
 }

@@ -5,7 +5,7 @@ import { LocalResponse, refusal } from '../../dataplane/http/local-response.ts';
 import type { RequestHead } from '../../dataplane/http/request-head.ts';
 import type { ResponseHead } from '../../dataplane/http/response-head.ts';
 import type { Forward } from '../../dataplane/http/router.ts';
-import type { VersionCounter } from '../../dataplane/http/traffic-meter.ts';
+import { abandonedStatus, type VersionCounter } from '../../dataplane/http/traffic-meter.ts';
 import type { TimedDial } from '../dial-deadlines.ts';
 import type { ExchangeContext } from './exchange-context.ts';
 import type { Pass } from './guards.ts';
@@ -31,6 +31,8 @@ export const maxHttpInterimResponses = 8;
 export const maxHttpResends = 2;
 /** Timeout for a task's response headers, counted from the last byte of the request. */
 export const httpResponseMs = 120_000;
+/** A request counts as hanging when a task has had all of it for this long without sending response headers. */
+const httpHangingMs = 5_000;
 /** Idle timeout of a response body, a WebSocket or a gRPC call. */
 export const httpStreamIdleMs = 3_600_000;
 /** Idle timeout of a request whose client has closed its sending side. */
@@ -45,8 +47,6 @@ const repeatable: ReadonlySet<string> = new Set([
   'PUT',
   'DELETE',
 ]);
-/** The status that the counts and the access log record when the client left before the response. */
-const abandonedStatus = 499;
 const grpcContentType = /^content-type:[ \t]*application\/grpc/im;
 const noTask = refusal(503, 'the service has no healthy task');
 const noBackends: readonly Backend[] = [];
@@ -106,6 +106,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   /** When the request first had to wait for a task. */
   #heldSinceMs: number | undefined;
   #isHeld = false;
+  #isHanging = false;
   #isDialExtended = false;
   #isClientBlocked = false;
   #isClientPaused = false;
@@ -217,12 +218,14 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
       this.#client.abort();
     }
     if (this.#isHeld && this.#hasWaitedOut(nowMs)) this.#refuseHeld(notReady);
-    if (this.#isHeld || this.#isOver || idleMs < httpStallMs) return;
+    if (this.#isHeld || this.#isOver || idleMs < httpHangingMs) return;
     // A gRPC stream may be silent in both directions before its response headers.
     const { route, request } = this.#forward;
     const isGrpc = route.config.h2c && grpcContentType.test(request.fields.passed);
     const isStream = this.#status !== 0 || isGrpc;
     const awaitsBody = !isStream && this.#body?.hasEnded === false && !this.#isClientPaused;
+    if (!isStream && !awaitsBody) this.#setHanging(true);
+    if (idleMs < httpStallMs) return;
     if (this.#isClientBlocked || awaitsBody) this.fail(refusal(408, 'the client stalled'));
     else if (idleMs >= (isStream ? httpStreamIdleMs : httpResponseMs)) {
       if (!isStream) this.#backend?.failed(nowMs);
@@ -367,7 +370,14 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     this.#isHeld = false;
   }
 
+  #setHanging(isHanging: boolean): void {
+    if (isHanging === this.#isHanging) return;
+    this.#isHanging = isHanging;
+    this.#counter?.hangs(isHanging ? 1 : -1);
+  }
+
   #countFor(specVersion: number, nowMs: number): void {
+    this.#setHanging(false);
     this.#counter?.ended(nowMs);
     this.#counter = this.#context.meter.counter(this.#forward.route.config.serviceId, specVersion);
     this.#counter.began(nowMs);
@@ -449,6 +459,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   #setStatus(status: number): number {
     const nowMs = this.#context.clock.nowMs();
     this.#status = status;
+    this.#setHanging(false);
     this.#forward.route.counts.add(status, nowMs - this.#startMs);
     this.#counter?.answered(status, nowMs - this.#startMs);
     if (status === 101) this.#counter?.upgraded(nowMs);

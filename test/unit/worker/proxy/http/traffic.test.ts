@@ -72,6 +72,21 @@ it('counts an error for a response that breaks off', async () => {
   expect(await versions(stage)).toMatchObject([{ requests: 1, errors: 1, inFlight: 0 }]);
 });
 
+it('counts a request that hangs, then its abandonment, and a 4xx apart from both', async () => {
+  await using stage = await start();
+  stage.answer = () => undefined;
+  const client = await stage.send(head());
+  await stage.clock.advance(7_000);
+  expect(await versions(stage)).toMatchObject([{ requests: 0, inFlight: 1, hanging: 1 }]);
+  client.stream.destroy();
+  await stage.clock.advance(12_000);
+  stage.answer = ({ peer }) => peer.say(ok.replace('200', '404'));
+  await stage.send(head());
+  expect(await versions(stage)).toMatchObject([
+    { requests: 2, errors: 0, abandoned: 1, clientErrors: 1, hanging: 0 },
+  ]);
+});
+
 it('counts WebSockets apart, and keeps only them in a first report', async () => {
   await using stage = await start();
   stage.answer = ({ peer }) => peer.say(`HTTP/1.1 101 OK\r\n${upgrade}\r\n\r\n`);
