@@ -108,6 +108,8 @@ export const featureLevel = {
   backupCare: 4,
   /** A restore keeps the files that it replaces. */
   restoreUndo: 4,
+  /** A verdict counts unanswered and 4xx requests, and an untried canary gets all requests. */
+  clientVerdicts: 4,
   /** Accepted risks, and the schedule of volumes without their own. */
   risks: 4,
   /** The progress of a restore from the backup location, and rehearsals. */
