@@ -2235,6 +2235,8 @@ export interface EndpointSet {
   readonly addressedPorts: readonly PortConfig[];
   /** The share of the route's requests for the endpoints with a `canary_port`, together. */
   readonly canaryShare: number;
+  /** Endpoints from this spec version on belong to an update that has not completed; 0 without one. */
+  readonly trialVersion: number;
   /** The service scales to zero, so its route's requests wait for a task. */
   readonly holdsRequests: boolean;
   /** Unknown fields, preserved as encoded bytes. */
@@ -2255,6 +2257,7 @@ export function newEndpointSet(fields: Partial<EndpointSet> = {}): EndpointSet {
     route: fields.route,
     addressedPorts: fields.addressedPorts ?? noItems,
     canaryShare: fields.canaryShare ?? 0,
+    trialVersion: fields.trialVersion ?? 0,
     holdsRequests: fields.holdsRequests ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -2312,11 +2315,12 @@ export function writeEndpointSet(writer: Writer, value: EndpointSet): void {
     writer.finish(mark);
   }
   if (!Object.is(value.canaryShare, 0)) writer.double(721, value.canaryShare);
+  if (value.trialVersion !== 0) writer.uint64(736, value.trialVersion, 'EndpointSet.trialVersion');
   if (value.holdsRequests) writer.bool(800, value.holdsRequests);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 90, 100];
+const endpointSetFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 90, 92, 100];
 
 export function readEndpointSet(reader: Reader): EndpointSet {
   const value: Draft<EndpointSet> = {
@@ -2331,6 +2335,7 @@ export function readEndpointSet(reader: Reader): EndpointSet {
     route: undefined,
     addressedPorts: noItems,
     canaryShare: 0,
+    trialVersion: 0,
     holdsRequests: false,
   };
   let unknown: number[] | undefined;
@@ -2390,6 +2395,9 @@ export function readEndpointSet(reader: Reader): EndpointSet {
       }
       case 721:
         value.canaryShare = reader.double('canaryShare');
+        break;
+      case 736:
+        value.trialVersion = reader.uint64('trialVersion');
         break;
       case 800:
         value.holdsRequests = reader.bool('holdsRequests');
@@ -2674,6 +2682,8 @@ export interface Endpoint {
   readonly guardedRoutePort: number;
   /** Takes the place of the route's port for a canary, so that a node which cannot weigh sends it no requests. */
   readonly canaryPort: number;
+  /** The service has a route, and an update or a rollback replaces this task. */
+  readonly isOutdated: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2688,6 +2698,7 @@ export function newEndpoint(fields: Partial<Endpoint> = {}): Endpoint {
     specVersion: fields.specVersion ?? 0,
     guardedRoutePort: fields.guardedRoutePort ?? 0,
     canaryPort: fields.canaryPort ?? 0,
+    isOutdated: fields.isOutdated ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2712,10 +2723,11 @@ export function writeEndpoint(writer: Writer, value: Endpoint): void {
   if (value.specVersion !== 0) writer.uint64(640, value.specVersion, 'Endpoint.specVersion');
   if (value.guardedRoutePort !== 0) writer.uint32(680, value.guardedRoutePort, 'Endpoint.guardedRoutePort');
   if (value.canaryPort !== 0) writer.uint32(720, value.canaryPort, 'Endpoint.canaryPort');
+  if (value.isOutdated) writer.bool(728, value.isOutdated);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const endpointFields: readonly number[] = [1, 2, 3, 4, 80, 85, 90];
+const endpointFields: readonly number[] = [1, 2, 3, 4, 80, 85, 90, 91];
 
 export function readEndpoint(reader: Reader): Endpoint {
   const value: Draft<Endpoint> = {
@@ -2726,6 +2738,7 @@ export function readEndpoint(reader: Reader): Endpoint {
     specVersion: 0,
     guardedRoutePort: 0,
     canaryPort: 0,
+    isOutdated: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2751,6 +2764,9 @@ export function readEndpoint(reader: Reader): Endpoint {
         break;
       case 720:
         value.canaryPort = reader.uint32('canaryPort');
+        break;
+      case 728:
+        value.isOutdated = reader.bool('isOutdated');
         break;
       default:
         unknown = reader.skip(tag, endpointFields, unknown);

@@ -1116,6 +1116,8 @@ export interface ProxyRoute {
   readonly guards: RouteGuards | undefined;
   /** The share of the requests for the backends with a `canary_port`, together. */
   readonly canaryShare: number;
+  /** As in `EndpointSet`. */
+  readonly trialVersion: number;
   /** When true, a request that no task takes waits for one instead of failing. */
   readonly holdsRequests: boolean;
   /** Unknown fields, preserved as encoded bytes. */
@@ -1136,6 +1138,7 @@ export function newProxyRoute(fields: Partial<ProxyRoute> = {}): ProxyRoute {
     backends: fields.backends ?? noItems,
     guards: fields.guards,
     canaryShare: fields.canaryShare ?? 0,
+    trialVersion: fields.trialVersion ?? 0,
     holdsRequests: fields.holdsRequests ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -1173,11 +1176,12 @@ export function writeProxyRoute(writer: Writer, value: ProxyRoute): void {
     writer.finish(mark);
   }
   if (!Object.is(value.canaryShare, 0)) writer.double(721, value.canaryShare);
+  if (value.trialVersion !== 0) writer.uint64(736, value.trialVersion, 'ProxyRoute.trialVersion');
   if (value.holdsRequests) writer.bool(800, value.holdsRequests);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85, 90, 100];
+const proxyRouteFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 85, 90, 92, 100];
 
 export function readProxyRoute(reader: Reader): ProxyRoute {
   const value: Draft<ProxyRoute> = {
@@ -1192,6 +1196,7 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
     backends: noItems,
     guards: undefined,
     canaryShare: 0,
+    trialVersion: 0,
     holdsRequests: false,
   };
   let unknown: number[] | undefined;
@@ -1237,6 +1242,9 @@ export function readProxyRoute(reader: Reader): ProxyRoute {
       case 721:
         value.canaryShare = reader.double('canaryShare');
         break;
+      case 736:
+        value.trialVersion = reader.uint64('trialVersion');
+        break;
       case 800:
         value.holdsRequests = reader.bool('holdsRequests');
         break;
@@ -1256,6 +1264,8 @@ export interface ProxyBackend {
   readonly specVersion: number;
   /** Takes the place of `port` for a canary, so that an older proxy sends it no requests. */
   readonly canaryPort: number;
+  /** An update or a rollback replaces this task. */
+  readonly isOutdated: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1268,6 +1278,7 @@ export function newProxyBackend(fields: Partial<ProxyBackend> = {}): ProxyBacken
     port: fields.port ?? 0,
     specVersion: fields.specVersion ?? 0,
     canaryPort: fields.canaryPort ?? 0,
+    isOutdated: fields.isOutdated ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1290,10 +1301,11 @@ export function writeProxyBackend(writer: Writer, value: ProxyBackend): void {
   if (value.port !== 0) writer.uint32(24, value.port, 'ProxyBackend.port');
   if (value.specVersion !== 0) writer.uint64(640, value.specVersion, 'ProxyBackend.specVersion');
   if (value.canaryPort !== 0) writer.uint32(720, value.canaryPort, 'ProxyBackend.canaryPort');
+  if (value.isOutdated) writer.bool(728, value.isOutdated);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyBackendFields: readonly number[] = [1, 2, 3, 80, 90];
+const proxyBackendFields: readonly number[] = [1, 2, 3, 80, 90, 91];
 
 export function readProxyBackend(reader: Reader): ProxyBackend {
   const value: Draft<ProxyBackend> = {
@@ -1302,6 +1314,7 @@ export function readProxyBackend(reader: Reader): ProxyBackend {
     port: 0,
     specVersion: 0,
     canaryPort: 0,
+    isOutdated: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1321,6 +1334,9 @@ export function readProxyBackend(reader: Reader): ProxyBackend {
         break;
       case 720:
         value.canaryPort = reader.uint32('canaryPort');
+        break;
+      case 728:
+        value.isOutdated = reader.bool('isOutdated');
         break;
       default:
         unknown = reader.skip(tag, proxyBackendFields, unknown);

@@ -6043,7 +6043,7 @@ export interface Release {
   readonly hasFallback: boolean;
   readonly failure: ReleaseFault | undefined;
   readonly rollbackFailure: ReleaseFault | undefined;
-  /** The requests to the routes of its services while they were updated. Set when it succeeds. */
+  /** The requests to the routes of its services while they were updated. Set when it ends, and includes its rollback. */
   readonly tally: RequestTally | undefined;
   readonly origin: StackOrigin | undefined;
   /** Unknown fields, preserved as encoded bytes. */
@@ -7830,6 +7830,10 @@ export interface RequestTally {
   readonly served: number;
   readonly failed: number;
   readonly isIncomplete: boolean;
+  /** Requests whose client left before the response, or that still hung when the update had failed. */
+  readonly unanswered: number;
+  /** Those of `served` that got a 4xx status. */
+  readonly clientErrors: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7840,6 +7844,8 @@ export function newRequestTally(fields: Partial<RequestTally> = {}): RequestTall
     served: fields.served ?? 0,
     failed: fields.failed ?? 0,
     isIncomplete: fields.isIncomplete ?? false,
+    unanswered: fields.unanswered ?? 0,
+    clientErrors: fields.clientErrors ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7860,16 +7866,20 @@ export function writeRequestTally(writer: Writer, value: RequestTally): void {
   if (value.served !== 0) writer.uint64(8, value.served, 'RequestTally.served');
   if (value.failed !== 0) writer.uint64(16, value.failed, 'RequestTally.failed');
   if (value.isIncomplete) writer.bool(24, value.isIncomplete);
+  if (value.unanswered !== 0) writer.uint64(32, value.unanswered, 'RequestTally.unanswered');
+  if (value.clientErrors !== 0) writer.uint64(40, value.clientErrors, 'RequestTally.clientErrors');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const requestTallyFields: readonly number[] = [1, 2, 3];
+const requestTallyFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readRequestTally(reader: Reader): RequestTally {
   const value: Draft<RequestTally> = {
     served: 0,
     failed: 0,
     isIncomplete: false,
+    unanswered: 0,
+    clientErrors: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7883,6 +7893,12 @@ export function readRequestTally(reader: Reader): RequestTally {
         break;
       case 24:
         value.isIncomplete = reader.bool('isIncomplete');
+        break;
+      case 32:
+        value.unanswered = reader.uint64('unanswered');
+        break;
+      case 40:
+        value.clientErrors = reader.uint64('clientErrors');
         break;
       default:
         unknown = reader.skip(tag, requestTallyFields, unknown);
@@ -7959,6 +7975,8 @@ export interface Canary {
   /** Cluster times at which the canary began to run and was promoted; 0 until then. */
   readonly sinceMs: number;
   readonly endedAtMs: number;
+  /** The canary has served nothing of a quiet route in its time, and now gets all requests. */
+  readonly takesAll: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7970,6 +7988,7 @@ export function newCanary(fields: Partial<Canary> = {}): Canary {
     durationMs: fields.durationMs ?? 0,
     sinceMs: fields.sinceMs ?? 0,
     endedAtMs: fields.endedAtMs ?? 0,
+    takesAll: fields.takesAll ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7991,10 +8010,11 @@ export function writeCanary(writer: Writer, value: Canary): void {
   if (value.durationMs !== 0) writer.uint64(16, value.durationMs, 'Canary.durationMs');
   if (value.sinceMs !== 0) writer.uint64(24, value.sinceMs, 'Canary.sinceMs');
   if (value.endedAtMs !== 0) writer.uint64(32, value.endedAtMs, 'Canary.endedAtMs');
+  if (value.takesAll) writer.bool(40, value.takesAll);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const canaryFields: readonly number[] = [1, 2, 3, 4];
+const canaryFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readCanary(reader: Reader): Canary {
   const value: Draft<Canary> = {
@@ -8002,6 +8022,7 @@ export function readCanary(reader: Reader): Canary {
     durationMs: 0,
     sinceMs: 0,
     endedAtMs: 0,
+    takesAll: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8018,6 +8039,9 @@ export function readCanary(reader: Reader): Canary {
         break;
       case 32:
         value.endedAtMs = reader.uint64('endedAtMs');
+        break;
+      case 40:
+        value.takesAll = reader.bool('takesAll');
         break;
       default:
         unknown = reader.skip(tag, canaryFields, unknown);
