@@ -6,8 +6,13 @@
  */
 import { beforeAll, beforeEach, describe } from 'vitest';
 
+import {
+  loadPostgresVolumeImage,
+  loadRabbitImage,
+  loadSqliteImage,
+} from '../integration/lib/database-images.ts';
 import { releases } from '../lib/releases.ts';
-import { Cluster } from './project-data/cluster.ts';
+import { Cluster } from './lib/project-cluster.ts';
 import {
   deploySleeper,
   hostPathSteps,
@@ -25,15 +30,24 @@ import {
   writerSteps,
 } from './project-data/writer-steps.ts';
 
+const images = {
+  postgres: loadPostgresVolumeImage,
+  rabbitmq: loadRabbitImage,
+  sqlite: loadSqliteImage,
+};
+
 describe('deployed by 0.3.0 and upgraded', { tags: ['long'] }, () => {
-  const cluster = new Cluster(releases.find(({ version }) => version === '0.3.0'));
+  const cluster = new Cluster(
+    images,
+    releases.find(({ version }) => version === '0.3.0'),
+  );
   upgradeSteps(cluster);
   separateUploadSteps(cluster);
   projectSteps(cluster);
 });
 
 describe('a fresh deploy', () => {
-  const cluster = new Cluster();
+  const cluster = new Cluster(images);
   sharedUploadSteps(cluster);
   projectSteps(cluster);
 });

@@ -2,7 +2,7 @@ import { expect, test, vi } from 'vitest';
 
 import { setBackupRepository } from '../lib/backup-repository.ts';
 import { outputOf, runCommand } from '../lib/clients.ts';
-import { patience, type Cluster } from './cluster.ts';
+import { patience, type Cluster } from '../lib/project-cluster.ts';
 import { writeApp } from './projects.ts';
 
 /** Deploys the stack `diary` on n2, and waits until it sleeps. It adds a row at each start, and serves their count. */

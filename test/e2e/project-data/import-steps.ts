@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from '../lib/project-cluster.ts';
 import { commit, writeApp } from './projects.ts';
 
 export function importSteps(cluster: Cluster): void {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, vi } from 'vitest';
 
 import { outputOf, runCommand } from '../lib/clients.ts';
-import { patience, type Cluster } from './cluster.ts';
+import { patience, type Cluster } from '../lib/project-cluster.ts';
 
 /** Stores `id` durably, and returns all stored ids, one a line. @throws unless the database has acknowledged the write */
 type Append = (id: number) => Promise<string>;

@@ -1,7 +1,7 @@
 import { cp, mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import type { Cluster } from './cluster.ts';
+import type { Cluster } from '../lib/project-cluster.ts';
 
 /** Makes a folder a git repository with one commit and a remote. Git ignores `data`. */
 export async function commit(cluster: Cluster, folder: string, remote: string): Promise<void> {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { outputOf } from '../lib/clients.ts';
-import { patience, type Cluster } from './cluster.ts';
+import { patience, type Cluster } from '../lib/project-cluster.ts';
 import { sqliteLedger } from './ledger.ts';
 
 const databases = ['books_db', 'books_audit', 'books_queue', 'books_notes', 'books_drafts'];

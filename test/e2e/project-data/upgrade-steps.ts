@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 
 import { newestLevel } from '../../../manager/store/levels.ts';
 import { shoalProgram } from '../lib/shoal-node.ts';
-import { patience, type Cluster } from './cluster.ts';
+import { patience, type Cluster } from '../lib/project-cluster.ts';
 
 export function upgradeSteps(cluster: Cluster): void {
   const containers = () => Promise.all(cluster.bed.hosts.map((host) => host.containers()));

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 
 import { outputOf } from '../lib/clients.ts';
-import { patience, type Cluster } from './cluster.ts';
+import { patience, type Cluster } from '../lib/project-cluster.ts';
 
 /** Actions that would put a second writer on a database. */
 export function writerSteps(cluster: Cluster): void {

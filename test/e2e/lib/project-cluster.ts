@@ -3,17 +3,12 @@ import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect } from 'vitest';
 
 import type { Problem, ProblemKind } from '../../../proto/http/problems.ts';
-import {
-  loadPostgresVolumeImage,
-  loadRabbitImage,
-  loadSqliteImage,
-} from '../../integration/lib/database-images.ts';
 import type { Host } from '../../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
 import { Testbed } from '../../integration/testbed/testbed.ts';
 import { unpackRelease, type Release } from '../../lib/releases.ts';
-import { outputOf, runCommand, type CommandResult } from '../lib/clients.ts';
-import { eventually } from '../lib/shoal-node.ts';
+import { outputOf, runCommand, type CommandResult } from './clients.ts';
+import { eventually } from './shoal-node.ts';
 
 export const patience = { timeout: 90_000, interval: 500 };
 
@@ -22,17 +17,20 @@ export interface Container {
   readonly id: string;
 }
 
-/** Three managers, each with its own `/srv`, and a registry with the images `postgres`, `rabbitmq` and `sqlite`. */
+/** The loader of each image, by its name in the registry. */
+type Images = Readonly<Record<string, (socketPath: string, reference: string) => Promise<void>>>;
+
+/** Three managers, each with its own `/srv`, and a registry with images of real programs. */
 export class Cluster {
   bed!: Testbed;
   swarm!: Swarm;
 
   /** Registers hooks that start the hosts, on `release` if it is given, and remove them. The fields are unset until then. */
-  constructor(release?: Release) {
+  constructor(images: Images, release?: Release) {
     const started = new AsyncDisposableStack();
     beforeAll(async () => {
       this.bed = started.use(await Testbed.start({ hosts: 3, withDaemons: false }));
-      await this.#pushImages();
+      await this.#pushImages(images);
       await this.#form(release);
     });
     afterAll(() => started.disposeAsync());
@@ -129,15 +127,10 @@ export class Cluster {
     this.swarm = await Swarm.form(shoalSwarm, this.bed.hosts);
   }
 
-  async #pushImages(): Promise<void> {
+  async #pushImages(images: Images): Promise<void> {
     const first = this.bed.host(1);
-    const loaders = {
-      postgres: loadPostgresVolumeImage,
-      rabbitmq: loadRabbitImage,
-      sqlite: loadSqliteImage,
-    };
     await Promise.all(
-      Object.entries(loaders).map(async ([name, load]) => {
+      Object.entries(images).map(async ([name, load]) => {
         await load(first.engine.socketPath, `${this.registry}/${name}`);
         outputOf(await first.dockerOfEngine('push', `${this.registry}/${name}`));
       }),

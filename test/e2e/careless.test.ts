@@ -1,0 +1,17 @@
+/**
+ * A careless user deploys sites on three hosts: gunicorn without a health check, and with little traffic. "Succeeded" must mean that the site
+ * works, and "No problems" that it still does.
+ *
+ * The groups share the hosts and run in order. Each removes its stacks and leaves the hosts healthy, so `-t` can select one.
+ */
+import { describe } from 'vitest';
+
+import { limitSteps } from './careless/limit-steps.ts';
+import { loadSiteImage } from './careless/site.ts';
+import { Cluster } from './lib/project-cluster.ts';
+
+const cluster = new Cluster({ site: loadSiteImage });
+
+describe('limits of the proxy', () => {
+  limitSteps(cluster);
+});
