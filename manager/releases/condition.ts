@@ -10,7 +10,6 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal, taskError, isPlaced, isRestarting } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted } from '../reports/timeline/names.ts';
-import { tallyText } from '../traffic/rollout-words.ts';
 import { lastExitOf, upSinceMs } from '../specs/exits.ts';
 import { exitsSince } from '../../common/pure/restart-rules.ts';
 import { isDown } from '../volumes/rules/copies.ts';
@@ -132,12 +131,9 @@ function paused(
   crashes: readonly TaskRow[],
   fresh: readonly TaskRow[],
 ): Condition {
-  const { fault = '', tally } = service.lifecycle?.traffic ?? {};
+  const fault = service.lifecycle?.traffic?.fault ?? '';
   const why = crashes.length > 0 ? `a new task ${endingOf(crashes)}` : 'its update is paused';
-  const message = [fault || why, tally?.served || tally?.failed ? tallyText(tally) : '']
-    .filter(Boolean)
-    .join('; ');
-  return failed('update-paused', message, fault === '' ? crashes : fresh);
+  return failed('update-paused', fault || why, fault === '' ? crashes : fresh);
 }
 
 /** The slot of a global service also ends with its node, which leaves a task that was shut down. */

@@ -43,6 +43,10 @@ export function isSurelyWorse(fresh: Sample, old: Sample, limit: number): boolea
   return shareOf(fresh) - shareOf(old) - doubt > limit;
 }
 
+export function isSurelyAbove(sample: Sample, limit: number): boolean {
+  return Math.round(sample.failures) >= failuresMin && wilson(sample, -1) > limit;
+}
+
 /** One end of Wilson's score interval, which also holds for small samples and for shares of 0 and 1. */
 function wilson(sample: Sample, side: 1 | -1): number {
   const [n, share] = [sample.attempts, shareOf(sample)];

@@ -6,8 +6,11 @@ export function percentText(share: number): string {
 
 /** Such as `410 requests served, 2 failed`. It is empty without a request. */
 export function tallyText(tally: RequestTally | undefined): string {
-  if (tally === undefined || (tally.served + tally.failed === 0 && !tally.isIncomplete)) return '';
-  const { served, failed, isIncomplete } = tally;
+  if (tally === undefined) return '';
+  const { served, failed, unanswered, clientErrors, isIncomplete } = tally;
+  if (served + failed + unanswered === 0 && !isIncomplete) return '';
+  const left = unanswered > 0 ? `, ${unanswered} unanswered` : '';
+  const refused = clientErrors > 0 ? `; ${clientErrors} of those served got a 4xx status` : '';
   const doubt = isIncomplete ? ' (incomplete: the leader changed or a node did not report)' : '';
-  return `${served} ${served === 1 ? 'request' : 'requests'} served, ${failed} failed${doubt}`;
+  return `${served} ${served === 1 ? 'request' : 'requests'} served, ${failed} failed${left}${refused}${doubt}`;
 }

@@ -6043,7 +6043,7 @@ export interface Release {
   readonly hasFallback: boolean;
   readonly failure: ReleaseFault | undefined;
   readonly rollbackFailure: ReleaseFault | undefined;
-  /** The requests to the routes of its services while they were updated. Set when it ends, and includes its rollback. */
+  /** The requests to the routes of its services while they were updated. Set when it succeeds. */
   readonly tally: RequestTally | undefined;
   readonly origin: StackOrigin | undefined;
   /** Unknown fields, preserved as encoded bytes. */

@@ -1,6 +1,6 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import { isSameBalancing } from '../../specs/balancing-labels.ts';
-import { openCanary } from '../../specs/open-canary.ts';
+import { openCanary, trialVersion } from '../../specs/open-canary.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { ClusterRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { Feed } from './feed.ts';
@@ -38,6 +38,13 @@ function isSameCluster(before: ClusterRow | undefined, after: ClusterRow | undef
 function isSameService(before: ServiceRow | undefined, after: ServiceRow | undefined): boolean {
   if (before?.endpoint !== after?.endpoint) return false;
   if (openCanary(before?.lifecycle)?.share !== openCanary(after?.lifecycle)?.share) return false;
+  if (openCanary(before?.lifecycle)?.takesAll !== openCanary(after?.lifecycle)?.takesAll)
+    return false;
+  if (
+    before?.current.spec.route &&
+    trialVersion(before.lifecycle) !== trialVersion(after?.lifecycle)
+  )
+    return false;
   if (before?.current === after?.current) return true;
   if (namesNetworks(before?.current) || namesNetworks(after?.current)) return false;
   if ((before?.current.spec.route ?? after?.current.spec.route) !== undefined) return false;

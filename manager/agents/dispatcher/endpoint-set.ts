@@ -3,8 +3,9 @@ import type { Endpoint, EndpointSet } from '../../../proto/gen/dispatcher.ts';
 import { PublishMode, type PortConfig } from '../../../proto/gen/specs.ts';
 import type { NetworkId, ServiceId } from '../../../common/pure/ids.ts';
 import { balancingOf } from '../../specs/balancing-labels.ts';
-import { openCanary } from '../../specs/open-canary.ts';
+import { canaryShareOf, openCanary, trialVersion } from '../../specs/open-canary.ts';
 import { servedRoute } from '../../specs/routes.ts';
+import { isSameVersion } from '../../specs/same-container.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { servesTraffic } from '../../specs/serving.ts';
@@ -38,6 +39,7 @@ export function endpointSetOf(
     route,
     endpoints: ingress === undefined ? [] : endpointsOf(view, service, ingress),
     holdsRequests: service.current.spec.scaling?.min === 0,
+    trialVersion: route === undefined ? 0 : trialVersion(service.lifecycle),
     balancing: balancingOf(service.current.spec.labels),
   });
   return withCanary(set, service);
@@ -58,7 +60,12 @@ function withCanary(set: EndpointSet, { lifecycle }: ServiceRow): EndpointSet {
           canaryPort: one.routePort || one.guardedRoutePort,
         },
   );
-  return { ...set, endpoints, canaryShare: canary.share };
+  const old = set.endpoints.filter(isOld).length;
+  return {
+    ...set,
+    endpoints,
+    canaryShare: canaryShareOf(canary, { old, fresh: endpoints.length - old }),
+  };
 }
 
 /** True if the service publishes a port in ingress mode, that is, on every node. */
@@ -77,6 +84,7 @@ function isIngress({ publishMode }: PortConfig): boolean {
 function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): Endpoint[] {
   const endpoints: Endpoint[] = [];
   const { route } = service.current.spec;
+  const outdated = new Map<number, boolean>();
   for (const task of view.tasksOfService(service.id)) {
     const address = servesTraffic(task) ? addressOn(task, ingress) : undefined;
     if (endpoints.length === maxEndpointSetTasks) break;
@@ -85,7 +93,11 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
     const { id: taskId, nodeId } = task;
     const port = route === undefined ? 0 : (task.revision.spec.route ?? route).port;
     const ports = route?.guards === undefined ? { routePort: port } : { guardedRoutePort: port };
-    endpoints.push(newEndpoint({ taskId, nodeId, address, specVersion, ...ports }));
+    const isOutdated =
+      outdated.get(specVersion) ??
+      (route !== undefined && !isSameVersion(task.revision.spec, service.current.spec));
+    outdated.set(specVersion, isOutdated);
+    endpoints.push(newEndpoint({ taskId, nodeId, address, specVersion, isOutdated, ...ports }));
   }
   return endpoints;
 }

@@ -82,7 +82,9 @@ export function admitService(
   const networks = resolveNetworks(view, given, before);
   const { spec, claims: vipClaims } = resolveFixedVips(view, id, networks.spec);
   const isBack = request.kind === 'rollback' || request.kind === 'restore';
-  const write = row ? updateWrite(row, spec, isBack) : createWrite(view, id, spec);
+  const write = row
+    ? updateWrite(row, spec, isBack ? request.kind : undefined)
+    : createWrite(view, id, spec);
   checkPortsFree(view, spec, id);
   const specChange = { id, before, after: spec };
   const route = guardRoute(view, specChange);

@@ -16,7 +16,11 @@ import type { SpecWrite } from './service.ts';
  * Replaces a service's spec. A new spec resets the update status, which resumes a paused update. A
  * spec that does not affect the tasks leaves a running update alone.
  */
-export function updateWrite(row: ServiceRow, spec: ServiceSpec, isRollback: boolean): SpecWrite {
+export function updateWrite(
+  row: ServiceRow,
+  spec: ServiceSpec,
+  back?: 'rollback' | 'restore',
+): SpecWrite {
   const facet = { table: Table.services, key: row.id, facet: Facet.spec };
   return {
     reads: [
@@ -27,7 +31,9 @@ export function updateWrite(row: ServiceRow, spec: ServiceSpec, isRollback: bool
     claims: [],
     ops: [
       putOp(facet, { kind: 'serviceSpec', value: spec }),
-      ...(isRollback && row.job === undefined ? [rollbackOp(row)] : statusOps(row, spec)),
+      ...(back && row.job === undefined
+        ? [rollbackOp(row, back === 'restore')]
+        : statusOps(row, spec)),
     ],
   };
 }
@@ -57,8 +63,13 @@ function lifecycleOf(row: ServiceRow): {
   return { table: Table.services, key: row.id, facet: Facet.lifecycle };
 }
 
-function rollbackOp(row: ServiceRow): Op {
-  return putOp(lifecycleOf(row), { kind: 'serviceLifecycle', value: requestedRollback(row) });
+/** The rollback of a failed release continues its count of requests. */
+function rollbackOp(row: ServiceRow, keepsCount: boolean): Op {
+  const traffic = keepsCount ? row.lifecycle?.traffic : undefined;
+  return putOp(lifecycleOf(row), {
+    kind: 'serviceLifecycle',
+    value: { ...requestedRollback(row), traffic },
+  });
 }
 
 /**

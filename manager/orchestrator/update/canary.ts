@@ -1,11 +1,13 @@
-// The first phase of an update with a canary: one new task runs beside its slot's old task, and nothing else is replaced.
+// The first phase of an update with a canary: its share of the slots runs a new task beside the old one, and nothing else is replaced.
 import type { Canary, ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateOrder } from '../../../proto/gen/specs.ts';
+import { canaryShareOf } from '../../specs/open-canary.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { percentText } from '../../traffic/rollout-words.ts';
 import { remainingMs } from '../slot/decision-time.ts';
+import { isPending } from './pending-slots.ts';
 import type { SlotProgress } from './slot-progress.ts';
 import { replaceStep, type UpdateStep } from './slot-steps.ts';
 import { isUp } from '../../store/task-state.ts';
@@ -22,29 +24,54 @@ export interface CanaryPlan {
   readonly wakeAtMs: number | undefined;
 }
 
-/** Starts the canary, notes when it runs, and promotes it when its time and `extraMs` are over. It is skipped if no old task runs. */
+interface CanaryOptions {
+  readonly canary: Canary;
+  /** How long the canary may outlast its time while the judgement is in doubt. */
+  readonly extraMs: number;
+  /** The canary gets all requests in that time, so that it is not promoted untried. */
+  readonly wantsAll: boolean;
+}
+
+/** Starts the canary's tasks, notes when they run, and promotes them when their time is over. It is skipped if no old task runs. */
 export function planCanary(
-  { view, status, slots }: CanaryWork,
-  { canary, extraMs }: { readonly canary: Canary; readonly extraMs: number },
+  work: CanaryWork,
+  { canary, extraMs, wantsAll }: CanaryOptions,
   now: DecideTime,
 ): CanaryPlan {
+  const { view, status, slots } = work;
   const rest = { status, steps: [], wakeAtMs: undefined };
   const over = { ...rest, status: promoted(status, now.clusterMs) };
   if (canary.sinceMs === 0 && !slots.some(hasOldTask)) return over;
   const usable = slots.filter(({ name }) => !status.failedSlots.includes(name));
-  const tasks = usable.flatMap(({ fresh }) => fresh.filter((task) => isNew(task, status)));
-  if (tasks.length === 0) {
-    const due = usable.filter((slot) => slot.isDue && slot.awaySinceMs === undefined);
-    // The canary of an interrupted update makes way for this one.
-    const slot = due.find(({ stale }) => stale.length > 1) ?? due.find(hasOldTask) ?? due[0];
-    return slot ? { ...rest, steps: [replaceStep(view, slot, UpdateOrder.startFirst)] } : over;
-  }
-  if (canary.sinceMs === 0 && !tasks.some(isUp)) return rest;
-  const running = withRunning(status, canary, now.clusterMs);
-  if (canary.durationMs === 0) return { ...rest, status: running };
-  const delay = { sinceMs: canary.sinceMs || now.clusterMs, delayMs: canary.durationMs + extraMs };
-  const restMs = remainingMs(delay, now);
-  return restMs === 0 ? over : { ...rest, status: running, wakeAtMs: now.nowMs + restMs };
+  const taken = usable.filter(({ fresh }) => fresh.some((task) => isNew(task, status)));
+  const missing = Math.max(1, Math.ceil(canary.share * slots.length - 1e-9)) - taken.length;
+  const steps = slotsToTake(usable, missing).map((slot) =>
+    replaceStep(view, slot, UpdateOrder.startFirst),
+  );
+  if (steps.length > 0) return { ...rest, steps };
+  if (taken.length === 0) return over;
+  const fresh = taken.filter((slot) => slot.fresh.some(isUp)).length;
+  // The canary does without the tasks that no node has room for.
+  const unplaced = taken.filter((slot) => isPending(view, slot)).length;
+  if (canary.sinceMs === 0 && (fresh === 0 || fresh + unplaced < taken.length)) return rest;
+  const sinceMs = canary.sinceMs || Math.max(1, now.clusterMs);
+  const ownMs =
+    canary.durationMs === 0 ? Infinity : remainingMs({ sinceMs, delayMs: canary.durationMs }, now);
+  const restMs = ownMs || remainingMs({ sinceMs, delayMs: canary.durationMs + extraMs }, now);
+  if (restMs === 0) return over;
+  const next = { ...canary, sinceMs, takesAll: canary.takesAll || (ownMs === 0 && wantsAll) };
+  const share = canaryShareOf(next, { fresh, old: slots.filter(hasOldTask).length });
+  const wakeAtMs = restMs === Infinity ? undefined : now.nowMs + restMs;
+  return { ...rest, status: withRunning(status, next, share), wakeAtMs };
+}
+
+/** The canary of an interrupted update makes way for this one, however large it was. */
+function slotsToTake(usable: readonly SlotProgress[], count: number): readonly SlotProgress[] {
+  if (count <= 0) return [];
+  const due = usable.filter((slot) => slot.isDue && slot.awaySinceMs === undefined);
+  const doubled = due.filter(({ stale }) => stale.length > 1);
+  const ordered = new Set([...doubled, ...due.filter(hasOldTask), ...due]);
+  return [...ordered].slice(0, Math.max(count, doubled.length));
 }
 
 export function promoted(status: ServiceLifecycle, clusterMs: number): ServiceLifecycle {
@@ -68,15 +95,14 @@ export function hasOldTask({ stale }: SlotProgress): boolean {
   return stale.some(isUp);
 }
 
-function withRunning(status: ServiceLifecycle, canary: Canary, nowMs: number): ServiceLifecycle {
-  const { share, durationMs, sinceMs } = canary;
-  const end = durationMs === 0 ? 'until "shoal service promote"' : `for ${durationMs / 1000} s`;
+function withRunning(status: ServiceLifecycle, canary: Canary, share: number): ServiceLifecycle {
+  const { durationMs, takesAll } = canary;
+  const time = durationMs === 0 ? 'until "shoal service promote"' : `for ${durationMs / 1000} s`;
+  const end = takesAll ? 'until it has served one' : time;
   const message = `update in progress: the canary gets ${percentText(share)} of the requests ${end}`;
-  if (sinceMs > 0 && message === status.message) return status;
-  return withCanary(
-    { ...status, message, isHeld: false },
-    { sinceMs: sinceMs || Math.max(1, nowMs) },
-  );
+  if (status.traffic?.canary?.sinceMs === canary.sinceMs && message === status.message)
+    return status;
+  return withCanary({ ...status, message, isHeld: false }, canary);
 }
 
 function withCanary(status: ServiceLifecycle, change: Partial<Canary>): ServiceLifecycle {

@@ -21,7 +21,7 @@ import {
   settleSteps,
   type UpdateStep,
 } from './slot-steps.ts';
-import { sampleWaitMs, type Judgement, type TrafficJudge } from './traffic-judge.ts';
+import { sampleWaitMs, type Doubt, type TrafficJudge } from './traffic-judge.ts';
 import { settingsOf, type UpdateSettings } from './update-config.ts';
 import {
   automaticRollback,
@@ -170,9 +170,9 @@ function proceed(given: Work, now: DecideTime): UpdatePlan {
     const cause = `because ${judgement.cause}`;
     return giveUp({ ...work, status: { ...status, traffic } }, { settings, cause }, now);
   }
-  const plan = advance(work, { settings, doubt: judgement.kind }, now);
+  const plan = advance(work, { settings, doubt: judgement }, now);
   // A judgement also changes when its windows move on, which no report announces.
-  const againMs = judgement.kind === 'suspect' ? now.nowMs + 1000 : undefined;
+  const againMs = judgement.kind === 'fine' ? undefined : now.nowMs + 1000;
   return {
     ...plan,
     status: plan.status === work.before ? undefined : plan.status,
@@ -183,21 +183,30 @@ function proceed(given: Work, now: DecideTime): UpdatePlan {
 /** Continues an update that has not failed. Suspect new tasks delay its next step, and unseen ones its completion. */
 function advance(
   work: Work,
-  { settings, doubt }: { readonly settings: UpdateSettings; readonly doubt: Judgement['kind'] },
+  { settings, doubt }: { readonly settings: UpdateSettings; readonly doubt: Doubt },
   now: DecideTime,
 ): UpdatePlan {
-  const extraMs = doubt === 'suspect' ? sampleWaitMs : 0;
+  const waitMs = sampleWaitMs[doubt.kind];
+  const extraMs = doubt.kind === 'suspect' || doubt.kind === 'failing' ? waitMs : 0;
   const canary = openCanary(work.status);
   if (canary !== undefined && work.hold !== undefined && work.slots.some(hasOldTask)) {
     const { restMs } = work.hold;
     return { ...nothing, status: work.status, wakeAtMs: restMs && now.nowMs + restMs };
   }
   if (canary !== undefined) {
-    const plan = planCanary(work, { canary, extraMs }, now);
+    const plan = planCanary(
+      work,
+      {
+        canary,
+        extraMs: doubt.kind === 'untried' ? waitMs : extraMs,
+        wantsAll: doubt.wantsAll === true,
+      },
+      now,
+    );
     return { ...nothing, ...plan, more: openCanary(plan.status) === undefined };
   }
   const rolled = roll(work, { ...settings, delayMs: Math.max(settings.delayMs, extraMs) }, now);
-  const monitorMs = Math.max(settings.monitorMs, doubt === 'fine' ? 0 : sampleWaitMs);
+  const monitorMs = Math.max(settings.monitorMs, waitMs);
   const isAtEnd = !rolled.more && isDone(work, rolled.steps);
   const ended = isAtEnd ? complete(work, { ...settings, monitorMs }, now) : undefined;
   return {

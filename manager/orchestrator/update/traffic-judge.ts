@@ -13,6 +13,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import { maxErrorsDefault } from '../../specs/rollout-labels.ts';
 import type { DecideTime } from '../../store/decider.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import {
@@ -24,10 +25,12 @@ import {
   worstOf,
   type Sample,
 } from '../../traffic/error-shares.ts';
+import { regressionOf, servedIn } from '../../traffic/regressions.ts';
 import { percentText } from '../../traffic/rollout-words.ts';
 import {
   noTaskVersion,
   trafficWindowMsMax,
+  type TrafficFigures,
   type TrafficReading,
   type TrafficView,
 } from '../../traffic/traffic-view.ts';
@@ -38,13 +41,30 @@ export interface TrafficSource {
   readonly term: string;
 }
 
-/** `suspect`: the new tasks look worse, but that may be chance. `unseen`: the route has traffic, and the new tasks have had too little. */
-export type Judgement =
-  | { readonly kind: 'fine' | 'suspect' | 'unseen' }
-  | { readonly kind: 'failed'; readonly cause: string };
+/**
+ * `suspect`: the new tasks look worse, but that may be chance. `failing`: they stall or refuse requests, but may still be starting. `untried`: the
+ * route has traffic, and they have served none. `unseen`: they have had too little.
+ */
+export interface Doubt {
+  readonly kind: 'fine' | 'suspect' | 'failing' | 'untried' | 'unseen';
+  /** The new tasks have served nothing, and one of them could bear the whole route. */
+  readonly wantsAll?: boolean;
+}
+
+export type Judgement = Doubt | { readonly kind: 'failed'; readonly cause: string };
 
 /** The longest time that an update waits for a sample that is large enough to tell. */
-export const sampleWaitMs = 30_000;
+export const sampleWaitMs: Readonly<Record<Doubt['kind'], number>> = {
+  fine: 0,
+  suspect: 30_000,
+  failing: 60_000,
+  untried: 30_000,
+  unseen: 30_000,
+};
+/** A route is in use for this long after a request. */
+const activeMs = 10_000;
+/** A route with fewer requests in a minute is quiet. */
+const quietBelow = 300;
 /** An update waits for this many requests to its new tasks, if the route had as many in the last minute. */
 const attemptsWanted = 20;
 const windowsMs = [1_000, 2_000, 10_000, trafficWindowMsMax];
@@ -108,7 +128,14 @@ export class TrafficJudge {
   /** Returns `status` with the requests since the update started. */
   tallied(status: ServiceLifecycle): ServiceLifecycle {
     const { traffic } = status;
-    return traffic ? { ...status, traffic: { ...traffic, tally: this.#tally(traffic) } } : status;
+    if (traffic === undefined) return status;
+    const tally = this.#tally(traffic);
+    // Requests that still hang after a failure are lost, unless they are long polls.
+    const { hanging, newlyStalled } = this.#read(Infinity).sum;
+    const isCounted = traffic.fault !== '' && hasFeature(this.#view, 'clientVerdicts');
+    const unanswered =
+      tally.unanswered + (isCounted ? Math.min(hanging, Math.round(newlyStalled)) : 0);
+    return { ...status, traffic: { ...traffic, tally: { ...tally, unanswered } } };
   }
 
   /** Missing figures only make the samples smaller, so they cannot fail an update. */
@@ -120,8 +147,11 @@ export class TrafficJudge {
     // The old tasks count with their worst window, so that an outage which has just begun or ended is not held against the new ones.
     const old = lastOld ?? worstOf(windows.map((window) => window.old));
     const all = this.#sides(status, Infinity).fresh;
-    const { served, failed } = this.#tally(traffic);
-    const allOld = minus({ attempts: served + failed, failures: failed }, this.#answers(status));
+    const { served, failed, unanswered } = this.#tally(traffic);
+    const allOld = minus(
+      { attempts: served + failed + unanswered, failures: failed },
+      this.#answers(status),
+    );
     const pairs = [
       { fresh: all, old: worstOf(lastOld ? [old] : [old, allOld]) },
       ...windows.map(({ fresh }) => ({ fresh, old })),
@@ -129,21 +159,46 @@ export class TrafficJudge {
     const proof = pairs.find((pair) => isSurelyWorse(pair.fresh, pair.old, maxErrors));
     if (proof !== undefined && isLasting(windows, lastOld ?? none, maxErrors))
       return { kind: 'failed', cause: causeOf(proof, maxErrors) };
-    if (hasAttempts(old) && pairs.some((pair) => looksWorse(pair.fresh, pair.old, maxErrors)))
-      return { kind: 'suspect' };
-    const isBusy = this.#read(trafficWindowMsMax).sum.requests >= attemptsWanted;
-    return { kind: isBusy && all.attempts < attemptsWanted ? 'unseen' : 'fine' };
+    const isWorse = pairs.some((pair) => looksWorse(pair.fresh, pair.old, maxErrors));
+    return this.#judgeAnswers(status, { maxErrors, isSuspect: hasAttempts(old) && isWorse });
+  }
+
+  /** Judges what is no error: requests that got no response or a 4xx status, and the lack of a sample. */
+  #judgeAnswers(
+    { specVersion }: ServiceLifecycle,
+    { maxErrors, isSuspect }: { readonly maxErrors: number; readonly isSuspect: boolean },
+  ): Judgement {
+    const fresh = (windowMs: number): TrafficFigures =>
+      this.#read(windowMs, (version) => version >= specVersion).sum;
+    const old = (windowMs: number): TrafficFigures =>
+      this.#read(windowMs, (version) => version !== noTaskVersion && version < specVersion).sum;
+    const regression = regressionOf({ fresh, old }, maxErrors);
+    if (regression?.cause !== undefined) return { kind: 'failed', cause: regression.cause };
+    const all = fresh(Infinity);
+    const { sum, lastActiveMs = -Infinity } = this.#read(trafficWindowMsMax);
+    const isUntried = servedIn(all) < 0.5;
+    const wantsAll =
+      isUntried && sum.requests < quietBelow && hasFeature(this.#view, 'clientVerdicts');
+    if (regression !== undefined) return { kind: 'failing', wantsAll };
+    if (isSuspect) return { kind: 'suspect', wantsAll };
+    if (isUntried && this.#now.nowMs - lastActiveMs < activeMs)
+      return { kind: 'untried', wantsAll };
+    const isUnseen = sum.requests >= attemptsWanted && all.requests + all.retried < attemptsWanted;
+    return { kind: isUnseen ? 'unseen' : 'fine' };
   }
 
   #tally(traffic: UpdateTraffic): RequestTally {
     const { completeSinceMs = Infinity } = this.#read(Infinity);
     const hasGap = completeSinceMs > this.#now.nowMs - this.#elapsedMs(traffic) + 1;
     const offset = traffic.offset ?? newRequestTally();
-    const { served, failed } = less(this.#count(Infinity), offset);
+    const { served, failed, unanswered, clientErrors } = less(this.#count(Infinity), offset);
+    const known = offset.isIncomplete ? traffic.tally : undefined;
     // A new leader may know of fewer requests than the update has already reported.
     return newRequestTally({
       served: Math.max(served, traffic.tally?.served ?? 0),
       failed: Math.max(failed, traffic.tally?.failed ?? 0),
+      unanswered: Math.max(unanswered, known?.unanswered ?? 0),
+      clientErrors: Math.max(clientErrors, known?.clientErrors ?? 0),
       isIncomplete: hasGap || offset.isIncomplete,
     });
   }
@@ -153,8 +208,15 @@ export class TrafficJudge {
   }
 
   #count(windowMs: number): RequestTally {
-    const { requests, errors } = this.#read(windowMs).sum;
-    return newRequestTally({ served: Math.round(requests - errors), failed: Math.round(errors) });
+    const { requests, errors, abandoned, clientErrors } = this.#read(windowMs).sum;
+    return newRequestTally({
+      served: Math.max(0, Math.round(requests - errors - abandoned)),
+      failed: Math.round(errors),
+      ...(hasFeature(this.#view, 'clientVerdicts') && {
+        unanswered: Math.round(abandoned),
+        clientErrors: Math.round(clientErrors),
+      }),
+    });
   }
 
   /** The new tasks' part of the tally. */
@@ -193,6 +255,8 @@ function less(left: RequestTally, right: RequestTally): RequestTally {
   return newRequestTally({
     served: Math.max(0, left.served - right.served),
     failed: Math.max(0, left.failed - right.failed),
+    unanswered: Math.max(0, left.unanswered - right.unanswered),
+    clientErrors: Math.max(0, left.clientErrors - right.clientErrors),
   });
 }
 

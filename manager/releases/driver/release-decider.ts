@@ -18,7 +18,7 @@ import {
   restorationOf,
   type PartProgress,
 } from '../progress.ts';
-import { releaseDeadlineMs, releaseTally } from '../release-traffic.ts';
+import { releaseDeadlineMs, releaseTally, withFinalTally } from '../release-traffic.ts';
 import { nextSharedHomes } from '../shared-homes.ts';
 import {
   activeRelease,
@@ -117,7 +117,7 @@ function unlock(stack: StackRow): Draft {
 function advance(scope: Scope): Next {
   const { view, stack, release, nowMs } = scope;
   const fail = (fault: ReleaseFault): Draft =>
-    verdictDraft(stack, afterFailure(release, fault, nowMs));
+    verdictDraft(stack, withFinalTally(afterFailure(release, fault, nowMs), all));
   const all = progressOf(view, release, nowMs);
   const failed = all.find(hasFailed);
   if (failed !== undefined) return fail(faultOf(failed, release.timeoutMs));
@@ -228,7 +228,7 @@ function rollBack(scope: Scope): Next {
         rollbackFailure: faultOf(broken, timeoutMs),
       }
     : { ...release, state: ReleaseState.releaseRolledBack };
-  const verdict = verdictDraft(stack, { ...ended, endedAtMs: nowMs });
+  const verdict = verdictDraft(stack, withFinalTally({ ...ended, endedAtMs: nowMs }, all));
   return { ...verdict, reads: [...verdict.reads, ...partsOf(view, release).map(readStep)] };
 }
 

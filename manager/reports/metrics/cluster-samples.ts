@@ -139,7 +139,8 @@ export function* clusterSamples(view: StoreView): Generator<Sample> {
 
 function* rolloutSamples({ lifecycle }: ServiceRow, labels: Sample['labels']): Generator<Sample> {
   const canary = openCanary(lifecycle);
-  if (canary !== undefined) yield { spec: canaryShare, labels, value: canary.share };
+  if (canary !== undefined)
+    yield { spec: canaryShare, labels, value: canary.takesAll ? 1 : canary.share };
   const tally = lifecycle?.traffic?.tally;
   if (tally === undefined) return;
   for (const outcome of ['served', 'failed'] as const)

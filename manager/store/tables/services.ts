@@ -78,7 +78,15 @@ export const services: TableDescription<ServiceRow, Service> = {
       property: 'lifecycle',
       versionProperty: 'lifecycleVersion',
       levelOf: (value: ServiceLifecycle) =>
-        levelNeeded({ trafficRollouts: value.traffic !== undefined, statusCodes: value.isHeld }),
+        levelNeeded({
+          trafficRollouts: value.traffic !== undefined,
+          statusCodes: value.isHeld,
+          clientVerdicts:
+            value.traffic?.canary?.takesAll === true ||
+            [value.traffic?.offset, value.traffic?.tally].some(
+              (one) => one && one.unanswered + one.clientErrors > 0,
+            ),
+        }),
       isDeletable: true,
     }),
     plainFacet({

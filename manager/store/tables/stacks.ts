@@ -66,7 +66,12 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       versionProperty: 'lifecycleVersion',
       empty: newStackReleases,
       levelOf: ({ history }: StackReleases) =>
-        levelNeeded({ stackOrigins: history.some(({ origin }) => origin !== undefined) }),
+        levelNeeded({
+          stackOrigins: history.some(({ origin }) => origin !== undefined),
+          clientVerdicts: history.some(
+            ({ tally }) => tally && tally.unanswered + tally.clientErrors > 0,
+          ),
+        }),
     },
   ],
 });

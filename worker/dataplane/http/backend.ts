@@ -1,6 +1,7 @@
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import { mixName, type Random } from '../../../common/pure/random.ts';
 import type { ProxyBackend } from '../../../proto/gen/node.ts';
+import { ticketCount } from './rollout-cookie.ts';
 
 /** Consecutive failed requests that eject a task. */
 export const httpEjectFailures = 5;
@@ -8,6 +9,9 @@ export const httpEjectFailures = 5;
 export const httpEjectFirstMs = 500;
 /** Duration of a task's longest ejection. */
 const httpEjectMaxMs = 15_000;
+
+/** Requests by which a new task may be busier than the old one whose 404 it is asked to answer. */
+const extraLoadMax = 32;
 
 const ejectionBackoff = { firstMs: httpEjectFirstMs, maxMs: httpEjectMaxMs };
 
@@ -50,8 +54,9 @@ export class Backend {
   }
 }
 
-/** The backends of a route that are an update's canary, and their share of the requests. */
-export interface CanarySplit {
+/** The new backends of a route that has two versions, and their share of the requests. */
+export interface VersionSplit {
+  readonly isCanary: boolean;
   readonly share: number;
   readonly fresh: readonly Backend[];
 }
@@ -62,7 +67,9 @@ export interface PickOptions {
   readonly tried: readonly Backend[];
   /** The value of the request's sticky cookie. */
   readonly cookie: string | undefined;
-  readonly canary?: CanarySplit | undefined;
+  readonly split?: VersionSplit | undefined;
+  /** The client's ticket, which chooses the version. Without one, it is drawn. */
+  readonly ticket?: number | undefined;
   readonly nowMs: number;
   readonly random: Random;
 }
@@ -78,7 +85,7 @@ export function pickBackend(all: readonly Backend[], options: PickOptions): Back
     const named = untried.find((backend) => backend.cookie === cookie);
     if (named !== undefined && !named.isEjected(nowMs)) return named;
   }
-  const side = options.canary ? sideOf(untried, options.canary, options) : untried;
+  const side = options.split ? sideOf(untried, options.split, options) : untried;
   const picked = lessLoadedOfTwo(side, random);
   if (picked === undefined || !picked.isEjected(nowMs)) return picked;
   const healthy = side.filter((backend) => !backend.isEjected(nowMs));
@@ -91,15 +98,32 @@ export function pickBackend(all: readonly Backend[], options: PickOptions): Back
  */
 function sideOf(
   untried: readonly Backend[],
-  { share, fresh }: CanarySplit,
-  { tried, cookie, nowMs, random }: PickOptions,
+  { share, fresh, isCanary }: VersionSplit,
+  { tried, cookie, ticket, nowMs, random }: PickOptions,
 ): readonly Backend[] {
-  if (tried.length === 0 && cookie === undefined && random.below(1e6) < share * 1e6) {
+  const isFirst = tried.length === 0 && cookie === undefined;
+  if (!isFirst && !isCanary) return untried;
+  if (isFirst && (ticket ?? random.below(ticketCount)) < share * ticketCount) {
     const usable = fresh.filter((one) => !one.isEjected(nowMs) && untried.includes(one));
     if (usable.length > 0) return usable;
   }
   const others = untried.filter((backend) => !fresh.includes(backend));
-  return others.length > 0 ? others : untried;
+  return others.some((one) => isCanary || !one.isEjected(nowMs)) ? others : untried;
+}
+
+/** The backends of the other version that may be asked for what `backend` did not find. A small canary must not drown in a large site's 404s. */
+export function otherVersion(
+  all: readonly Backend[],
+  { fresh }: VersionSplit,
+  { backend, nowMs }: { readonly backend: Backend; readonly nowMs: number },
+): readonly Backend[] {
+  const isFresh = fresh.includes(backend);
+  return all.filter(
+    (one) =>
+      fresh.includes(one) !== isFresh &&
+      !one.isEjected(nowMs) &&
+      (isFresh || one.load <= backend.load + extraLoadMax),
+  );
 }
 
 function lessLoadedOfTwo(backends: readonly Backend[], random: Random): Backend | undefined {

@@ -34,6 +34,7 @@ function routeOf({
   route,
   endpoints,
   canaryShare,
+  trialVersion,
   holdsRequests,
 }: EndpointSet): ProxyRoute | undefined {
   if (route === undefined) return undefined;
@@ -47,17 +48,19 @@ function routeOf({
     h2c,
     sticky,
     canaryShare,
+    trialVersion,
     guards,
     holdsRequests,
     tls: route.tls !== RouteTls.off,
     backends: endpoints.map(
-      ({ taskId, address, routePort, guardedRoutePort, canaryPort, specVersion }) =>
+      ({ taskId, address, routePort, guardedRoutePort, canaryPort, specVersion, isOutdated }) =>
         newProxyBackend({
           taskId,
           address,
           port: guards === undefined ? routePort : guardedRoutePort,
           canaryPort,
           specVersion,
+          isOutdated,
         }),
     ),
   });

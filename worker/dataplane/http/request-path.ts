@@ -10,6 +10,13 @@ export function pathOf(target: string): string {
   return query === -1 ? target : target.slice(0, query);
 }
 
+/** True for a file whose name may change with each version: a script, a style sheet, or any file with a digit in its path. */
+export function isAssetPath(path: string): boolean {
+  const extension = /\.([a-z][a-z\d]{0,4})$/.exec(path)?.[1];
+  if (extension === undefined || /^(?:html?|php)$/.test(extension)) return false;
+  return /^(?:m?js|css|map)$/.test(extension) || /\d/.test(path);
+}
+
 /** True when a path has a malformed escape or an escaped NUL. */
 export function hasBadEscape(path: string): boolean {
   return badEscape.test(path);

@@ -1,6 +1,7 @@
 import { AddressRanges, isIpAddress } from '../../../common/pure/address-ranges.ts';
 import type { HttpStats, ProxyBackend, ProxyRoute } from '../../../proto/gen/node.ts';
-import { Backend, type CanarySplit } from './backend.ts';
+import { Backend, type VersionSplit } from './backend.ts';
+import { PathMemory } from './path-memory.ts';
 import { RequestCounts } from './request-counts.ts';
 import { hasPathPrefix, lenientPath } from './request-path.ts';
 import { StickyCookie } from './sticky-cookie.ts';
@@ -14,7 +15,11 @@ export interface Route {
   /** The prefix as `lenientPath` reads it. */
   readonly lenientPrefix: string;
   readonly backends: readonly Backend[];
-  readonly canary: CanarySplit | undefined;
+  /** Undefined unless an update or a rollback has tasks of two versions. */
+  readonly split: VersionSplit | undefined;
+  /** The backends that an update or a rollback replaces. */
+  readonly outdated: ReadonlySet<Backend>;
+  readonly paths: PathMemory;
   /** The only clients that may use the route. Undefined if all may. */
   readonly allowed: AddressRanges | undefined;
   readonly cookie: StickyCookie | undefined;
@@ -29,6 +34,7 @@ export class RouteTable {
   readonly #byHost = new Map<string, Route[]>();
   readonly #backends = new Map<string, Backend>();
   readonly #counts = new Map<string, RequestCounts>();
+  readonly #paths = new Map<string, PathMemory>();
 
   constructor(configs: readonly ProxyRoute[], previous?: RouteTable) {
     this.unrouted = previous?.unrouted ?? new RequestCounts();
@@ -85,12 +91,20 @@ export class RouteTable {
       targets.filter(canDial).map((target) => this.#backendOf(target, previous));
     const old = backendsOf(config.backends);
     const fresh = backendsOf(config.backends.map((one) => ({ ...one, port: one.canaryPort })));
+    const outdated = new Set(backendsOf(config.backends.filter((one) => one.isOutdated)));
+    const paths = (previous && previous.#paths.get(serviceId)) ?? new PathMemory();
+    this.#paths.set(serviceId, paths);
     return {
       config,
       prefix,
       lenientPrefix: lenientPath(prefix) ?? prefix,
       backends: [...old, ...fresh],
-      canary: fresh.length > 0 ? { share: config.canaryShare, fresh } : undefined,
+      split:
+        fresh.length > 0
+          ? { share: config.canaryShare, fresh, isCanary: true }
+          : rollingSplit(old, outdated),
+      outdated,
+      paths,
       allowed: allow.length === 0 ? undefined : new AddressRanges(allow),
       cookie: config.sticky ? new StickyCookie(serviceId) : undefined,
       counts,
@@ -104,6 +118,16 @@ export class RouteTable {
     this.#backends.set(key, backend);
     return backend;
   }
+}
+
+/** Without a canary, each version gets the share of its tasks. */
+function rollingSplit(
+  all: readonly Backend[],
+  outdated: ReadonlySet<Backend>,
+): VersionSplit | undefined {
+  const fresh = all.filter((backend) => !outdated.has(backend));
+  const isMixed = fresh.length > 0 && fresh.length < all.length;
+  return isMixed ? { share: fresh.length / all.length, fresh, isCanary: false } : undefined;
 }
 
 /** Only IP addresses are dialled, so that no route can make the proxy look up a name. */

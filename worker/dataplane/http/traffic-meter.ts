@@ -17,6 +17,8 @@ export class VersionCounter {
   #retried = 0;
   #abandoned = 0;
   #clientErrors = 0;
+  #newlyRefused = 0;
+  #newlyStalled = 0;
   #latencySumMs = 0;
   /** The end times of requests minus their start times. Adding the time for each open one gives the integral. */
   #busyMs = 0;
@@ -64,6 +66,13 @@ export class VersionCounter {
     this.#changed();
   }
 
+  /** Counts a request that a new task has handled worse than the old tasks did. */
+  regressed(isStall: boolean): void {
+    if (isStall) this.#newlyStalled += 1;
+    else this.#newlyRefused += 1;
+    this.#changed();
+  }
+
   /** Notes that a request in flight has begun or ceased to hang. */
   hangs(change: 1 | -1): void {
     this.#hanging += change;
@@ -89,6 +98,8 @@ export class VersionCounter {
       retried: this.#retried,
       abandoned: this.#abandoned,
       clientErrors: this.#clientErrors,
+      newlyRefused: this.#newlyRefused,
+      newlyStalled: this.#newlyStalled,
       latencySumMs: this.#latencySumMs,
       busyMs: Math.max(0, this.#busyMs + this.#inFlight * nowMs),
       inFlight: this.#inFlight,
@@ -96,7 +107,7 @@ export class VersionCounter {
       webSockets: this.#webSockets,
     };
     [this.#requests, this.#errors, this.#retried, this.#latencySumMs] = [0, 0, 0, 0];
-    [this.#abandoned, this.#clientErrors] = [0, 0];
+    [this.#abandoned, this.#clientErrors, this.#newlyRefused, this.#newlyStalled] = [0, 0, 0, 0];
     this.#busyMs = -this.#inFlight * nowMs;
     return figures;
   }

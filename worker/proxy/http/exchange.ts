@@ -1,9 +1,11 @@
 import type { Connecting } from '../../../common/ports/net.ts';
-import { pickBackend, type Backend } from '../../dataplane/http/backend.ts';
+import { otherVersion, pickBackend, type Backend } from '../../dataplane/http/backend.ts';
 import { unknownLength } from '../../dataplane/http/header-fields.ts';
 import { LocalResponse, refusal } from '../../dataplane/http/local-response.ts';
+import { outcomeOf, type Outcome } from '../../dataplane/http/path-memory.ts';
 import type { RequestHead } from '../../dataplane/http/request-head.ts';
 import type { ResponseHead } from '../../dataplane/http/response-head.ts';
+import { readTicket, ticketCount, ticketLines } from '../../dataplane/http/rollout-cookie.ts';
 import type { Forward } from '../../dataplane/http/router.ts';
 import { abandonedStatus, type VersionCounter } from '../../dataplane/http/traffic-meter.ts';
 import type { TimedDial } from '../dial-deadlines.ts';
@@ -33,6 +35,8 @@ export const maxHttpResends = 2;
 export const httpResponseMs = 120_000;
 /** A request counts as hanging when a task has had all of it for this long without sending response headers. */
 const httpHangingMs = 5_000;
+/** A client that leaves sooner has not given up waiting. */
+const gaveUpMs = 250;
 /** Idle timeout of a response body, a WebSocket or a gRPC call. */
 export const httpStreamIdleMs = 3_600_000;
 /** Idle timeout of a request whose client has closed its sending side. */
@@ -88,6 +92,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   readonly #pass: Pass | undefined;
   readonly #startMs: number;
   readonly #cookie: string | undefined;
+  /** Chooses the version while the route has two. */
+  readonly #ticket: number | undefined;
   readonly #idle = new IdleTime();
   /** Undefined for a request without a body. */
   #body: RequestBody | undefined;
@@ -107,6 +113,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   #heldSinceMs: number | undefined;
   #isHeld = false;
   #isHanging = false;
+  #hasOutcome = false;
+  #hasGivenUp = false;
+  #hasAskedOtherVersion = false;
   #isDialExtended = false;
   #isClientBlocked = false;
   #isClientPaused = false;
@@ -126,6 +135,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     this.#pass = pass;
     this.#startMs = context.clock.nowMs();
     this.#cookie = route.cookie?.read(request.fields.passed);
+    this.#ticket = route.split && (readTicket(request) ?? context.random.below(ticketCount));
     if (request.bodyLength !== 0) this.#body = new RequestBody();
   }
 
@@ -185,11 +195,13 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   /** The client has stopped sending. It may still wait for the response, but more likely it has left. */
   clientHalfClosed(): void {
     this.#isClientHalfClosed = true;
+    this.#noteGivingUp();
   }
 
   /** Ends the exchange because the client's connection or stream has closed. */
   clientLeft(): void {
     if (this.#isOver) return;
+    this.#noteGivingUp();
     if (this.#status === 0) this.#setStatus(abandonedStatus);
     this.#end();
   }
@@ -272,6 +284,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
       return;
     }
     this.#idle.reset();
+    this.#noteOutcome(outcomeOf(this.#forward.request, status));
+    if (status === 404 && this.#askOtherVersion()) return;
     const nowMs = this.#setStatus(status);
     if (status >= 502 && status <= 504) this.#backend?.failed(nowMs);
     else this.#backend?.succeeded();
@@ -374,6 +388,50 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (isHanging === this.#isHanging) return;
     this.#isHanging = isHanging;
     this.#counter?.hangs(isHanging ? 1 : -1);
+    if (isHanging) this.#noteOutcome('stalled');
+  }
+
+  #noteGivingUp(): void {
+    const isWaiting = this.#status === 0 && this.#body?.hasEnded !== false;
+    if (!isWaiting || this.#context.clock.nowMs() - this.#startMs < gaveUpMs) return;
+    this.#hasGivenUp = true;
+    this.#noteOutcome('stalled');
+  }
+
+  /** Teaches the route what its established tasks do, or holds a new task to that. The tasks that a rollback replaces set no standard. */
+  #noteOutcome(outcome: Outcome | undefined): void {
+    const backend = this.#backend;
+    if (outcome === undefined || backend === undefined || this.#hasOutcome) return;
+    this.#hasOutcome = true;
+    const { route, request } = this.#forward;
+    const [{ trialVersion }, { specVersion }] = [route.config, backend.target];
+    if (trialVersion > 0 && specVersion >= trialVersion) {
+      if (route.paths.isRegression(request, outcome, trialVersion))
+        this.#counter?.regressed(outcome === 'stalled');
+    } else if (trialVersion > 0 || !route.outdated.has(backend))
+      route.paths.learn(request, outcome);
+  }
+
+  /** Repeats a read on the other version of a rollout, because a client without the cookie may hold that version's page and want its assets. */
+  #askOtherVersion(): boolean {
+    const { router, backends, clock } = this.#context;
+    const { method, bodyLength } = this.#forward.request;
+    const [backend, route] = [this.#backend, router.currentRoute(this.#forward)];
+    const isRead = (method === 'GET' || method === 'HEAD') && bodyLength === 0;
+    if (!isRead || this.#hasAskedOtherVersion || !backend || !route?.split) return false;
+    const nowMs = clock.nowMs();
+    const others = otherVersion(route.backends, route.split, { backend, nowMs }).filter(
+      (one) => !this.#tried.includes(one),
+    );
+    if (others.length === 0) return false;
+    this.#hasAskedOtherVersion = true;
+    this.#hasOutcome = false;
+    this.#attempt?.abort();
+    this.#attempt = undefined;
+    backends.release(backend);
+    this.#tryOneOf(others, nowMs, true);
+    this.flushRequest();
+    return true;
   }
 
   #countFor(specVersion: number, nowMs: number): void {
@@ -391,7 +449,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     const backend = pickBackend(backends, {
       tried,
       cookie: this.#cookie,
-      canary: route.canary,
+      split: route.split,
+      ticket: this.#ticket,
       nowMs,
       random,
     });
@@ -442,10 +501,16 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
   }
 
   #withCookie(head: ResponseHead): ResponseHead {
-    const { route, origin } = this.#forward;
-    const value = this.#backend?.cookie;
+    const { route, request, origin } = this.#forward;
+    const [ticket, { isSecure }] = [this.#ticket, origin];
+    if (route.cookie === undefined && ticket !== undefined && head.status !== 101)
+      return {
+        ...head,
+        fields: head.fields + ticketLines(request, head.fields, { ticket, isSecure }),
+      };
+    const value = this.#hasAskedOtherVersion ? undefined : this.#backend?.cookie;
     if (route.cookie === undefined || value === undefined || value === this.#cookie) return head;
-    return { ...head, fields: head.fields + route.cookie.line(value, origin.isSecure) };
+    return { ...head, fields: head.fields + route.cookie.line(value, isSecure) };
   }
 
   #pauseClient(isPaused: boolean): void {
@@ -461,7 +526,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     this.#status = status;
     this.#setHanging(false);
     this.#forward.route.counts.add(status, nowMs - this.#startMs);
-    this.#counter?.answered(status, nowMs - this.#startMs);
+    // A client that has closed its side after waiting does not read a late response.
+    const seen = this.#hasGivenUp && status < 500 ? abandonedStatus : status;
+    this.#counter?.answered(seen, nowMs - this.#startMs);
     if (status === 101) this.#counter?.upgraded(nowMs);
     return nowMs;
   }

@@ -36,6 +36,7 @@ class Rig extends ReleasesRig {
   isReporting = true;
   seen = { served: 0, failed: 0 };
   random = seededRandom(1);
+  #due = 0;
   readonly #meter = new TrafficMeter(() => undefined);
 
   static async start(replicas, labels = {}, fields = {}) {
@@ -68,7 +69,7 @@ class Rig extends ReleasesRig {
     const { random, nowMs } = this;
     return pickBackend(route.backends, {
       tried: [],
-      canary: route.canary,
+      split: route.split,
       random,
       nowMs,
       ...options,
@@ -78,7 +79,7 @@ class Rig extends ReleasesRig {
   load(seconds, until = () => false) {
     for (let tick = 0; tick < 2 * seconds && !until(); tick += 1) {
       const { route } = this;
-      for (let count = 0; count < this.perSecond / 2; count += 1) this.#request(route);
+      for (this.#due += this.perSecond / 2; this.#due >= 1; this.#due -= 1) this.#request(route);
       this.advance(500);
       const report = this.#meter.take(this.nowMs, false);
       if (this.isReporting) {
@@ -92,6 +93,13 @@ class Rig extends ReleasesRig {
 
   #request(route) {
     const backend = this.pick(route);
+    const status = { 'web:hangs': 499, 'web:empty': 404 }[this.imageOf(backend)];
+    if (status !== undefined) {
+      const counter = this.#meter.counter(this.web.id, backend.target.specVersion);
+      counter.answered(status, 1);
+      counter.regressed(status === 499);
+      return;
+    }
     const own = Number(/e(\d+)/.exec(this.imageOf(backend))[1]) / 100;
     const fails = this.random.below(1000) < 1000 * Math.max(own, this.outage);
     this.#meter.counter(this.web.id, backend.target.specVersion).answered(fails ? 500 : 200, 1);
@@ -292,12 +300,36 @@ describe('a release', () => {
   });
 });
 
+describe.each([0.5, 200])('at %d requests a second', (perSecond) => {
+  test.each([
+    ['web:hangs', {}, /left \d+ of \d+ requests unanswered.* 0 failed, \d+ unanswered$/],
+    ['web:empty', {}, /with a 4xx status.* \d+ of those served got a 4xx status$/],
+    ['web:hangs', canary('1%:5s'), /unanswered/],
+    ['web:empty', canary('1%:5s'), /4xx/],
+  ])('the release of %s with %o is rolled back', async (image, labels, cause) => {
+    const rig = await Rig.start(2, {}, { perSecond });
+    const old = rig.tasks(rig.web.id).map(({ id }) => id);
+    expect(await rig.release(project(image, 2, labels), 90)).toMatchObject({
+      State: 'rolled-back',
+      Failure: { Cause: expect.stringMatching(cause) },
+    });
+    const isUntouched = rig.route.backends.every(({ target }) => old.includes(target.taskId));
+    expect(isUntouched).toBe('shoal.update.canary' in labels);
+  });
+});
+
 describe('a canary', () => {
+  test('of 50 % beside five replicas has three tasks', async () => {
+    const rig = await Rig.start(5, canary('50%:manual'));
+    await rig.roll('web:v2-e0');
+    expect(rig.route.split).toMatchObject({ share: 0.5, fresh: { length: 3 } });
+  });
+
   test('gets only its share on a guarded route too', async () => {
     const rig = await Rig.start(1, { ...canary('5%:2m'), 'shoal.http.max-body': '1m' });
     await rig.roll('web:v2-e0');
     rig.load(30);
-    const { backends, canary: split } = rig.route;
+    const { backends, split } = rig.route;
     expect(backends.map((one) => rig.imageOf(one))).toEqual(['web:e0', 'web:v2-e0']);
     expect(split.fresh).toEqual(backends.slice(1));
   });
@@ -314,7 +346,7 @@ describe('a canary', () => {
     expect(picks.filter((image) => image !== 'web:e0').length / 1e4).toBeCloseTo(0.05, 2);
     expect(rig.end()).toBeLessThanOrEqual(6);
     expect(rig.running()).toEqual(Array(replicas).fill('web web:v2-e0'));
-    expect(rig.route.canary).toBeUndefined();
+    expect(rig.route.split).toBeUndefined();
   });
 
   test.each([
@@ -341,8 +373,9 @@ describe('a canary', () => {
     rig.apply = (sets) => {
       for (const set of sets) {
         apply([set]);
-        const { backends, canary: split } = rig.route;
-        for (const one of backends) if (!split?.fresh.includes(one)) routed.add(rig.imageOf(one));
+        const { backends, split } = rig.route;
+        for (const one of backends)
+          if (!(split?.isCanary && split.fresh.includes(one))) routed.add(rig.imageOf(one));
         if (set.reason.startsWith('update rolled back')) {
           rig.traffic = new TrafficTable();
           rig.newLeader();
@@ -358,7 +391,7 @@ describe('a canary', () => {
     const rig = await Rig.start(2, canary('5%:2m'));
     await rig.roll('web:v2-e0');
     rig.load(60);
-    rig.report(rig.view.task(rig.route.canary.fresh[0].target.taskId), TaskState.failed);
+    rig.report(rig.view.task(rig.route.split.fresh[0].target.taskId), TaskState.failed);
     rig.run(20_000);
     expect(rig.lifecycle.updateState).toBe(UpdateState.rollbackCompleted);
     expect(rig.running()).toEqual(Array(2).fill('web web:e0'));
@@ -452,18 +485,18 @@ describe('a canary', () => {
   });
 
   test('keeps sticky clients on their version, takes no retries, and is hidden from old nodes', async () => {
-    const rig = await Rig.start(2, canary('100%:manual'));
+    const rig = await Rig.start(2, canary('50%:manual'));
     await rig.roll('web:v2-e0');
     const { route } = rig;
-    const [[old], [fresh]] = [route.backends, route.canary.fresh];
-    expect(rig.pick(route)).toBe(fresh);
+    const [[old], [fresh]] = [route.backends, route.split.fresh];
+    expect(rig.pick(route, { ticket: 0 })).toBe(fresh);
     expect(rig.pick(route, { cookie: fresh.cookie })).toBe(fresh);
     expect(rig.pick(route, { cookie: old.cookie })).toBe(old);
     expect(rig.imageOf(rig.pick(route, { cookie: 'of-a-stopped-task' }))).toBe('web:e0');
     expect(rig.imageOf(rig.pick(route, { tried: [old] }))).toBe('web:e0');
     expect(rig.pick(route, { tried: route.backends.slice(0, 2) })).toBe(fresh);
     fresh.eject(rig.nowMs);
-    expect(rig.imageOf(rig.pick(route))).toBe('web:e0');
+    expect(rig.imageOf(rig.pick(route, { ticket: 0 }))).toBe('web:e0');
     expect(route.config.backends.filter(({ port }) => port > 0)).toHaveLength(2);
   });
 });

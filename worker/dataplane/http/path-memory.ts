@@ -1,0 +1,84 @@
+import { mixName } from '../../../common/pure/random.ts';
+import type { RequestHead } from './request-head.ts';
+import { isAssetPath, pathOf } from './request-path.ts';
+
+/** `stalled`: the request hung, or its client gave up. `refused`: a 4xx status. */
+export type Outcome = 'served' | 'stalled' | 'refused';
+
+/** Paths that are kept for one service. A further one evicts the oldest. */
+const pathsMax = 1024;
+/** The shares of a path are moving averages over this many requests. */
+const sampleSize = 32;
+/** A path is reliable while less than this share of its requests has had an outcome. */
+const reliableBelow = 0.1;
+/** A version that has served nothing may stall this many requests for unknown paths, which may be slow by nature. */
+const unknownStallsFree = 2;
+
+interface PathRecord {
+  requests: number;
+  stalled: number;
+  refused: number;
+  /** The last version on trial that has served the path. */
+  servedBy: number;
+}
+
+/**
+ * Remembers how a service's established tasks answered each path, to tell a new version's faults from its clients' habits: a scanner asks for
+ * paths that never worked, and a long poll has always been slow.
+ */
+export class PathMemory {
+  readonly #paths = new Map<number, PathRecord>();
+  #trial = { version: 0, hasServed: false, unknownStalls: 0 };
+
+  /** Records the outcome on an established task. */
+  learn(request: RequestHead, outcome: Outcome): void {
+    const key = keyOf(request);
+    const path = this.#paths.get(key) ?? (outcome === 'refused' ? undefined : this.#add(key));
+    if (path === undefined) return;
+    path.requests = Math.min(sampleSize, path.requests + 1);
+    path.stalled += (Number(outcome === 'stalled') - path.stalled) / path.requests;
+    path.refused += (Number(outcome === 'refused') - path.refused) / path.requests;
+  }
+
+  /** Records the outcome on a task of an unfinished update. Returns true if the established tasks did better. */
+  isRegression(request: RequestHead, outcome: Outcome, version: number): boolean {
+    if (this.#trial.version !== version)
+      this.#trial = { version, hasServed: false, unknownStalls: 0 };
+    const [trial, path] = [this.#trial, this.#paths.get(keyOf(request))];
+    if (outcome === 'served') {
+      trial.hasServed = true;
+      if (path !== undefined) path.servedBy = version;
+      return false;
+    }
+    if (outcome === 'stalled') {
+      if (path !== undefined) return path.stalled < reliableBelow;
+      trial.unknownStalls += 1;
+      return !trial.hasServed && trial.unknownStalls > unknownStallsFree;
+    }
+    // A good version also lacks the assets of the old one.
+    if (path === undefined || isAssetPath(pathOf(request.target))) return false;
+    return path.refused < reliableBelow && path.servedBy !== version;
+  }
+
+  #add(key: number): PathRecord {
+    const [oldest] = this.#paths.keys();
+    if (oldest !== undefined && this.#paths.size >= pathsMax) this.#paths.delete(oldest);
+    const path = { requests: 0, stalled: 0, refused: 0, servedBy: 0 };
+    this.#paths.set(key, path);
+    return path;
+  }
+}
+
+/** Returns undefined for a status that says nothing about the path: a 5xx, or a refusal of the client's rate, login or input. */
+export function outcomeOf({ method }: RequestHead, status: number): Outcome | undefined {
+  if (status < 400) return 'served';
+  if (status >= 500 || status === 429) return undefined;
+  const isRead = method === 'GET' || method === 'HEAD';
+  return isRead || status === 404 || status === 405 ? 'refused' : undefined;
+}
+
+/** Paths that differ only in their numbers and hexadecimal ids share a key. */
+function keyOf({ method, host, target }: RequestHead): number {
+  const shape = pathOf(target.slice(0, 128)).replaceAll(/[\da-f]*\d[\da-f]*/g, '0');
+  return mixName(mixName(mixName(0, method), host), shape);
+}
