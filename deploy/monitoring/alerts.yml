@@ -203,6 +203,13 @@ groups:
         annotations:
           summary: The route of {{ $labels.service }} fails many requests. Run shoal status.
 
+      - alert: ShoalServiceCrashing
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="service-crashing"}[45s]))
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Service {{ $labels.service }} keeps crashing. Run shoal status.
+
       - alert: ShoalScaleAtMaximum
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="scale-at-maximum"}[45s]))
         for: 5m

@@ -1,5 +1,6 @@
 import type { ServiceId } from '../../common/pure/ids.ts';
 import type { StoreView } from '../store/view.ts';
+import type { FailureStreak } from './failure-streaks.ts';
 import {
   noTaskVersion,
   trafficWindowMsMax,
@@ -17,10 +18,15 @@ const shortWindowMs = 10_000;
 /** Reports trigger at most one judgement of a route in this time. */
 const judgeEveryMs = 1_000;
 
-export interface FailingRoute {
+export type FailingRoute = FailingShare | (Failing & { readonly streak: FailureStreak });
+
+interface Failing {
   readonly serviceId: ServiceId;
   /** For how long the route has been failing. */
   readonly forMs: number;
+}
+
+interface FailingShare extends Failing {
   readonly windowMs: number;
   readonly figures: TrafficFigures;
   /** True when the errors are requests that waited in vain for a service that scales to zero. */
@@ -34,7 +40,7 @@ interface Verdict {
   recoveredMs: number;
 }
 
-/** Tracks which routes fail too many requests. Requests that found no task do not count: a service without tasks is a problem of its own. */
+/** Tracks which routes fail too many requests. Requests that found no task count only in `FailureStreaks`. */
 export class FailingRoutes {
   readonly #traffic: TrafficView;
   readonly #verdicts = new Map<ServiceId, Verdict>();
@@ -75,7 +81,7 @@ export class FailingRoutes {
     const verdict = known ?? { judgedMs: nowMs, failingSinceMs: undefined, recoveredMs: -Infinity };
     this.#verdicts.set(serviceId, verdict);
     verdict.judgedMs = nowMs;
-    const read = (wantedMs: number): Pick<FailingRoute, 'windowMs' | 'figures'> => {
+    const read = (wantedMs: number): Pick<FailingShare, 'windowMs' | 'figures'> => {
       const windowMs = Math.min(wantedMs, Math.max(1, nowMs - verdict.recoveredMs));
       const query = { serviceId, nowMs, windowMs, versions: isOfTask };
       return { windowMs, figures: this.#traffic.read(view, query).sum };

@@ -40,6 +40,9 @@ import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import type { RestoreLocation } from './restore-location.ts';
 
+const noManagerWarning =
+  'this node has no manager, so it gets no changes and its routes may be out of date: check that a majority of the managers runs, and that this node reaches their cluster port';
+
 /** How long `swarm join` waits for the node's roles to start. They keep starting afterwards. */
 const joinWaitMs = 20_000;
 
@@ -151,6 +154,7 @@ export class Node implements NodeControl, AsyncDisposable {
   facts(): NodeFacts {
     const identity = this.#identity?.current;
     const isManager = this.#state.kind === 'active' && this.#roles?.api !== undefined;
+    const isAlone = !isManager && this.#roles?.agent?.lacksManager === true;
     return {
       swarmState: swarmState(this.#state),
       controlAvailable: isManager,
@@ -158,8 +162,13 @@ export class Node implements NodeControl, AsyncDisposable {
       nodeAddress: identity === undefined ? '' : readHostPort(identity.advertiseAddress).host,
       error: this.#state.kind === 'error' ? this.#state.message : '',
       managers: identity?.managers ?? [],
-      warnings: [...this.#shortage(), ...(this.#roles?.warnings ?? [])],
+      warnings: [...(isAlone ? [noManagerWarning] : []), ...this.#sharedWarnings()],
     };
+  }
+
+  /** The warnings that the managers get. That of a missing manager would reach them only once it is over. */
+  #sharedWarnings(): readonly string[] {
+    return [...this.#shortage(), ...(this.#roles?.warnings ?? [])];
   }
 
   /** The cluster's networks as the worker last received them. */
@@ -529,7 +538,7 @@ export class Node implements NodeControl, AsyncDisposable {
         nets,
         net,
         noteEvent,
-        warnings: () => this.facts().warnings,
+        warnings: () => this.#sharedWarnings(),
       }),
       bootstrap,
       degraded: (message) => {

@@ -19,6 +19,7 @@ export const problemKinds = {
   'reboot-unfinished': 'warning',
   'allocation-failed': 'warning',
   'service-degraded': 'warning',
+  'service-crashing': 'warning',
   'scale-at-maximum': 'warning',
   'global-service-empty': 'warning',
   'release-failed': 'warning',

@@ -280,6 +280,11 @@ export class Agent implements AsyncDisposable {
     this.#engineChanged.notify();
   }
 
+  /** See `ManagerWatch.isLost`. */
+  get lacksManager(): boolean {
+    return this.#watch.isLost;
+  }
+
   /** True while the agent has an open session with a manager. */
   get hasSession(): boolean {
     return this.#session !== undefined;
@@ -411,6 +416,7 @@ export class Agent implements AsyncDisposable {
   }
 
   async #oneSession(signal: AbortSignal): Promise<void> {
+    this.#watch.expectContact();
     const channel = await this.#parts.connect(signal);
     this.#description = await this.#describe(signal);
     if (!isComplete(this.#description)) this.#askAgainLater();

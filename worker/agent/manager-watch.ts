@@ -7,6 +7,9 @@ export const leastPatienceMs = 1500;
 /** The time after which a slow answer counts half, in milliseconds. */
 const halfLifeMs = 60_000;
 
+/** A node has no manager after this long without one, which an election does not take. */
+const lostAfterMs = 20_000;
+
 export interface ManagerWatchParts {
   readonly clock: Clock;
   /**
@@ -23,9 +26,26 @@ export interface ManagerWatchParts {
 export class ManagerWatch {
   readonly #parts: ManagerWatchParts;
   #slowest = { tookMs: 0, atMs: 0 };
+  /** Since when the node has lacked a session or the answer to a heartbeat. */
+  #missingSinceMs: number | undefined;
 
   constructor(parts: ManagerWatchParts) {
     this.#parts = parts;
+  }
+
+  /** True when no manager has served this node for a while. */
+  get isLost(): boolean {
+    return this.#parts.clock.nowMs() - (this.#missingSinceMs ?? Infinity) >= lostAfterMs;
+  }
+
+  /** Call this when the node begins to wait for a session or for the answer to a heartbeat. */
+  expectContact(): void {
+    this.#missingSinceMs ??= this.#parts.clock.nowMs();
+  }
+
+  /** Call this when a manager has opened a session or answered a heartbeat of one. */
+  noteContact(): void {
+    this.#missingSinceMs = undefined;
   }
 
   /**

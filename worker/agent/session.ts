@@ -202,6 +202,7 @@ export class Session {
     this.#parts.sink.heard(message);
     if (this.#sessionId !== '') return;
     this.#sessionId = message.sessionId;
+    this.#parts.watch.noteContact();
     this.#parts.opened(group.signal);
     group.spawn('heartbeats', (signal) => this.#beat(signal));
     group.spawn('assignments', (signal) =>
@@ -279,8 +280,11 @@ export class Session {
   async #send(request: HeartbeatRequest, signal: AbortSignal): Promise<void> {
     const answer = this.#client[this.#servesPulse ? 'pulse' : 'heartbeat'](request, { signal });
     const wait = { periodMs: this.#heartbeatPeriodMs, hasChoice: this.#hasChoice };
+    const { watch } = this.#parts;
+    watch.expectContact();
     try {
-      const { periodMs } = await this.#parts.watch.wait(answer, wait);
+      const { periodMs } = await watch.wait(answer, wait);
+      if (request.sessionId !== '') watch.noteContact();
       if (periodMs > 0) this.#heartbeatPeriodMs = periodMs;
     } catch (error) {
       if (!isShoalError(error) || error.code !== 'timeout') throw error;

@@ -22,6 +22,7 @@ import { trafficClient, type TrafficServer } from '../../../proto/rpc/traffic.ts
 import type { StoreView } from '../../store/view.ts';
 import { asFirst, clampReport } from '../../traffic/clamp.ts';
 import { FailingRoutes, type FailingRoute } from '../../traffic/failing-routes.ts';
+import { FailureStreaks } from '../../traffic/failure-streaks.ts';
 import {
   TrafficTable,
   type TrafficChange,
@@ -60,6 +61,7 @@ export class TrafficExchange implements TrafficServer {
   readonly #parts: TrafficExchangeParts;
   readonly #table = new TrafficTable();
   readonly #failing = new FailingRoutes(this.#table);
+  readonly #streaks = new FailureStreaks();
   /** By the signal of their session. */
   readonly #reporters = new Map<AbortSignal, Reporter>();
   readonly #peers = new Set<(node: NodeTraffic) => void>();
@@ -76,7 +78,14 @@ export class TrafficExchange implements TrafficServer {
   }
 
   failingRoutes(): FailingRoute[] {
-    return this.#failing.list(this.#parts.view(), this.#parts.clock.nowMs());
+    const { clock } = this.#parts;
+    const [view, nowMs] = [this.#parts.view(), clock.nowMs()];
+    const streaks = this.#streaks
+      .list(view, nowMs, Math.max(view.clusterMs, clock.wallMs()))
+      .map((streak) => ({ serviceId: streak.serviceId, forMs: nowMs - streak.firstMs, streak }));
+    // A route is listed once, with its streak if it has one.
+    const routes = [...this.#failing.list(view, nowMs), ...streaks];
+    return [...new Map(routes.map((route) => [route.serviceId, route])).values()];
   }
 
   /** Calls `handler`, which must not throw, when figures change. Returns an unsubscribe function. */
@@ -192,13 +201,16 @@ export class TrafficExchange implements TrafficServer {
       this.#prunedMs = nowMs;
       this.#table.prune(view);
       this.#failing.prune(view);
+      this.#streaks.prune(view, nowMs);
     }
     const change =
       report === undefined
         ? this.#table.lose(origin, nowMs)
         : this.#table.record(origin, report, nowMs);
-    for (const { serviceId } of report?.versions ?? [])
-      this.#failing.note(view, asId<'service'>(serviceId), nowMs);
+    for (const traffic of report?.versions ?? []) {
+      this.#failing.note(view, asId<'service'>(traffic.serviceId), nowMs);
+      this.#streaks.note(traffic, nowMs);
+    }
     for (const watcher of this.#watchers) watcher(change);
   }
 }

@@ -11,7 +11,7 @@ import { networkFindings } from './networks.ts';
 import { nodeFindings, quorumFindings } from './nodes.ts';
 import { notifierFindings } from './notifiers.ts';
 import { releaseFindings } from './releases.ts';
-import { routeFindings } from './routes.ts';
+import { repeatsServiceDown, routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
 import { volumeFindings } from './volumes.ts';
 import { outputIn } from '../../../common/pure/older-texts.ts';
@@ -57,7 +57,7 @@ export class ProblemList {
     ];
     const findings = found
       .flat()
-      .filter((one) => !isLeftToRestore(sources, one))
+      .filter((one, _, all) => !isLeftToRestore(sources, one) && !repeatsServiceDown(one, all))
       .toSorted(compareFindings);
     yield;
     const suggested = new Set(

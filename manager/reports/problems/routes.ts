@@ -1,31 +1,79 @@
-import { counted } from '../timeline/names.ts';
+import { servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { isAsleep, replicasOf } from '../../store/replicas.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { FailingRoute } from '../../traffic/failing-routes.ts';
+import { failuresOf, type FailureStreak } from '../../traffic/failure-streaks.ts';
+import { counted, listed } from '../timeline/names.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 
-/** Reports the routes whose tasks fail too many requests. */
+type Text = Pick<Finding, 'cause' | 'remedy'>;
+
+/** Reports the routes that fail too many requests, or all of their few. */
 export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSources): Finding[] {
-  return failingRoutes.flatMap(({ serviceId, forMs, windowMs, figures, isUnready }): Finding[] => {
-    const service = view.service(serviceId);
+  return failingRoutes.flatMap((route): Finding[] => {
+    const service = view.service(route.serviceId);
     if (service === undefined) return [];
-    const { name } = service.current.spec;
-    if (isUnready)
-      return [
-        {
-          kind: 'route-failing',
-          subject: serviceSubject(service),
-          cause: `service ${name} was not ready for ${counted(Math.ceil(figures.errors), 'waiting request')} in the last minute`,
-          remedy: `see why it does not start or listen with "shoal service ps ${name}" and "shoal service logs ${name}"`,
-        },
-      ];
-    const percent = Math.round((100 * figures.errors) / figures.requests);
-    const counts = `${Math.ceil(figures.errors)} of ${Math.ceil(figures.requests)}`;
-    return [
-      {
-        kind: 'route-failing',
-        subject: serviceSubject(service),
-        cause: `the route of service ${name} fails ${percent}% of its requests (${counts} in the last ${Math.ceil(windowMs / 1000)} s)`,
-        remedy: `look for the cause with "shoal service logs ${name}"`,
-        sinceMs: nowMs - forMs,
-      },
-    ];
+    const text = withStopped(view, service, textOf(service.current.spec.name, route));
+    const subject = serviceSubject(service);
+    return [{ ...text, kind: 'route-failing', subject, sinceMs: nowMs - route.forMs }];
   });
+}
+
+/** True for the failing route of a service that is down, which has the better cause. */
+export function repeatsServiceDown(finding: Finding, all: readonly Finding[]): boolean {
+  return (
+    finding.kind === 'route-failing' &&
+    all.some(({ kind, subject }) => kind === 'service-down' && subject.ID === finding.subject.ID)
+  );
+}
+
+function textOf(name: string, route: FailingRoute): Text {
+  const seeLogs = `look for the cause with "shoal service logs ${name}"`;
+  const seeStart = `see why it does not start or listen with "shoal service ps ${name}" and "shoal service logs ${name}"`;
+  if ('streak' in route) {
+    const { streak } = route;
+    const total = failuresOf(streak);
+    return {
+      cause: `the route of service ${name} has failed its last ${total} requests: ${failuresText(streak)}`,
+      remedy: `${streak.taskless === total ? seeStart : seeLogs}; one request that succeeds ends this problem`,
+    };
+  }
+  const { figures, windowMs, isUnready } = route;
+  const errors = Math.ceil(figures.errors);
+  if (isUnready) {
+    const cause = `service ${name} was not ready for ${counted(errors, 'waiting request')} in the last minute`;
+    return { cause, remedy: seeStart };
+  }
+  const percent = Math.round((100 * figures.errors) / figures.requests);
+  const counts = `${errors} of ${Math.ceil(figures.requests)} in the last ${Math.ceil(windowMs / 1000)} s`;
+  const cause = `the route of service ${name} fails ${percent}% of its requests (${counts})`;
+  return { cause, remedy: seeLogs };
+}
+
+function failuresText({ errors, abandoned, taskless }: FailureStreak): string {
+  const kinds = [
+    [errors, 'got a 5xx status'],
+    [abandoned, 'got no answer before the client gave up'],
+    [taskless, 'found no running task'],
+  ] as const;
+  return listed(kinds.filter(([count]) => count > 0).map((kind) => kind.join(' ')));
+}
+
+/** Adds the likely cause: the service, or another of its stack, is scaled to 0. */
+function withStopped(view: StoreView, service: ServiceRow, text: Text): Text {
+  const stack = stackOf(service.current.spec);
+  const stopped = [service, ...(stack === '' ? [] : servicesOfStack(view, stack))].find(
+    (row) => replicasOf(row) === 0 && !isAsleep(row),
+  );
+  if (stopped === undefined) return text;
+  const { name } = stopped.current.spec;
+  const scale = `run "shoal service scale ${name}=1"`;
+  return {
+    cause: `${text.cause}; ${name} is scaled to 0`,
+    remedy:
+      stopped === service
+        ? `${scale}, or remove the route`
+        : `if it needs ${name}, ${scale}; otherwise ${text.remedy}`,
+  };
 }

@@ -20,6 +20,7 @@ import { isActiveRun, isJobSpec } from '../../store/job.ts';
 import { replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { counted, taskName } from '../timeline/names.ts';
+import { repeatedCrashes } from './crashes.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 import { seeExplain, stuckTasks, suggestedChange, type StuckScope } from './stuck-tasks.ts';
 import { lastExitOf } from '../../specs/exits.ts';
@@ -67,7 +68,9 @@ class ServiceChecker {
     const scope = { ...waitScope(view, service, clusterMs), blocker: this.#blockerOf(service) };
     const found = isJobSpec(service.current.spec)
       ? [failedJob(scope), stuckJob(scope)]
-      : [missingReplicas(scope), troubledUpdate(scope), missingEndpoint(scope), atMaximum(scope)];
+      : [missingReplicas, repeatedCrashes, troubledUpdate, missingEndpoint, atMaximum].map(
+          (check) => check(scope),
+        );
     const findings = found.flatMap((one) =>
       one === undefined || isFinishedOneShot(view, service, clusterMs)
         ? []

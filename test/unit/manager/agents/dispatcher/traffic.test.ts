@@ -5,7 +5,7 @@ import { MemoryRpcServer } from '../../../../../common/run/rpc/memory-channel.ts
 import { Wakeup } from '../../../../../common/run/wakeup.ts';
 import { TrafficExchange } from '../../../../../manager/agents/dispatcher/traffic-exchange.ts';
 import { routeFindings } from '../../../../../manager/reports/problems/routes.ts';
-import { NodeState } from '../../../../../proto/gen/objects.ts';
+import { NodeState, TaskState } from '../../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../../proto/gen/specs.ts';
 import { newTrafficReport, newVersionTraffic } from '../../../../../proto/gen/traffic.ts';
 import { trafficHandlers } from '../../../../../proto/rpc/traffic.ts';
@@ -13,7 +13,7 @@ import { trafficReporter } from '../../../../../worker/agent/traffic-reporter.ts
 import { TrafficMeter } from '../../../../../worker/dataplane/http/traffic-meter.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 
-const web = { id: 'web', current: { version: 2, spec: { name: 'web', route: {} } } };
+const web = { id: 'web', current: { version: 2, spec: { name: 'web', route: {}, labels: new Map() } } };
 
 function node(
   id,
@@ -31,10 +31,13 @@ function node(
 class Rig {
   clock = new VirtualClock();
   nodes = [node('n1')];
+  tasks = [];
   view = {
     nodes: () => this.nodes,
     node: (id) => this.nodes.find((one) => one.id === id),
     service: (id) => (id === 'web' ? web : undefined),
+    tasksOfService: () => this.tasks,
+    clusterMs: 0,
   };
   session = new AbortController();
   link = new AbortController();
@@ -89,6 +92,12 @@ class Rig {
       counter.ended(this.clock.nowMs());
       await this.clock.advance(500 / perSecond);
     }
+  }
+
+  /** One request that ends with `status` after `tookMs`, and a pause until `everyMs` is over. */
+  async request(status, { everyMs = 2000, tookMs = 10, version = 1 } = {}) {
+    this.meter.counter('web', version).answered(status, tookMs);
+    await this.clock.advance(everyMs);
   }
 
   report(fields, ...versions) {
@@ -234,5 +243,48 @@ describe('a failing route', () => {
     expect(rig.problems()).toHaveLength(1);
     await rig.clock.advance(12_000);
     expect(rig.problems()).toEqual([]);
+  });
+});
+
+describe('a quiet route', () => {
+  const everyMs = 1_200_000;
+
+  test.each([
+    ['3 got a 5xx status', 502, {}],
+    ['3 got no answer before the client gave up', 499, { tookMs: 5000 }],
+    ['3 found no running task', 503, { version: 0 }],
+  ])('fails until a request succeeds: %s', async (text, status, options) => {
+    const rig = await Rig.start();
+    for (let count = 0; count < 3; count += 1) {
+      expect(rig.problems()).toEqual([]);
+      await rig.request(status, { ...options, everyMs });
+    }
+    await rig.request(404, { everyMs });
+    expect(rig.problems()).toMatchObject([
+      { cause: `the route of service web has failed its last 3 requests: ${text}` },
+    ]);
+    await rig.request(200);
+    expect(rig.problems()).toEqual([]);
+  });
+
+  test.each([
+    ['a scanner', 404, 100, {}],
+    ['clients that leave at once', 499, 100, {}],
+    ['a restart of half a minute', 503, 15, { version: 0 }],
+  ])('does not fail because of %s', async (_name, status, requests, options) => {
+    const rig = await Rig.start();
+    for (let count = 0; count < requests; count += 1) await rig.request(status, options);
+    expect(rig.problems()).toEqual([]);
+  });
+
+  test('gives a new task the benefit of the doubt until its first request', async () => {
+    const rig = await Rig.start();
+    for (let count = 0; count < 3; count += 1) await rig.request(500, { everyMs });
+    const running = { desiredState: TaskState.running, reportedState: TaskState.running };
+    rig.tasks = [{ ...running, nodeId: 'n1', error: '', runningSinceMs: rig.clock.wallMs() }];
+    await rig.clock.advance(2000);
+    expect(rig.problems()).toEqual([]);
+    await rig.request(500);
+    expect(rig.problems()).toHaveLength(1);
   });
 });

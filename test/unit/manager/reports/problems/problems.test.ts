@@ -3,10 +3,12 @@ import { describe, expect, test } from 'vitest';
 
 import { runSteps } from '../../../../../common/pure/steps.ts';
 import { ProblemList } from '../../../../../manager/reports/problems/problem-list.ts';
-import { createOp } from '../../../../../manager/store/ops.ts';
+import { createOp, homeOf, putOp } from '../../../../../manager/store/ops.ts';
 import {
   newNetwork,
   newNodeCertificate,
+  newTaskRestart,
+  newTaskStatus,
   NodeState,
   TaskState,
 } from '../../../../../proto/gen/objects.ts';
@@ -147,6 +149,55 @@ describe('services', () => {
       `"service web runs 0 of 1 task: web.1 is in a crash loop, and last failed on n1: exit 1"`,
     );
     rig.run(31_000);
+    expect(rig.kinds()).toEqual([]);
+  });
+
+  test('a crash every 45 s is one problem from the third, until ten minutes after the last', () => {
+    const rig = new Rig();
+    rig.create('web');
+    rig.run(minuteMs);
+    const listed = [];
+    for (let crash = 0; crash < 8; crash += 1) {
+      rig.run(25_000);
+      rig.end('web');
+      rig.run(20_000);
+      listed.push(rig.kinds().join());
+    }
+    expect(listed).toEqual(['', '', ...Array.from({ length: 6 }, () => 'service-crashing web')]);
+    expect(rig.all()[0].Cause).toMatch(/every 45 s: web.1 last failed on n.: exit 1$/);
+    rig.advance(9 * minuteMs);
+    expect(rig.kinds()).toEqual(['service-crashing web']);
+    expect(rig.kinds({ nowMs: rig.fixture.wallMs + minuteMs })).toEqual([]);
+    rig.change('web', { image: 'db:2' });
+    expect(rig.kinds()).toEqual([]);
+  });
+
+  test.each([
+    ['crashes every 45 s', { failures: 3 }, ['service-crashing web']],
+    ['has left a crash loop', { failures: 3, loopMs: 90_000 }, []],
+    ['is a timer', { failures: 0, error: '' }, []],
+  ])('a container that restarts in place and %s', (_name, fields, kinds) => {
+    const rig = new Rig();
+    rig.create('web');
+    rig.run(5 * minuteMs);
+    const latest = [100_000, 55_000, 10_000].map((ms) => ({ atMs: rig.fixture.wallMs - ms }));
+    const restart = newTaskRestart({ exits: 3, latest, error: 'exit 1', ...fields });
+    const status = { state: TaskState.running, timestampMs: rig.fixture.wallMs, restart };
+    const value = newTaskStatus(status);
+    const key = rig.live('web').id;
+    rig.fixture.change({
+      ops: [putOp({ ...homeOf.taskStatus, key }, { kind: 'taskStatus', value })],
+    });
+    expect(rig.kinds()).toEqual(kinds);
+  });
+
+  test('replicas that crash together count as one crash', () => {
+    const rig = new Rig();
+    rig.create('web', { replicas: 3 });
+    rig.run(minuteMs);
+    for (const task of rig.tasks(rig.serviceNamed('web').id))
+      rig.report(task, TaskState.failed, 'exit 1');
+    rig.run(20_000);
     expect(rig.kinds()).toEqual([]);
   });
 
