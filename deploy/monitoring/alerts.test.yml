@@ -367,6 +367,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="route-failing", service="web"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="service-crashing", service="web"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="scale-at-maximum", service="web"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-held", service="web"}
@@ -416,6 +418,12 @@ tests:
           - exp_labels: { severity: critical, kind: route-failing, service: web }
             exp_annotations:
               summary: The route of web fails many requests. Run shoal status.
+      - alertname: ShoalServiceCrashing
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: service-crashing, service: web }
+            exp_annotations:
+              summary: Service web keeps crashing. Run shoal status.
       - alertname: ShoalScaleAtMaximum
         eval_time: 5m
         exp_alerts:

@@ -29,7 +29,7 @@ function newRig(stallMs = 0) {
     await waiting;
     return searches > before;
   };
-  return { clock, isOverdue };
+  return { clock, watch, isOverdue };
 }
 
 test('the patience grows with slow answers, up to a heartbeat period, and shrinks again', async () => {
@@ -49,4 +49,17 @@ test('a sole manager gets a whole heartbeat period', async () => {
 
 test('a stall of the node itself does not count against the manager', async () => {
   expect(await newRig(10_000).isOverdue(10_600)).toBe(false);
+});
+
+test('a node has no manager after 20 s of waiting for one, however often it tries', async () => {
+  const { clock, watch } = newRig();
+  await clock.advance(60_000);
+  for (let attempt = 0; attempt < 4; attempt += 1) {
+    expect(watch.isLost).toBe(false);
+    watch.expectContact();
+    await clock.advance(5000);
+  }
+  expect(watch.isLost).toBe(true);
+  watch.noteContact();
+  expect(watch.isLost).toBe(false);
 });
