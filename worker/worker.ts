@@ -44,6 +44,8 @@ import { connectionActivity } from './network/connection-activity.ts';
 import { NodeNetworks, type NodeNetworksParts } from './network/node-networks.ts';
 import { type HostNetworks, SubnetGuard } from './network/subnet-guard.ts';
 import { TrialNetwork } from './network/trial-network.ts';
+import { tcpListeners } from './network/listeners.ts';
+import { PortWatch } from './probes/port-watch.ts';
 import { DeadBackends } from './probes/dead-backends.ts';
 import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/port.ts';
@@ -161,6 +163,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     trial: new TrialNetwork(networks, clock),
     ingressPorts: ports,
     deadBackends,
+    portWatch: newPortWatch(parts, journal, executor),
     imageCollector,
     volumes,
     executor,
@@ -258,6 +261,21 @@ function newSessionServers(
   const heldImages = parts.engineImages && new HeldImages(parts.engineImages);
   const calls = new CallServer({ streams, handlers, clock, log });
   return { calls, certificates, heldImages, history, traffic };
+}
+
+/** A simulated host, which has no gauges, has no sockets to read either. */
+function newPortWatch(
+  { gauges, clock, commands }: WorkerParts,
+  journal: Journal,
+  executor: DockerExecutor,
+): PortWatch | undefined {
+  if (gauges === undefined) return undefined;
+  return new PortWatch({
+    clock,
+    state: () => journal.content,
+    inspect: (taskId, signal) => executor.inspect(taskId, signal),
+    listeners: (pid, signal) => tcpListeners(commands, pid, signal),
+  });
 }
 
 function newHistory(

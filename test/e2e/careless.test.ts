@@ -6,6 +6,7 @@
  */
 import { describe } from 'vitest';
 
+import { faultSteps } from './careless/fault-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
 import { Cluster } from './lib/project-cluster.ts';
@@ -14,4 +15,8 @@ const cluster = new Cluster({ site: loadSiteImage });
 
 describe('limits of the proxy', () => {
   limitSteps(cluster);
+});
+
+describe('faults and status', () => {
+  faultSteps(cluster);
 });

@@ -24,6 +24,7 @@ import type { ImageCollector } from '../executor/pulled/image-collector.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { TrialNetwork } from '../network/trial-network.ts';
+import type { PortWatch } from '../probes/port-watch.ts';
 import type { DeadBackends } from '../probes/dead-backends.ts';
 import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
 import type { NodeVolumes } from '../volumes/node-volumes.ts';
@@ -82,6 +83,7 @@ export interface AgentParts extends ManagerWatchParts {
   readonly ingressPorts?: Pick<IngressPorts, 'failures' | 'warnings' | 'run'>;
   /** Removes dead containers and the tasks of unresponsive nodes from load balancing. */
   readonly deadBackends?: DeadBackends;
+  readonly portWatch?: Pick<PortWatch, 'warnings' | 'run'> | undefined;
   readonly volumes?: NodeVolumes | undefined;
   readonly journal: Journal;
   readonly clock: Clock;
@@ -195,7 +197,8 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('data plane', async (signal) => await this.#parts.dataPlane?.run(signal));
     this.#group.spawn('ports', async (signal) => await this.#parts.ingressPorts?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
-    const { attachments, deadBackends, history, imageCollector } = this.#parts;
+    const { attachments, deadBackends, history, imageCollector, portWatch } = this.#parts;
+    if (portWatch) this.#group.spawn('ports of tasks', (signal) => portWatch.run(signal));
     if (history) this.#group.spawn('history', (signal) => history.run(signal));
     if (imageCollector) this.#group.spawn('unused images', (signal) => imageCollector.run(signal));
     if (deadBackends) this.#group.spawn('dead backends', (signal) => deadBackends.run(signal));
@@ -247,10 +250,14 @@ export class Agent implements AsyncDisposable {
     return [...new Map(all.map((network) => [network.id, network])).values()];
   }
 
-  /** Disk, data plane and published port warnings, shown by `docker info`. */
+  /** Warnings about the disk, the data plane, ports and peers, shown by `docker info`. */
   get warnings(): readonly string[] {
-    const { imageCollector, dataPlane, ingressPorts } = this.#parts;
-    return [imageCollector, dataPlane, ingressPorts].flatMap((part) => part?.warnings ?? []);
+    const { imageCollector, dataPlane, ingressPorts, portWatch, deadBackends } = this.#parts;
+    // A node that is cut off altogether could report its silent peers only once they answer again.
+    const peers = this.#watch.isOverdue ? undefined : deadBackends;
+    return [imageCollector, dataPlane, ingressPorts, peers, portWatch].flatMap(
+      (part) => part?.warnings ?? [],
+    );
   }
 
   /** The node's labels as a manager last sent them; undefined before the first session. */

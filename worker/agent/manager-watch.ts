@@ -35,7 +35,12 @@ export class ManagerWatch {
 
   /** True when no manager has served this node for a while. */
   get isLost(): boolean {
-    return this.#parts.clock.nowMs() - (this.#missingSinceMs ?? Infinity) >= lostAfterMs;
+    return this.#missingMs() >= lostAfterMs;
+  }
+
+  /** True when the node has waited for a manager for a heartbeat period. */
+  get isOverdue(): boolean {
+    return this.#missingMs() >= limits.heartbeatPeriodMs;
   }
 
   /** Call this when the node begins to wait for a session or for the answer to a heartbeat. */
@@ -73,6 +78,10 @@ export class ManagerWatch {
       answered.abort(waitIsOver);
       await replacing;
     }
+  }
+
+  #missingMs(): number {
+    return this.#parts.clock.nowMs() - (this.#missingSinceMs ?? Infinity);
   }
 
   #slowestMs(): number {

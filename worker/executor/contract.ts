@@ -14,6 +14,7 @@ export interface ContainerView {
   readonly health: 'none' | 'starting' | 'healthy' | 'unhealthy' | 'unknown';
   /** The `healthNote` of the last health check, if it has failed. */
   readonly failedCheck?: string | undefined;
+  readonly isPaused?: true;
   readonly pid: number;
   readonly exitCode: number;
   /**

@@ -36,6 +36,8 @@ import { mayRestart } from '../task/restart.ts';
 
 /** Updates from the managers are batched for this long, because an evaluation reads every set. Milliseconds. */
 const batchMs = 250;
+/** A peer that is silent for this long is a warning. The managers find a dead node sooner, and then its tasks need no probes. */
+const unreachableMs = 20_000;
 
 export interface DeadBackendsParts {
   readonly nodeId: string;
@@ -85,6 +87,8 @@ export class DeadBackends {
   readonly #lostTasks: LostTasks;
   readonly #stateChanged = new Wakeup();
   readonly #countLosses: (by: number) => void;
+  /** When each peer last stopped answering. */
+  readonly #lostAtMs = new Map<string, number>();
   #exclusions: Exclusions;
   #plan: NodePlan | undefined;
   #probeReport = newProbeReport();
@@ -149,6 +153,18 @@ export class DeadBackends {
     const { nodeId: ownId, state } = this.#parts;
     const others = (state().topology?.peers ?? []).filter(({ nodeId }) => nodeId !== ownId);
     return new Map(others.map(({ nodeId }) => [nodeId, this.#detector.stateOf(nodeId)]));
+  }
+
+  /** One warning for each peer whose tasks this node has not reached for a while. */
+  get warnings(): readonly string[] {
+    const nowMs = this.#parts.clock.nowMs();
+    return [...this.#detector.silent]
+      .filter((nodeId) => nowMs - (this.#lostAtMs.get(nodeId) ?? Infinity) >= unreachableMs)
+      .flatMap((nodeId) => this.#plan?.peers.get(nodeId)?.dataPathAddress ?? [])
+      .map(
+        (address) =>
+          `this node cannot reach the tasks on the node at ${address}: check the firewalls between them with "shoal doctor"`,
+      );
   }
 
   /** The probe results that this node reports to the managers. */
@@ -299,12 +315,15 @@ export class DeadBackends {
   }
 
   #notePeers(changes: readonly PeerChange[]): void {
-    const { log } = this.#parts;
+    const { log, clock } = this.#parts;
+    for (const id of this.#lostAtMs.keys())
+      if (!this.#detector.silent.has(id)) this.#lostAtMs.delete(id);
     for (const { nodeId, kind } of changes) {
       const peer = this.#plan?.peers.get(nodeId);
       const fields = { nodeId, address: peer?.dataPathAddress };
       if (kind === 'lost') {
         this.#countLosses(1);
+        this.#lostAtMs.set(nodeId, clock.nowMs());
         log.at('warn', 'peer stopped answering probes; its tasks leave the rotation', fields);
       } else if (kind === 'back') {
         log.at('info', 'peer answers probes again; its tasks return to the rotation', fields);

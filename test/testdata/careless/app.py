@@ -3,20 +3,35 @@
 VERSION   the first word of every response; the host name follows
 DELAY     seconds before it listens, with gunicorn's --preload
 STATUS    the status of every response, or `hang` for none
+DATABASE  a host to whose port 8000 each request connects
+DATA      a folder in which each request writes a file
 
+The file start.py, if there is one, runs at the start.
+A request for /signal/worker/NAME or /signal/master/NAME sends that process a signal.
 A request for /sleep/N takes N seconds.
 """
 import os
+import signal
 import socket
 import time
 
 time.sleep(float(os.environ.get("DELAY", "0")))
+if os.path.exists("start.py"):
+    exec(open("start.py").read())
 
 
 def app(environ, start_response):
     status = os.environ.get("STATUS", "200")
     path = environ["PATH_INFO"]
     environ["wsgi.input"].read()
+    if path.startswith("/signal/"):
+        process, name = path.split("/")[2:]
+        os.kill(os.getpid() if process == "worker" else os.getppid(), signal.Signals[name])
+    if "DATABASE" in os.environ:
+        socket.create_connection((os.environ["DATABASE"], 8000), 2).close()
+    if "DATA" in os.environ:
+        with open(f"{os.environ['DATA']}/{time.time()}", "w") as file:
+            file.write(path)
     if status == "hang":
         time.sleep(3600)
     if path.startswith("/sleep/"):

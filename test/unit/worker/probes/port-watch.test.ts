@@ -1,0 +1,56 @@
+import { expect, onTestFinished, test } from 'vitest';
+
+import { newAssignment, newEndpoint, newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
+import { newPortConfig } from '../../../../proto/gen/specs.ts';
+import { tcpListeners } from '../../../../worker/network/listeners.ts';
+import { PortWatch } from '../../../../worker/probes/port-watch.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+
+const listen = (local: string, queued = 0) => `LISTEN ${queued}      2048   ${local} 0.0.0.0:*\n`;
+const queues = (...lengths: number[]) => lengths.map((length) => listen('*:8000', length));
+
+/** Returns the warnings after 28 s, in which the checks see `outputs` of `ss`, and then the last one again. */
+async function warningsAfter(outputs: string[]): Promise<readonly string[]> {
+  const clock = new VirtualClock();
+  const next = () => (outputs.length > 1 ? outputs.shift() : outputs[0]);
+  const commands = { run: async () => ({ exitCode: 0, stdout: listen('127.0.0.11:4') + next() }) };
+  const set = newEndpointSet({
+    ports: [newPortConfig({ targetPort: 8000 })],
+    endpoints: [newEndpoint({ taskId: 't' })],
+  });
+  const task = newAssignment({ serviceId: 's', serviceName: 'web', slot: 1 });
+  const watch = new PortWatch({
+    clock,
+    state: () => ({ assignments: new Map([['t', task]]), endpoints: new Map([['s', set]]) }),
+    inspect: async () => ({ state: 'running', pid: 7 }),
+    listeners: (pid, signal) => tcpListeners(commands, pid, signal),
+  });
+  const stop = new AbortController();
+  const running = watch.run(stop.signal).catch(() => undefined);
+  onTestFinished(async () => {
+    stop.abort();
+    await running;
+  });
+  await clock.advance(28_000);
+  return watch.warnings;
+}
+
+test.each([
+  ['has stopped listening', [...queues(0), ''], 'does not listen on port 8000'],
+  [
+    'listens on loopback',
+    [listen('127.0.0.1:8000')],
+    'does not listen on port 8000, only on 127.0.0.1:8000',
+  ],
+  ['is frozen', queues(0, 1, 3), 'accepts no connections: it is frozen or overloaded'],
+])('a task that %s is a warning', async (_name, outputs, text) => {
+  expect(await warningsAfter(outputs)).toEqual([`task web.1 ${text}`]);
+});
+
+test.each([
+  ['is busy', queues(3, 5, 2, 4, 1, 6)],
+  ['reopens its port', [...queues(0), '', '', ...queues(0)]],
+  ['shows no sockets', ['']],
+])('a task that %s is none', async (_name, outputs) => {
+  expect(await warningsAfter(outputs)).toEqual([]);
+});

@@ -1,0 +1,125 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import type { Assignment, EndpointSet } from '../../proto/gen/dispatcher.ts';
+import { PortProtocol } from '../../proto/gen/specs.ts';
+import type { ContainerView } from '../executor/contract.ts';
+import type { TcpListener } from '../network/listeners.ts';
+
+const roundMs = 5000;
+/** Each check starts a process, so a node with many tasks takes longer for a round. */
+const checkPauseMs = 500;
+/** How long a fault must last to be a warning. */
+const lastingMs = 15_000;
+
+export interface PortWatchParts {
+  readonly clock: Clock;
+  readonly state: () => {
+    readonly assignments: ReadonlyMap<string, Assignment>;
+    readonly endpoints: ReadonlyMap<string, EndpointSet>;
+  };
+  readonly inspect: (taskId: string, signal: AbortSignal) => Promise<ContainerView | undefined>;
+  readonly listeners: (pid: number, signal: AbortSignal) => Promise<readonly TcpListener[]>;
+}
+
+/** The last check of one task. */
+interface Check {
+  readonly pid: number;
+  /** False while the container has shown no listener, as under gVisor. */
+  readonly isVisible: boolean;
+  readonly queued: number;
+  /** Continues a sentence about the task. Empty if nothing is wrong. */
+  readonly fault: string;
+  readonly sinceMs: number;
+  readonly warning: string | undefined;
+}
+
+/**
+ * Finds running tasks that take no connections on the ports of their route and their published ports. The kernel forwards a published port,
+ * so no proxy sees its clients fail. It reads the container's sockets, and sends it nothing.
+ */
+export class PortWatch {
+  readonly #parts: PortWatchParts;
+  readonly #checks = new Map<string, Check>();
+
+  constructor(parts: PortWatchParts) {
+    this.#parts = parts;
+  }
+
+  get warnings(): readonly string[] {
+    return [...this.#checks].flatMap(([id, { warning }]) =>
+      warning !== undefined && this.#portsOf(id).length > 0 ? [warning] : [],
+    );
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock, state } = this.#parts;
+    for (;;) {
+      const endMs = clock.nowMs() + roundMs;
+      const ids = new Set(
+        [...state().assignments.keys()].filter((id) => this.#portsOf(id).length > 0),
+      );
+      for (const id of this.#checks.keys()) if (!ids.has(id)) this.#checks.delete(id);
+      for (const id of ids) {
+        await this.#check(id, signal).catch((error: unknown) => {
+          if (!isShoalError(error)) throw error;
+          this.#checks.delete(id);
+        });
+        await clock.sleep(checkPauseMs, signal);
+      }
+      await clock.sleep(Math.max(0, endMs - clock.nowMs()), signal);
+    }
+  }
+
+  async #check(taskId: string, signal: AbortSignal): Promise<void> {
+    const { clock, state, inspect } = this.#parts;
+    const container = await inspect(taskId, signal);
+    if (container?.state !== 'running') {
+      this.#checks.delete(taskId);
+      return;
+    }
+    const { pid, isPaused = false } = container;
+    const all = await this.#parts.listeners(pid, signal);
+    const last = this.#checks.get(taskId);
+    const before = last?.pid === pid ? last : undefined;
+    const ports = this.#portsOf(taskId);
+    const open = all.filter(({ address, port }) => ports.includes(port) && !isLoopback(address));
+    const queued = open.reduce((sum, one) => sum + one.queued, 0);
+    const isVisible = all.length > 0 || before?.isVisible === true;
+    let fault = '';
+    if (open.length === 0 && isVisible) fault = notListening(ports, all);
+    // A busy program's queue also shrinks.
+    else if (queued > 0 && queued >= (before?.queued ?? 0))
+      fault = `accepts no connections: ${isPaused ? 'its container is paused' : 'it is frozen or overloaded'}`;
+    const sinceMs = before?.fault === fault ? before.sinceMs : clock.nowMs();
+    const { serviceName = '', slot = 0 } = state().assignments.get(taskId) ?? {};
+    const isLasting = fault !== '' && clock.nowMs() - sinceMs >= lastingMs;
+    const warning = isLasting
+      ? `task ${serviceName}${slot > 0 ? `.${slot}` : ''} ${fault}`
+      : undefined;
+    this.#checks.set(taskId, { pid, isVisible, queued, fault, sinceMs, warning });
+  }
+
+  /** The container's TCP ports that get clients from outside. A task that starts or stops has none. */
+  #portsOf(taskId: string): readonly number[] {
+    const { assignments, endpoints } = this.#parts.state();
+    const assignment = assignments.get(taskId);
+    const set = assignment && endpoints.get(assignment.serviceId);
+    const endpoint = set?.endpoints.find((one) => one.taskId === taskId);
+    if (set === undefined || endpoint === undefined) return [];
+    const published = [...set.ports, ...set.addressedPorts]
+      .filter(({ protocol }) => protocol === PortProtocol.tcp)
+      .map(({ targetPort }) => targetPort);
+    const routed = endpoint.routePort || endpoint.guardedRoutePort || endpoint.canaryPort;
+    return [...new Set([routed, ...published])].filter((port) => port > 0);
+  }
+}
+
+function notListening(ports: readonly number[], all: readonly TcpListener[]): string {
+  const others = [...new Set(all.map(({ address, port }) => `${address}:${port}`))].toSorted();
+  const instead = others.length === 0 ? '' : `, only on ${others.slice(0, 3).join(', ')}`;
+  return `does not listen on port ${ports.slice(0, 3).join(' or ')}${instead}`;
+}
+
+function isLoopback(address: string): boolean {
+  return /^(?:127\.|\[::1\]|\[::ffff:127\.)/.test(address);
+}
