@@ -1,4 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
+import { refusalCode } from '../../common/pure/older-texts.ts';
+import type { RefusalCode } from '../../proto/http/error-codes.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 
 /** One request to the daemon's API. */
@@ -156,13 +158,20 @@ export class ConnectionError extends CliError {}
 export class DaemonError extends CliError {
   readonly status: number;
   readonly detail: string;
+  /** The value of `errorCodeHeader`. */
+  readonly code: string | undefined;
 
-  constructor(status: number, detail: string) {
+  constructor(status: number, detail: string, code?: string) {
     super(`Error response from daemon: ${detail}`);
     this.name = 'DaemonError';
     this.status = status;
     this.detail = detail;
+    this.code = code ?? refusalCode(detail);
   }
+}
+
+export function isRefusal(error: unknown, code: RefusalCode): boolean {
+  return error instanceof DaemonError && error.code === code;
 }
 
 /**

@@ -1,5 +1,4 @@
 // Tells the failures that end by themselves from those that need the user.
-import { notManagerCode } from '../../common/pure/older-texts.ts';
 import { CliError, ConnectionError, DaemonError } from './context.ts';
 import { SshError } from './ssh-port.ts';
 
@@ -8,7 +7,7 @@ export function isOutage(error: unknown): boolean {
   if (error instanceof SshError) return ['unreachable', 'noDaemon', 'lost'].includes(error.failure);
   if (!(error instanceof DaemonError)) return error instanceof ConnectionError;
   // A load balancer in front of the remote API responds with 502 and 504.
-  return [500, 502, 503, 504].includes(error.status) && notManagerCode(error.detail) !== 'no-swarm';
+  return [500, 502, 503, 504].includes(error.status) && error.code !== 'notInSwarm';
 }
 
 /** True for any failure but a daemon's refusal. A host that boots or installs Shoal may also refuse logins, or lack the program. */

@@ -15,6 +15,7 @@ import {
   CliError,
   type CommandContext,
   DaemonError,
+  isRefusal,
   usageError,
   type DaemonApi,
 } from './context.ts';
@@ -207,5 +208,5 @@ export const editsMax = 5;
 
 /** True when the daemon refused an update because the object has changed since it was read. */
 export function isOutOfSequence(error: unknown): boolean {
-  return error instanceof DaemonError && error.detail.includes('update out of sequence');
+  return isRefusal(error, 'outOfSequence');
 }

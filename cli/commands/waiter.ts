@@ -1,7 +1,6 @@
 // The CLI's polling loop. A poll is repeated after an outage, so it may send only reads and idempotent requests.
-import { notManagerCode } from '../../common/pure/older-texts.ts';
 import { printable } from '../render/text.ts';
-import { CliError, type CommandContext, DaemonError, exitCodes } from './context.ts';
+import { CliError, type CommandContext, DaemonError, exitCodes, isRefusal } from './context.ts';
 import { isHostOutage, isOutage, reasonOf } from './outage.ts';
 import { SshError } from './ssh-port.ts';
 
@@ -137,7 +136,7 @@ async function poll<Result>(
 }
 
 function noticeOf(outage: CliError): string {
-  return notManagerCode(reasonOf(outage)) === 'locked'
+  return isRefusal(outage, 'locked')
     ? 'waiting for the daemon to be unlocked: run "shoal unlock"'
     : 'waiting for the daemon to answer again';
 }

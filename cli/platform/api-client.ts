@@ -1,6 +1,7 @@
 import type { ClientRequest, IncomingMessage } from 'node:http';
 import type { Readable } from 'node:stream';
 
+import { errorCodeHeader } from '../../proto/http/error-codes.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { parseExactJson } from '../../common/pure/json.ts';
 import {
@@ -40,7 +41,7 @@ export class ApiClient implements DaemonApi, Disposable {
     const response = await this.#send(request, encodeBody(request.body), signal);
     const text = await this.#readText(response, signal);
     const status = response.statusCode ?? 0;
-    if (status >= 400) throw new DaemonError(status, refusalText(text, response));
+    if (status >= 400) throw refusalOf(text, response);
     return this.#decode(text);
   }
 
@@ -48,7 +49,7 @@ export class ApiClient implements DaemonApi, Disposable {
     const response = await this.#send(request, encodeBody(request.body), signal);
     const status = response.statusCode ?? 0;
     if (status >= 400) {
-      throw new DaemonError(status, refusalText(await this.#readText(response, signal), response));
+      throw refusalOf(await this.#readText(response, signal), response);
     }
     // Disable the socket timeout, because a followed log may be silent for days.
     response.socket.setTimeout(0);
@@ -63,11 +64,7 @@ export class ApiClient implements DaemonApi, Disposable {
     const upgrade = { Connection: 'Upgrade', Upgrade: 'tcp' };
     const response = await this.#send(request, encodeBody(request.body), signal, upgrade);
     const { statusCode = 0, socket } = response;
-    if (statusCode !== 101)
-      throw new DaemonError(
-        statusCode,
-        refusalText(await this.#readText(response, signal), response),
-      );
+    if (statusCode !== 101) throw refusalOf(await this.#readText(response, signal), response);
     const streams = process.getBuiltinModule('node:stream');
     streams.addAbortSignal(signal, socket.setTimeout(0));
     // A failure of the input shows as its end, and one of the socket shows in the output.
@@ -242,6 +239,11 @@ function contentHeaders(body: Body): Readonly<Record<string, string | number>> {
   if (body === undefined) return {};
   const type = typeof body === 'string' ? 'application/json' : 'application/octet-stream';
   return { 'Content-Type': type, 'Content-Length': Buffer.byteLength(body) };
+}
+
+function refusalOf(text: string, response: IncomingMessage): DaemonError {
+  const code = response.headers[errorCodeHeader]?.toString();
+  return new DaemonError(response.statusCode ?? 0, refusalText(text, response), code);
 }
 
 function refusalText(text: string, response: IncomingMessage): string {

@@ -3,7 +3,6 @@ import type { Node, Service, Task } from '../../proto/http/docker-objects.ts';
 import type { Info } from '../../proto/http/docker-responses.ts';
 import type { Port } from '../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../proto/http/sparse.ts';
-import { isEngineWarning } from '../../common/pure/older-texts.ts';
 
 /** A published port, of a service or of one task. */
 export interface PortView {
@@ -63,6 +62,8 @@ export interface TaskView {
   /** Why the task failed or waits; empty otherwise. */
   readonly error: string;
   readonly message: string;
+  /** The note on a failed health check, which also ends `message`. */
+  readonly output?: string | undefined;
   /** How often its container was restarted in place, and the exit code before the last restart. */
   readonly restarts?: number | undefined;
   readonly lastExitCode?: number | undefined;
@@ -182,6 +183,7 @@ export function readTask(value: Sparse<Task>): TaskView {
     desiredState: value?.DesiredState ?? '',
     error: value?.Status?.Err ?? '',
     message: value?.Status?.Message ?? '',
+    output: value?.Status?.Output ?? undefined,
     restarts: value?.Status?.Restarts?.Count ?? undefined,
     lastExitCode: value?.Status?.Restarts?.LastExitCode ?? undefined,
     ports: Array.from(value?.Status?.PortStatus?.Ports ?? [], readPort),
@@ -222,7 +224,7 @@ function readManager(value: Sparse<Node>): ManagerView | undefined {
 export function readInfo(value: Sparse<Info>): InfoView {
   const swarm = value?.Swarm;
   // Without its engine, the daemon answers with its own version.
-  const isEngineDown = (value?.Warnings ?? []).some(isEngineWarning);
+  const isEngineDown = value?.Driver === '';
   return {
     hostname: value?.Name ?? '',
     engineVersion: isEngineDown ? '' : (value?.ServerVersion ?? ''),

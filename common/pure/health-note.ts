@@ -1,5 +1,5 @@
 // A task's status message ends with the output of its failed health check. Its error keeps swarm mode's text.
-import { splitHealthNote } from './older-texts.ts';
+import { splitStatusMessage } from './older-texts.ts';
 
 /** Characters kept from the end of the output, where programs print their error. */
 const outputLength = 500;
@@ -13,20 +13,20 @@ export function healthNote(exitCode: number, output: string): string {
 
 interface Status {
   readonly message: string;
-  readonly output?: string;
+  readonly output?: string | undefined;
 }
 
 /** The note of a task's status; empty if it has none. */
 export function healthNoteOf({ message, output }: Status): string {
-  return output || splitHealthNote(message).output;
+  return output || splitStatusMessage(message).output;
 }
 
 /** The status message without the note. */
-export function bareMessage({ message }: Status): string {
-  return splitHealthNote(message).message;
+export function bareMessage({ message, output }: Status): string {
+  return output ? message : splitStatusMessage(message).message;
 }
 
-/** The status message with the note, as the node has reported it. */
+/** The status message with the note, as the Docker API and older managers get it. */
 export function reportedMessage(status: Status): string {
   return status.output ? withHealthNote(status.message, status) : status.message;
 }

@@ -14,8 +14,7 @@ export function isStoppingUnhealthy(error: string): boolean {
 }
 
 /** The code of the scheduler's explanation; undefined for a wait that ends by itself. */
-export function unplacedCode(explanation: string): 'no-node' | 'extra-replica' | undefined {
-  if (explanation.startsWith('an extra replica does not start')) return 'extra-replica';
+export function unplacedCode(explanation: string): 'no-node' | undefined {
   return explanation.includes('no suitable node') ? 'no-node' : undefined;
 }
 
@@ -30,10 +29,13 @@ const privateInJson = new RegExp(
   'g',
 );
 
-/** Takes apart a status message as nodes report it, which is the form that a manager of 0.3.0 stores. */
-export function splitHealthNote(text: string): Record<'message' | 'output', string> {
+/** Takes apart a task's status message without `StatusTexts`, which is also the form that is stored below level 4. */
+export function splitStatusMessage(text: string): Record<'message' | 'output' | 'notice', string> {
   const match = healthNote.exec(text);
-  return { message: text.slice(0, match?.index), output: match?.[1] ?? '' };
+  const message = text.slice(0, match?.index);
+  const [notice = ''] =
+    /not updated, because a container has changed them: .*/s.exec(message) ?? [];
+  return { message, output: match?.[1] ?? '', notice };
 }
 
 /** Takes apart the error of a backup or load command as nodes report it. Any other error has no output. */
@@ -57,24 +59,18 @@ export function withoutEnvDetails(text: string): string {
   return text.replace(new RegExp(`(${envErrorStart}).*`, 's'), '$1');
 }
 
-/** The part of a task's message that lists the files which a container has changed; empty if there is none. */
-export function noticeIn(message: string): string {
-  const notice = /not updated, because a container has changed them: .*/s;
-  return notice.exec(splitHealthNote(message).message)?.[0] ?? '';
-}
-
-export function isWaitingForFiles(message: string): boolean {
-  return message.startsWith("waiting for the task's files: ");
-}
-
 /** The paths that `startedMessage` names, as text; undefined for any other message. */
 export function anonymousVolumesIn(message: string): string | undefined {
   return /^started with anonymous volumes at (.*)/s.exec(message)?.[1];
 }
 
-/** What the message of an update's status says beyond its state. `traffic` tells of a canary, and `verdict` of the requests at the end. */
-export function updateMessageCode(message: string): 'held' | 'traffic' | 'verdict' | undefined {
-  if (/^(?:update|rollback) waiting for /.test(message)) return 'held';
+/** True for the message of an update that waits for a dependency or an allocation. */
+export function isHeldMessage(message: string): boolean {
+  return /^(?:update|rollback) waiting for /.test(message);
+}
+
+/** `UpdateNews.Code`, for a daemon without conditions. */
+export function updateMessageCode(message: string): 'traffic' | 'verdict' | undefined {
   if (message.startsWith('update in progress: ')) return 'traffic';
   return /^\w+ completed./.test(message) ? 'verdict' : undefined;
 }
@@ -118,15 +114,12 @@ export function isPortTaken(error: string): boolean {
   return /in use|holds/.test(error);
 }
 
-/** True for the warning in `/info` of a daemon that answers without its engine. */
-export function isEngineWarning(warning: string): boolean {
-  return warning.startsWith('WARNING: engine unavailable');
-}
-
-/** The code of swarm mode's refusal by a node that serves no control API. A worker's text has none, because a manager also sends it while its role restarts. */
-export function notManagerCode(refusal: string): 'no-swarm' | 'locked' | undefined {
-  if (refusal.startsWith('Swarm is encrypted')) return 'locked';
-  return refusal.startsWith('This node is not a swarm manager. Use') ? 'no-swarm' : undefined;
+/** The code of a daemon's error without the header `errorCodeHeader`. A worker's refusal has none, because a manager also sends that text while its role restarts. */
+export function refusalCode(text: string): string | undefined {
+  if (text === 'page not found') return 'unknownRoute';
+  if (text.includes('update out of sequence')) return 'outOfSequence';
+  if (text.startsWith('Swarm is encrypted')) return 'locked';
+  return text.startsWith('This node is not a swarm manager. Use') ? 'notInSwarm' : undefined;
 }
 
 /** The form of a reason that the timeline has stored, and its variable parts. */

@@ -1,12 +1,15 @@
 // The condition of a service outside a release, as the API and the reports show it.
+import { blamedTaskIn } from '../../common/pure/older-texts.ts';
 import type { ServiceCondition } from '../../proto/http/conditions.ts';
 import { isParked } from '../volumes/rules/in-place.ts';
 import { hasBackedOff, isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
 import { isWanted } from '../orchestrator/slot/slot.ts';
+import { newsCode } from '../orchestrator/update/update-status.ts';
 import { isDeployed } from '../specs/deployed.ts';
 import { isStoppedForReboot } from '../specs/exits.ts';
 import { isWorking, keepsExiting } from '../specs/serving.ts';
+import { taskCode } from '../specs/task-code.ts';
 import { isJobSpec } from '../store/job.ts';
 import { replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
@@ -20,6 +23,7 @@ export function serviceCondition(
   nowMs: number,
 ): ServiceCondition {
   const { spec } = service.current;
+  const { lifecycle } = service;
   const { state, cause, taskIds } = currentCondition(view, service, nowMs);
   const tasks = isJobSpec(spec) ? [] : view.tasksOfService(service.id);
   const wanted = tasks.filter((task) => isWanted(task) && !isParked(view, task));
@@ -34,6 +38,12 @@ export function serviceCondition(
     Wanted: state === 'done' ? 0 : (replicasOf(service) ?? countSlots(wanted)),
     Working: countSlots(working),
     UpToDate: countSlots(working.filter((task) => !freshness.isStale(task))),
+    RefusedTaskID: wanted.find((task) => taskCode(task, view) === 'extra-replica')?.id,
+    Update: lifecycle && {
+      Message: lifecycle.message,
+      Code: newsCode(lifecycle),
+      FailedTaskID: lifecycle.failedTaskId || blamedTaskIn(lifecycle.message),
+    },
   };
 }
 

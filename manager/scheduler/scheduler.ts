@@ -1,6 +1,5 @@
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
-import { unplacedCode } from '../../common/pure/older-texts.ts';
 import {
   Facet,
   newServicePlacement,
@@ -165,7 +164,7 @@ function draftsOf(view: StoreView, placement: ServicePlacement, now: DecideTime)
     const ops = explained.map(({ task, ...why }) =>
       putPlacement(task, { nodeId: task.nodeId, ...storable(view, why) }),
     );
-    drafts.push({ reason: reasonOf(explained[0]?.explanation), reads: [], claims: [], ops });
+    drafts.push({ reason: reasonOf(explained[0]), reads: [], claims: [], ops });
   }
   return drafts;
 }
@@ -190,7 +189,7 @@ function explanationOf(
   const fields = { unplaced: unplaced.map((one) => storable(view, one)), stickyNodeId };
   const value = withUnknown(newServicePlacement(fields), placement?.unknown);
   const op = putOp({ ...homeOf.servicePlacement, key: id }, { kind: 'servicePlacement', value });
-  return [{ reason: reasonOf(unplaced[0]?.explanation), reads: [], claims: [], ops: [op] }];
+  return [{ reason: reasonOf(unplaced[0]), reads: [], claims: [], ops: [op] }];
 }
 
 type Explanation = Pick<UnplacedTasks, 'explanation' | 'explanationCode'>;
@@ -199,10 +198,10 @@ function storable<Why extends Explanation>(view: StoreView, why: Why): Why {
   return hasFeature(view, 'statusCodes') ? why : { ...why, explanationCode: '' };
 }
 
-/** The timeline's reason for an explanation. A task that waits for a volume or a dependency has not been judged by the filters. */
-function reasonOf(explanation = 'tasks placed'): string {
-  const [action = ''] = explanation.split(': ');
-  return unplacedCode(action) === 'no-node' ? 'no suitable node' : action;
+/** The timeline's reason for an explanation: its first clause, without the verdicts of the filters. */
+function reasonOf(why: Explanation | undefined): string {
+  const end = why?.explanationCode === 'no-node' ? /: | \(|; / : ': ';
+  return why?.explanation.split(end)[0] ?? 'tasks placed';
 }
 
 function* chunksOf<Item>(items: readonly Item[]): Generator<readonly Item[]> {

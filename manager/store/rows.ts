@@ -172,6 +172,7 @@ export interface TaskRow {
   readonly localRestarts: number;
   readonly restart: TaskRestart | undefined;
   readonly output: string;
+  readonly notice: string;
   readonly errorCode: string;
   readonly runningSinceMs: number;
   // Versions of the row and its facets.

@@ -54,6 +54,7 @@ function statusChange(place: number, before: TaskRow, after: TaskRow): number {
   sum += number(place, 25, before.localRestarts, after.localRestarts);
   sum += any(place, 110, before.restart, after.restart);
   sum += text(place, 280, before.output, after.output);
+  sum += text(place, 283, before.notice, after.notice);
   sum += text(place, 282, before.errorCode, after.errorCode);
   sum += number(place, 26, before.runningSinceMs, after.runningSinceMs);
   sum += number(place, 27, before.rowVersion, after.rowVersion);

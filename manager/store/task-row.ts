@@ -161,6 +161,7 @@ export function statusOf(task: TaskRow): TaskStatus {
     localRestarts: task.localRestarts,
     restart: task.restart,
     output: task.output,
+    notice: task.notice,
     errorCode: task.errorCode,
     runningSinceMs: task.runningSinceMs,
     ...kept(task.unknown?.status),
@@ -210,6 +211,7 @@ function setStatus(task: TaskDraft, value: TaskStatus): void {
   task.localRestarts = value.localRestarts;
   task.restart = value.restart;
   task.output = value.output;
+  task.notice = value.notice;
   task.errorCode = value.errorCode;
   task.runningSinceMs = value.runningSinceMs;
   setUnknown(task, 'status', value.unknown);
@@ -279,6 +281,7 @@ function emptyTask(id: string, revision: SpecRevisionRow): TaskDraft {
     localRestarts: 0,
     restart: undefined,
     output: '',
+    notice: '',
     errorCode: '',
     runningSinceMs: 0,
     rowVersion: 0,
@@ -328,6 +331,7 @@ function copyTask(task: TaskRow): TaskDraft {
     localRestarts: task.localRestarts,
     restart: task.restart,
     output: task.output,
+    notice: task.notice,
     errorCode: task.errorCode,
     runningSinceMs: task.runningSinceMs,
     rowVersion: task.rowVersion,

@@ -5,6 +5,7 @@ import { requireRole } from './access/require-role.ts';
 import type { Call, Route } from './call.ts';
 import { EngineCalls } from './engine-calls.ts';
 import { EngineProbe } from './engine-probe.ts';
+import { errorCodeHeader } from '../../proto/http/error-codes.ts';
 import { errorReply } from './errors.ts';
 import type { Caller, Handler, Request, Response } from './http.ts';
 import type { ApiParts } from './parts.ts';
@@ -59,7 +60,10 @@ async function answer(
     const minor = negotiateMinor(request.version, parts.engine.apiVersion());
     const match = router.find(request.method, request.path);
     if (match === undefined) {
-      if (isClusterPath(request.path)) return messageReply(404, 'page not found');
+      if (isClusterPath(request.path))
+        return withHeaders(messageReply(404, 'page not found'), [
+          [errorCodeHeader, 'unknownRoute'],
+        ]);
       requireRole(caller, 'admin', engineAction);
       return undefined;
     }
@@ -111,7 +115,7 @@ function failed(
   const level = isOrdinary ? 'debug' : 'warn';
   parts.log.at(level, 'request refused', { traceId, status: reply.status, error });
   const response = messageReply(reply.status, reply.message);
-  const headers: [string, string][] = [];
+  const headers: [string, string][] = [[errorCodeHeader, reply.code ?? error.code]];
   if (reply.retryAfterSeconds !== undefined) {
     headers.push(['retry-after', String(reply.retryAfterSeconds)]);
   }

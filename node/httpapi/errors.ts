@@ -6,6 +6,8 @@ import { maxApiBodyBytes } from './limits.ts';
 export interface ErrorReply {
   readonly status: number;
   readonly message: string;
+  /** The code for the client, if the node's state makes it more exact than the error's. */
+  readonly code?: ErrorCodeName;
   /** The `Retry-After` value in seconds; undefined if retrying does not help. */
   readonly retryAfterSeconds?: number;
 }
@@ -86,7 +88,7 @@ const rows: Readonly<Record<ErrorCodeName, Row>> = {
   }),
   unauthenticated: (error) => ({ status: 401, message: error.message }),
   unavailable: (error) => ({ status: 503, message: error.message, retryAfterSeconds: 1 }),
-  notSwarmManager: (_, situation) => ({ status: 503, message: notManagerText(situation) }),
+  notSwarmManager: (_, situation) => ({ status: 503, ...notManager(situation) }),
   notInSwarm: () => ({ status: 503, message: 'This node is not part of a swarm' }),
   alreadyInSwarm: () => ({ status: 503, message: alreadyInSwarm }),
   locked: ({ fields: { reason } }) => ({
@@ -220,17 +222,21 @@ function limitReply({ message, fields: { field } }: ShoalError): ErrorReply {
   return { status: 413, message: `request body is larger than ${maxApiBodyBytes} bytes` };
 }
 
-function notManagerText({ swarmState, controlAvailable, error }: Situation): string {
+function notManager({
+  swarmState,
+  controlAvailable,
+  error,
+}: Situation): Omit<ErrorReply, 'status'> {
   switch (swarmState) {
     case 'inactive':
-      return noSwarm;
+      return { message: noSwarm, code: 'notInSwarm' };
     case 'locked':
-      return swarmLocked;
+      return { message: swarmLocked, code: 'locked' };
     case 'active':
-      return controlAvailable ? managerStarting : onWorker;
+      return { message: controlAvailable ? managerStarting : onWorker };
     case 'pending':
-      return managerStarting;
+      return { message: managerStarting };
     case 'error':
-      return `This node is not a swarm manager: ${error}`;
+      return { message: `This node is not a swarm manager: ${error}` };
   }
 }

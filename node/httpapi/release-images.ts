@@ -33,7 +33,11 @@ export async function lookUpImage(
       return { kind: 'found', digest, platforms: platformsOf(body) };
     const why = body.text('message').replaceAll(/\s+/g, ' ').trim();
     if (![401, 403, 404].includes(answer.status) && !refusal.test(why)) return unpinned(image, why);
-    return { kind: 'missing', message: `the image ${image} cannot be pulled (${why})` };
+    return {
+      kind: 'missing',
+      message: `the image ${image} cannot be pulled (${why})`,
+      missingImage: image,
+    };
   } catch (error) {
     call.context.signal.throwIfAborted();
     if (!isShoalError(error)) throw error;
@@ -42,7 +46,11 @@ export async function lookUpImage(
 }
 
 function unpinned(image: string, why: string): ImageAnswer {
-  return { kind: 'unpinned', message: `the image ${image} cannot be looked up (${why})` };
+  return {
+    kind: 'unpinned',
+    message: `the image ${image} cannot be looked up (${why})`,
+    missingImage: image,
+  };
 }
 
 /** Attestations have the platform `unknown`. A 32-bit ARM node reports a variant such as `armv7l`, so that architecture is left out. */

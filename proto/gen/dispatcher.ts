@@ -2848,6 +2848,8 @@ export interface TaskReport {
   readonly identity: FoundIdentity | undefined;
   /** Stands for `status.error_code`, which an older manager would store below its level. */
   readonly errorCode: string;
+  /** Present if the status has an output or a notice. `status.message` then joins the three for an older manager. */
+  readonly texts: StatusTexts | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2859,6 +2861,7 @@ export function newTaskReport(fields: Partial<TaskReport> = {}): TaskReport {
     status: fields.status,
     identity: fields.identity,
     errorCode: fields.errorCode ?? '',
+    texts: fields.texts,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2888,10 +2891,15 @@ export function writeTaskReport(writer: Writer, value: TaskReport): void {
     writer.finish(mark);
   }
   if (value.errorCode !== '') writer.string(2242, value.errorCode);
+  if (value.texts !== undefined) {
+    const mark = writer.begin(2250);
+    writeStatusTexts(writer, value.texts);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskReportFields: readonly number[] = [1, 2, 120, 280];
+const taskReportFields: readonly number[] = [1, 2, 120, 280, 281];
 
 export function readTaskReport(reader: Reader): TaskReport {
   const value: Draft<TaskReport> = {
@@ -2899,6 +2907,7 @@ export function readTaskReport(reader: Reader): TaskReport {
     status: undefined,
     identity: undefined,
     errorCode: '',
+    texts: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2922,8 +2931,81 @@ export function readTaskReport(reader: Reader): TaskReport {
       case 2242:
         value.errorCode = reader.string('errorCode');
         break;
+      case 2250: {
+        const outerEnd = reader.enter('texts');
+        value.texts = readStatusTexts(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, taskReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The fields of these names in `TaskStatus`. */
+export interface StatusTexts {
+  readonly message: string;
+  readonly output: string;
+  readonly notice: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StatusTexts of `fields`, with defaults for the rest. */
+export function newStatusTexts(fields: Partial<StatusTexts> = {}): StatusTexts {
+  const value: StatusTexts = {
+    message: fields.message ?? '',
+    output: fields.output ?? '',
+    notice: fields.notice ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStatusTexts(value: StatusTexts): Uint8Array {
+  const writer = new Writer();
+  writeStatusTexts(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStatusTexts(bytes: Uint8Array): StatusTexts {
+  return readStatusTexts(new Reader(bytes, 'StatusTexts'));
+}
+
+export function writeStatusTexts(writer: Writer, value: StatusTexts): void {
+  if (value.message !== '') writer.string(10, value.message);
+  if (value.output !== '') writer.string(18, value.output);
+  if (value.notice !== '') writer.string(26, value.notice);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const statusTextsFields: readonly number[] = [1, 2, 3];
+
+export function readStatusTexts(reader: Reader): StatusTexts {
+  const value: Draft<StatusTexts> = {
+    message: '',
+    output: '',
+    notice: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.message = reader.string('message');
+        break;
+      case 18:
+        value.output = reader.string('output');
+        break;
+      case 26:
+        value.notice = reader.string('notice');
+        break;
+      default:
+        unknown = reader.skip(tag, statusTextsFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

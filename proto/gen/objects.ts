@@ -7575,6 +7575,8 @@ export interface ServiceLifecycle {
   readonly traffic: UpdateTraffic | undefined;
   /** `message` names a dependency or an allocation that the update waits for. Never set below level 4. */
   readonly isHeld: boolean;
+  /** The task whose failure has paused the update or rolled it back. Never set below level 4. */
+  readonly failedTaskId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7593,6 +7595,7 @@ export function newServiceLifecycle(fields: Partial<ServiceLifecycle> = {}): Ser
     failedVersion: fields.failedVersion ?? 0,
     traffic: fields.traffic,
     isHeld: fields.isHeld ?? false,
+    failedTaskId: fields.failedTaskId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7625,10 +7628,11 @@ export function writeServiceLifecycle(writer: Writer, value: ServiceLifecycle): 
     writer.finish(mark);
   }
   if (value.isHeld) writer.bool(2240, value.isHeld);
+  if (value.failedTaskId !== '') writer.string(2250, value.failedTaskId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 90, 280];
+const serviceLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 90, 280, 281];
 
 export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
   const value: Draft<ServiceLifecycle> = {
@@ -7643,6 +7647,7 @@ export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
     failedVersion: 0,
     traffic: undefined,
     isHeld: false,
+    failedTaskId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7683,6 +7688,9 @@ export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
       }
       case 2240:
         value.isHeld = reader.bool('isHeld');
+        break;
+      case 2250:
+        value.failedTaskId = reader.string('failedTaskId');
         break;
       default:
         unknown = reader.skip(tag, serviceLifecycleFields, unknown);
@@ -8618,8 +8626,8 @@ export interface TaskStatus {
    */
   readonly restart: TaskRestart | undefined;
   /**
-   * The note on the last failed health check, with its output. Only a manager sets it: a node appends the
-   * note to `message`, where it stays below level 4.
+   * The note on the last failed health check, with its output. Below level 4 it ends `message`
+   * instead. A node sends it in `TaskReport`.
    */
   readonly output: string;
   /**
@@ -8627,6 +8635,11 @@ export interface TaskStatus {
    * `exited` or `reboot`. Empty for any other error, and below level 4. A node sends it in `TaskReport`.
    */
   readonly errorCode: string;
+  /**
+   * The part of `message` that lists the files which a container has changed. Empty below level 4. A node
+   * sends it in `TaskReport`.
+   */
+  readonly notice: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8648,6 +8661,7 @@ export function newTaskStatus(fields: Partial<TaskStatus> = {}): TaskStatus {
     restart: fields.restart,
     output: fields.output ?? '',
     errorCode: fields.errorCode ?? '',
+    notice: fields.notice ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8687,10 +8701,11 @@ export function writeTaskStatus(writer: Writer, value: TaskStatus): void {
   }
   if (value.output !== '') writer.string(2242, value.output);
   if (value.errorCode !== '') writer.string(2250, value.errorCode);
+  if (value.notice !== '') writer.string(2258, value.notice);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 110, 280, 281];
+const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 110, 280, 281, 282];
 
 export function readTaskStatus(reader: Reader): TaskStatus {
   const value: Draft<TaskStatus> = {
@@ -8708,6 +8723,7 @@ export function readTaskStatus(reader: Reader): TaskStatus {
     restart: undefined,
     output: '',
     errorCode: '',
+    notice: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8760,6 +8776,9 @@ export function readTaskStatus(reader: Reader): TaskStatus {
         break;
       case 2250:
         value.errorCode = reader.string('errorCode');
+        break;
+      case 2258:
+        value.notice = reader.string('notice');
         break;
       default:
         unknown = reader.skip(tag, taskStatusFields, unknown);

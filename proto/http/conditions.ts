@@ -25,6 +25,15 @@ export type ConditionCause =
   | 'run-stopped'
   | 'release-step';
 
+export interface UpdateNews {
+  /** The same as in the service's `UpdateStatus`. */
+  readonly Message: string;
+  /** `traffic` if the message tells of a canary, and `verdict` if it tells of the requests at the end. */
+  readonly Code?: 'traffic' | 'verdict' | undefined;
+  /** The task whose failure has paused the update or rolled it back. */
+  readonly FailedTaskID?: string | undefined;
+}
+
 /** Whether a service works with its current spec. The counts are 0 for a job. */
 export interface ServiceCondition {
   readonly ID: string;
@@ -39,4 +48,8 @@ export interface ServiceCondition {
   readonly Working: number;
   /** The replicas that work with the current spec. */
   readonly UpToDate: number;
+  /** An extra replica that the scheduler refuses to start. */
+  readonly RefusedTaskID?: string | undefined;
+  /** The service's last update or rollback, if it has had one. */
+  readonly Update?: UpdateNews | undefined;
 }

@@ -23,6 +23,8 @@ export interface DockerResponses {
 export interface Info {
   readonly Name: string;
   readonly ServerVersion: string;
+  /** The engine's storage driver; empty if the daemon answers without its engine. */
+  readonly Driver: string;
   readonly Architecture: string;
   readonly Warnings: readonly string[] | null;
   readonly Swarm: {

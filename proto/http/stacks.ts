@@ -97,6 +97,8 @@ export interface PlanNote {
   /** The service's name in the Compose file. Absent if the note concerns no single service. */
   readonly Service?: string | undefined;
   readonly Message: string;
+  /** In a note about an image that its registry has not confirmed: the image, or empty if some nodes have it. */
+  readonly MissingImage?: string | undefined;
 }
 
 export interface PlannedService {

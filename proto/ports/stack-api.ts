@@ -47,7 +47,11 @@ export interface Project {
 /** What a registry says about a tag. `unpinned` leaves it to each node to find the image, and warns unless its message is empty. */
 export type ImageAnswer =
   | { readonly kind: 'found'; readonly digest: string; readonly platforms: readonly Platform[] }
-  | { readonly kind: 'unpinned' | 'missing'; readonly message: string };
+  | {
+      readonly kind: 'unpinned' | 'missing';
+      readonly message: string;
+      readonly missingImage?: string;
+    };
 
 /** What a release needs of the server that received the request. */
 export interface ReleaseCaller {

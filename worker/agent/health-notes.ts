@@ -1,4 +1,3 @@
-import { bareMessage, healthNoteOf, reportedMessage } from '../../common/pure/health-note.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
 import { TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
 import type { ContainerView } from '../executor/contract.ts';
@@ -14,7 +13,7 @@ export class HealthNotes {
   #dueMs = 0;
 
   constructor(status: TaskStatus) {
-    this.#note = healthNoteOf(status);
+    this.#note = status.output;
   }
 
   /** Remembers the last check. Checks that run into the container's stop say nothing about the cause. */
@@ -23,22 +22,18 @@ export class HealthNotes {
       this.#note = container.failedCheck ?? '';
   }
 
-  /** The message of a report. It has the note if the task is unhealthy, or was stopped before it became healthy. */
-  messageOf(status: TaskStatus, { state, message, errorCode }: StateChange): string {
+  /** The output of a report. It is the note if the task is unhealthy, or was stopped before it became healthy. */
+  outputOf(status: TaskStatus, { state, output = '', errorCode }: StateChange): string {
     const isUnhealthy = errorCode === 'unhealthy' || status.errorCode === 'unhealthy';
     const isGivenUp = status.state === TaskState.starting && state === TaskState.shutdown;
-    return isUnhealthy || isGivenUp ? this.#noted({ ...status, message }) : message;
+    return isUnhealthy || isGivenUp ? this.#note : output;
   }
 
-  /** A new message for a task that is still starting, if its note has changed and a report is due. */
+  /** A new output for a task that is still starting, if its note has changed and a report is due. */
   update(status: TaskStatus, nowMs: number): string | undefined {
-    if (nowMs < this.#dueMs || this.#note === healthNoteOf(status)) return undefined;
+    if (nowMs < this.#dueMs || this.#note === status.output) return undefined;
     this.#dueMs = nowMs + backoffMs(reportBackoff, this.#reports);
     this.#reports += 1;
-    return this.#noted(status);
-  }
-
-  #noted(status: TaskStatus): string {
-    return reportedMessage({ message: bareMessage(status), output: this.#note });
+    return this.#note;
   }
 }

@@ -1,5 +1,4 @@
 import type { Clock } from '../../common/ports/clock.ts';
-import { withHealthNote } from '../../common/pure/health-note.ts';
 import { limits } from '../../common/pure/limits.ts';
 import {
   crashLoopText,
@@ -190,9 +189,6 @@ function lastStep(status: TaskStatus, facts: TaskStepInput): TaskStep {
   const { report, action } = stepTask(facts);
   if (report?.state !== TaskState.shutdown || status.restart === undefined || status.error === '')
     return { report, action };
-  const message = withHealthNote(report.message, status);
-  return {
-    report: { ...report, message, error: status.error, errorCode: status.errorCode },
-    action,
-  };
+  const { error, errorCode, output } = status;
+  return { report: { ...report, error, errorCode, output }, action };
 }

@@ -1,16 +1,23 @@
-// A status leaves the process with its code beside it. Release 0.3.0 keeps the unknown fields of a status, from a
-// report or from the journal, and its manager would store a field that the cluster's level forbids.
-import { isStoppingUnhealthy } from '../../common/pure/older-texts.ts';
-import { newTaskReport, type TaskReport } from '../../proto/gen/dispatcher.ts';
+// A status leaves the process with its code, output and notice beside it. Release 0.3.0 keeps the unknown fields of a status,
+// from a report or from the journal, and its manager would store a field that the cluster's level forbids.
+import { reportedMessage } from '../../common/pure/health-note.ts';
+import { isStoppingUnhealthy, splitStatusMessage } from '../../common/pure/older-texts.ts';
+import { newStatusTexts, newTaskReport, type TaskReport } from '../../proto/gen/dispatcher.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 
 export function reportOf(taskId: string, status: TaskStatus): TaskReport {
-  const { errorCode } = status;
-  return newTaskReport({ taskId, errorCode, status: { ...status, errorCode: '' } });
+  const { errorCode, message, output, notice } = status;
+  return newTaskReport({
+    taskId,
+    errorCode,
+    texts: output || notice ? newStatusTexts({ message, output, notice }) : undefined,
+    status: { ...status, message: reportedMessage(status), output: '', notice: '', errorCode: '' },
+  });
 }
 
 export function statusIn(report: TaskReport | undefined): TaskStatus | undefined {
   if (report?.status === undefined) return undefined;
+  const { message, output, notice } = report.texts ?? splitStatusMessage(report.status.message);
   const older = isStoppingUnhealthy(report.status.error) ? 'unhealthy' : '';
-  return { ...report.status, errorCode: report.errorCode || older };
+  return { ...report.status, message, output, notice, errorCode: report.errorCode || older };
 }

@@ -2,7 +2,6 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { isWaitingForFiles, noticeIn } from '../../common/pure/older-texts.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -96,12 +95,14 @@ export class TaskRunner {
   #trouble = '';
   /** What the executor has noticed while it prepared the task. It follows every message until the task ends. */
   #notice: string;
+  /** The executor's last word on why it cannot create the container yet. It stays shown during a retry. */
+  #delay: string | undefined;
 
   constructor(parts: TaskRunnerParts, assignment: Assignment, status: TaskStatus | undefined) {
     this.#parts = parts;
     this.#assignment = assignment;
     this.#status = status ?? newTaskStatus({ state: TaskState.assigned });
-    this.#notice = noticeIn(this.#status.message);
+    this.#notice = this.#status.notice;
     this.#drain = new ConnectionDrain({ ...parts, kicked: this.#kicked });
     this.#stopRetry = new StopRetry(parts.clock);
     this.#restarts = new Restarts(parts.clock);
@@ -387,13 +388,17 @@ export class TaskRunner {
       this.#isPulling = false;
     }
     if (this.#assignment.identity !== undefined) await this.#awaitImageVolumes(signal);
-    if (!isWaitingForFiles(this.#status.message)) this.#progress('preparing');
+    if (this.#status.message !== this.#delay) this.#progress('preparing');
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
     await this.#guarded('prepare', signal, async () => {
       this.#launch = await launches.take(signal);
       signal.throwIfAborted();
       await this.#parts.secrets.provide(this.#assignment, signal);
-      await executor.prepare(this.#assignment, onProgress, signal, (notice) => {
+      const onDelay = (message: string): void => {
+        onProgress(message);
+        this.#delay = this.#status.message;
+      };
+      await executor.prepare(this.#assignment, onDelay, signal, (notice) => {
         this.#notice = notice;
       });
     });
@@ -459,7 +464,8 @@ export class TaskRunner {
       return;
     }
     const restart = this.#status.restart && { ...this.#status.restart, isBlocked: true };
-    if (this.#status.message !== message) this.#setStatus({ ...this.#status, message, restart });
+    if (this.#status.message !== message)
+      this.#setStatus({ ...this.#status, message, output: '', restart });
     await this.#lookAgainSoon(signal);
   }
 
@@ -517,8 +523,8 @@ export class TaskRunner {
 
   /** Reports why a starting task is not healthy yet, and inspects it again later. */
   async #watchChecks(signal: AbortSignal): Promise<void> {
-    const message = this.#notes.update(this.#status, this.#parts.clock.nowMs());
-    if (message !== undefined) this.#setStatus({ ...this.#status, message });
+    const output = this.#notes.update(this.#status, this.#parts.clock.nowMs());
+    if (output !== undefined) this.#setStatus({ ...this.#status, output });
     const { checksEarly, taskId } = this.#assignment;
     const pauseMs = checksEarly
       ? await this.#earlyChecks.run(this.#parts.executor, taskId, signal)
@@ -552,9 +558,9 @@ export class TaskRunner {
       newTaskStatus({
         state: change.state,
         timestampMs: this.#parts.clock.wallMs(),
-        message: this.#notes
-          .messageOf(this.#status, { ...change, message })
-          .slice(0, limits.taskTextLength),
+        message: message.slice(0, limits.taskTextLength),
+        output: this.#notes.outputOf(this.#status, change),
+        notice: hasNotice ? this.#notice : '',
         error: change.error.slice(0, limits.taskTextLength),
         errorCode: change.errorCode ?? '',
         containerId: container?.containerId ?? this.#status.containerId,

@@ -17,11 +17,10 @@ export interface ContainerView {
   readonly isPaused?: true;
   readonly pid: number;
   readonly exitCode: number;
-  /**
-   * The engine's error message when the container failed to start or was OOM-killed; otherwise
-   * empty.
-   */
+  /** The engine's error message when the container failed to start; otherwise empty. */
   readonly error: string;
+  /** Explains an exit code other than 0, as after an OOM kill. */
+  readonly exitCause?: string | undefined;
   readonly startedAtMs: number;
   readonly finishedAtMs: number;
   /**

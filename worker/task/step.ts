@@ -8,6 +8,8 @@ export interface ContainerInfo {
   readonly exitCode: number;
   /** The engine's error message for a failed start or a kill; otherwise empty. */
   readonly error: string;
+  /** Explains an exit code other than 0. */
+  readonly exitCause?: string | undefined;
 }
 
 /** The failure of the last action on a container, with the engine's error message for the user. */
@@ -59,6 +61,8 @@ export interface StateChange {
   readonly error: string;
   /** See `TaskStatus.errorCode`. */
   readonly errorCode?: string;
+  /** See `TaskStatus.output`. */
+  readonly output?: string;
 }
 
 /** The next action on a task's container, optionally with a status to report. */
@@ -130,7 +134,11 @@ function stepUnfit(facts: TaskStepInput, reason: string): TaskStep {
 /** Swarm mode's exact error text for an unhealthy container, which monitoring tools match. */
 function unhealthyError(exitCode: number): string {
   const cause = `dockerexec: ${unhealthy}`;
-  return exitCode === 0 ? cause : `task: non-zero exit (${exitCode}): ${cause}`;
+  return exitCode === 0 ? cause : exitError(exitCode, cause);
+}
+
+function exitError(exitCode: number, cause: string | undefined): string {
+  return `task: non-zero exit (${exitCode})${cause ? `: ${cause}` : ''}`;
 }
 
 /**
@@ -199,7 +207,7 @@ function stepRunning(facts: TaskStepInput, container: ContainerInfo): TaskStep {
 function stepExited(facts: TaskStepInput, container: ContainerInfo): TaskStep {
   if (container.error !== '') return report(facts, TaskState.failed, 'started', container.error);
   if (container.exitCode === 0) return report(facts, TaskState.complete, 'finished', '');
-  const error = `task: non-zero exit (${container.exitCode})`;
+  const error = exitError(container.exitCode, container.exitCause);
   return coded('exited', report(facts, TaskState.failed, 'started', error));
 }
 

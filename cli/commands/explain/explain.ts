@@ -1,7 +1,7 @@
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { renderExplanation } from './render/explanation.ts';
 import { renderTimeline } from './render/timeline.ts';
-import { type CommandContext, CliError, DaemonError } from '../context.ts';
+import { type CommandContext, CliError, isRefusal } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { sinceText } from '../since.ts';
@@ -44,6 +44,6 @@ export async function runTimeline(
 }
 
 function explainMissing(error: unknown): never {
-  if (!(error instanceof DaemonError) || error.detail !== 'page not found') throw error;
+  if (!isRefusal(error, 'unknownRoute')) throw error;
   throw new CliError('the daemon lacks this command: it is of an older release, or not Shoal');
 }

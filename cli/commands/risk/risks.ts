@@ -1,6 +1,6 @@
 import { formatRisks, renderAllRisks } from './render/risks.ts';
 import { printable } from '../../render/text.ts';
-import { CliError, type CommandContext, DaemonError, type OutputFlags } from '../context.ts';
+import { CliError, type CommandContext, isRefusal, type OutputFlags } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
@@ -33,6 +33,6 @@ export async function runRiskChange(
 
 /** Explains the error of a daemon that lacks the routes of risks. */
 export function needsUpgrade(error: unknown): never {
-  if (!(error instanceof DaemonError) || error.detail !== 'page not found') throw error;
+  if (!isRefusal(error, 'unknownRoute')) throw error;
   throw new CliError('the manager runs an older release of Shoal: upgrade it for this command');
 }

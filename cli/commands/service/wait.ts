@@ -1,4 +1,10 @@
-import { type Ending, type ProgressStep, startProgress, stepProgress } from './render/progress.ts';
+import {
+  type Ending,
+  type Progress,
+  type ProgressStep,
+  startProgress,
+  stepProgress,
+} from './render/progress.ts';
 import { progressScreen } from './render/progress-screen.ts';
 import { printable } from '../../render/text.ts';
 import { isJob, readService, readTask } from '../../render/views.ts';
@@ -11,7 +17,6 @@ import {
 } from '../context.ts';
 import { jobObserver } from '../job/follow-job.ts';
 import { getService, isNotFound, listTasks, getObject } from '../resources.ts';
-import { blamedTaskIn, unplacedCode } from '../../../common/pure/older-texts.ts';
 import { askConditions } from '../conditions.ts';
 import { isOutage } from '../outage.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
@@ -117,17 +122,9 @@ async function followService(
     progress = step.progress;
     show(shown, screen, step);
     if (step.verdict.kind !== 'waiting') {
-      return { result: await withCause(context, step.verdict, progress.taskError, signal) };
+      return { result: await withCause(context, step.verdict, progress, signal) };
     }
-    const named = condition?.Cause === 'extra-replica' ? (condition.TaskIDs ?? []) : [];
-    const refused =
-      tasks.find(
-        ({ error, desiredState }) =>
-          desiredState === 'running' && unplacedCode(error) === 'extra-replica',
-      ) ??
-      tasks.find(
-        ({ id, state, error }) => named.includes(id) && state === 'pending' && error !== '',
-      );
+    const refused = tasks.find(({ id, error }) => id === condition?.RefusedTaskID && error !== '');
     if (refused === undefined) unrefusedAtMs = nowMs;
     else if (nowMs - unrefusedAtMs >= refusedMs)
       return { result: { kind: 'failed', message: `${name}: ${refused.error}` } };
@@ -155,11 +152,10 @@ async function followService(
 async function withCause(
   context: CommandContext,
   ending: Ending,
-  seenError: string,
+  { taskError: seenError, failedTaskId: taskId }: Progress,
   signal: AbortSignal,
 ): Promise<Ending> {
   if (ending.kind !== 'rolledBack' && ending.kind !== 'stoppedHalfway') return ending;
-  const taskId = blamedTaskIn(ending.message);
   if (taskId === undefined || (seenError !== '' && ending.message.includes(seenError)))
     return ending;
   const error = await findTaskError(context, taskId, signal);

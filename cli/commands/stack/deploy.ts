@@ -7,7 +7,7 @@ import { printable } from '../../render/text.ts';
 import type { ArchiveHost } from '../volume/archives/port.ts';
 import type { DockerHost } from '../image/build/host.ts';
 import { loadProject } from '../compose/project.ts';
-import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
+import { CliError, type CommandContext, isRefusal, usageError } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import { isNotFound, printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -155,8 +155,7 @@ async function remembered(
     return { PathClasses: await withLostData(context, name, PathClasses, signal), Volumes };
   } catch (error) {
     if (!isNotFound(error)) throw error;
-    // Every released version answers so for a route that it lacks.
-    if (error instanceof DaemonError && error.detail === 'page not found')
+    if (isRefusal(error, 'unknownRoute'))
       throw new CliError(
         'this manager cannot deploy Compose projects: upgrade it to 0.3.0 or later',
       );

@@ -1,5 +1,5 @@
 import { concatBytes } from '../../../common/pure/bytes.ts';
-import { bareMessage, withHealthNote } from '../../../common/pure/health-note.ts';
+import { healthNoteOf, withHealthNote } from '../../../common/pure/health-note.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { ReleaseStateName, ReleaseStatus, StackPlan } from '../../../proto/http/stacks.ts';
 import { printable, printableLog, shortId } from '../../render/text.ts';
@@ -126,10 +126,12 @@ async function printTask(
   const label = printable(`${service}, task ${shortId(taskId)}`);
   try {
     const task = await getObject(context.api, '/tasks', taskId, signal);
-    const message = task?.Status?.Message ?? '';
-    const [state, error] = [bareMessage({ message }), task?.Status?.Err ?? ''];
+    const reported = task?.Status?.Message ?? '';
+    const output = healthNoteOf({ message: reported, output: task?.Status?.Output ?? '' });
+    const state = output === '' ? reported : reported.slice(0, -`; ${output}`.length);
+    const error = task?.Status?.Err ?? '';
     const status = error.endsWith(`; ${state}`) ? [error] : [state, error];
-    const text = withHealthNote(status.filter(Boolean).join(': '), { message });
+    const text = withHealthNote(status.filter(Boolean).join(': '), { message: state, output });
     context.err(`${label}: ${printable(text)}\n`);
     const flags = { raw: true, tail: String(logLines) };
     await runServiceLogs(

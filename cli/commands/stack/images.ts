@@ -69,8 +69,8 @@ export class ProjectImages implements Disposable {
   /** Adds the remedy to the plan's notes about images that only the client's engine has. */
   async withHints(plan: StackPlan, signal: AbortSignal): Promise<StackPlan> {
     const hinted = async (note: PlanNote): Promise<PlanNote> => {
-      const image = missingImageIn(note.Message);
-      if (image === undefined) return note;
+      const image = note.MissingImage ?? missingImageIn(note.Message);
+      if (!image) return note;
       const local = await this.#engine(signal);
       if (!(local && (await findOwnImage(local, image, signal)))) return note;
       const Message = `${note.Message}, but this machine's engine has it: run "shoal push ${image}"`;

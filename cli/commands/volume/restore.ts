@@ -5,7 +5,7 @@ import { printable } from '../../render/text.ts';
 import { shortSnapshot, timeWithAge } from './render/volume-backups.ts';
 import { agoText, replacedSize, undoHint } from './render/volumes.ts';
 import { confirm } from '../confirm.ts';
-import { CliError, type CommandContext, DaemonError, exitCodes, usageError } from '../context.ts';
+import { CliError, type CommandContext, isRefusal, exitCodes, usageError } from '../context.ts';
 import { followVolumeOperation } from './follow-volume.ts';
 import { callRoute } from '../shoal-api.ts';
 
@@ -133,7 +133,7 @@ async function cancel(
 }
 
 function explainOldDaemon(error: unknown): never {
-  if (error instanceof DaemonError && error.detail === 'page not found')
+  if (isRefusal(error, 'unknownRoute'))
     throw new CliError(
       'this manager cannot undo or cancel a restore: upgrade it to 0.4.0 or later',
     );

@@ -4,7 +4,7 @@ import { reportedMessage } from '../../../common/pure/health-note.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
-import { splitHealthNote } from '../../../common/pure/older-texts.ts';
+import { splitStatusMessage } from '../../../common/pure/older-texts.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import type { TaskReport } from '../../../proto/gen/dispatcher.ts';
 import {
@@ -62,8 +62,7 @@ export function planReports(
       continue;
     }
     if (report.status === undefined) continue;
-    const errorCode = hasFeature(view, 'statusCodes') ? knownCode(report.errorCode) : '';
-    const value = bounded(withRestart(view, task, { ...report.status, errorCode }), view);
+    const value = bounded(withRestart(view, task, withCodes(view, report.status, report)), view);
     if (isNews(task, value)) {
       ops.push(putOp({ ...homeOf.taskStatus, key: task.id }, { kind: 'taskStatus', value }));
     }
@@ -71,12 +70,21 @@ export function planReports(
   return { ops, unknown };
 }
 
-/** Prepares a task status for the store: truncates its texts, sets its output apart, and stamps it with cluster time. */
+/** Adds the fields that travel beside a status, if the cluster's level has them. */
+function withCodes(view: StoreView, status: TaskStatus, report: TaskReport): TaskStatus {
+  if (!hasFeature(view, 'statusCodes')) return { ...status, output: '', notice: '', errorCode: '' };
+  const { message, output, notice } =
+    report.texts ?? splitStatusMessage(status.message.slice(0, limits.taskTextLength));
+  return { ...status, message, output, notice, errorCode: knownCode(report.errorCode) };
+}
+
+/** Prepares a task status for the store: truncates its texts and stamps it with cluster time. */
 function bounded(status: TaskStatus, view: StoreView): TaskStatus {
-  const message = status.message.slice(0, limits.taskTextLength);
   return {
     ...status,
-    ...(hasFeature(view, 'statusCodes') ? splitHealthNote(message) : { message, output: '' }),
+    message: status.message.slice(0, limits.taskTextLength),
+    output: status.output.slice(0, limits.taskTextLength),
+    notice: status.notice.slice(0, limits.taskTextLength),
     error: status.error.slice(0, limits.taskTextLength),
     appliedAtMs: view.clusterMs,
   };

@@ -30,9 +30,11 @@ export function jobAfterDeploy(spec: ServiceSpec, before?: ServiceRow): ServiceJ
 }
 
 /** Explains why `docker service create` does not return. */
+export const scheduledJobWarning =
+  'this job runs on its schedule: without --detach, docker waits for its first run';
+
 export function newJobWarnings(spec: ServiceSpec): readonly string[] {
-  const text = 'this job runs on its schedule: without --detach, docker waits for its first run';
-  return isScheduled(spec) ? [text] : [];
+  return isScheduled(spec) ? [scheduledJobWarning] : [];
 }
 
 /**

@@ -35,7 +35,7 @@ export async function withLocalCopies(
   if (first === undefined) return answer;
   if (holders.length === reporting.length) return { kind: 'unpinned', message: '' };
   const message = `${answer.message}, and only some nodes have it: run "shoal push --from ${first} ${image}"`;
-  return { kind: 'unpinned', message };
+  return { kind: 'unpinned', message, missingImage: '' };
 }
 
 /** Asks the engines of the first `candidates`, and returns the names of the nodes that have an image. */

@@ -17,6 +17,7 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isSameSpec, serviceChanges, serviceOutline } from '../../reports/timeline/spec-changes.ts';
 import { admitService, type AdmissionParts } from '../services/admission.ts';
+import { scheduledJobWarning } from '../services/job.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { declaresPolicy, withSharedCopies } from './plan-policy.ts';
@@ -162,7 +163,7 @@ function accept(
   change: ReturnType<typeof admitService>,
 ): void {
   draft.apply(change);
-  const shown = change.result.filter((text) => !text.includes('--detach'));
+  const shown = change.result.filter((text) => text !== scheduledJobWarning);
   draft.warnings.push(...shown.map((Message) => ({ Service: name, Message })));
 }
 

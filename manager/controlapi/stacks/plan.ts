@@ -89,7 +89,12 @@ export function goalOfProject(
   const services = project.services.map((service) => {
     const { spec = service.spec, doubt, pending } = images.get(service.name) ?? {};
     const notes = doubt?.kind === 'missing' ? draft.errors : draft.warnings;
-    if (doubt?.message) notes.push({ Service: service.name, Message: doubt.message });
+    if (doubt?.message)
+      notes.push({
+        Service: service.name,
+        Message: doubt.message,
+        MissingImage: doubt.missingImage,
+      });
     const stored = withRouteSecret(withStored(spec, files, unusable), files);
     return { ...service, spec: stored, pendingImage: pending };
   });

@@ -1,6 +1,6 @@
 import { UpdateState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import type { Hold } from '../../specs/dependencies.ts';
-import { updateMessageCode } from '../../../common/pure/older-texts.ts';
+import { isHeldMessage } from '../../../common/pure/older-texts.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 
@@ -22,7 +22,7 @@ export function withHold(
 
 /** The message of an update that waits for a dependency or an allocation; undefined for any other status. */
 export function heldMessage(status: ServiceLifecycle | undefined): string | undefined {
-  return status !== undefined && (status.isHeld || updateMessageCode(status.message) === 'held')
+  return status !== undefined && (status.isHeld || isHeldMessage(status.message))
     ? status.message
     : undefined;
 }

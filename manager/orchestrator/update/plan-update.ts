@@ -4,6 +4,7 @@ import { allocationHold } from '../../allocator/allocation-hold.ts';
 import { openCanary } from '../../specs/open-canary.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import { updateHold, type Hold } from '../../specs/dependencies.ts';
+import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { earlier, remainingMs } from '../slot/decision-time.ts';
@@ -162,7 +163,8 @@ function proceed(given: Work, now: DecideTime): UpdatePlan {
   const monitorMs = openCanary(given.status) ? Infinity : settings.monitorMs;
   const { status, culprit } = noteFailures(given, { ...settings, monitorMs });
   const work = { ...given, status };
-  if (culprit !== undefined) return giveUp(work, { settings, cause: dueToTask(culprit.id) }, now);
+  if (culprit !== undefined)
+    return giveUp(work, { settings, cause: dueToTask(culprit.id), taskId: culprit.id }, now);
   const isJudged = settings.failureAction !== UpdateFailureAction.updateContinue;
   const judgement = (isJudged ? work.judge?.judge(status) : undefined) ?? { kind: 'fine' };
   if (judgement.kind === 'failed') {
@@ -256,11 +258,16 @@ function noteFailures(
  */
 function giveUp(
   work: Work,
-  { settings, cause }: { readonly settings: UpdateSettings; readonly cause: string },
+  {
+    settings,
+    cause,
+    taskId = '',
+  }: Readonly<{ settings: UpdateSettings; cause: string; taskId?: string }>,
   now: DecideTime,
 ): UpdatePlan {
   const { view, service } = work;
-  const status = work.judge?.tallied(work.status) ?? work.status;
+  const failedTaskId = hasFeature(view, 'statusCodes') ? taskId : '';
+  const status = { ...(work.judge?.tallied(work.status) ?? work.status), failedTaskId };
   const target =
     settings.failureAction === UpdateFailureAction.updateRollback
       ? (view.specRevision(service.id, status.rollbackVersion) ?? service.previous)

@@ -96,6 +96,7 @@ export function automaticRollback(
     updateState: UpdateState.rollbackStarted,
     message: withTally(`update rolled back ${cause}`, status),
     traffic: status.traffic,
+    failedTaskId: status.failedTaskId,
     startedAtMs: clusterMs,
     specVersion: service.current.version + 1,
     failedVersion: service.current.version,
@@ -128,6 +129,21 @@ export function completedStatus(status: ServiceLifecycle, clusterMs: number): Se
     completedAtMs: clusterMs,
     failedSlots: [],
   };
+}
+
+/** What the status's message says beyond its state: it tells of a canary, or gives the verdict on the requests at the end. */
+export function newsCode({
+  updateState,
+  traffic,
+  isHeld,
+}: ServiceLifecycle): 'traffic' | 'verdict' | undefined {
+  if (updateState === UpdateState.updating) {
+    const { sinceMs = 0, endedAtMs = 0 } = traffic?.canary ?? {};
+    return sinceMs + endedAtMs > 0 && !isHeld ? 'traffic' : undefined;
+  }
+  const isOver =
+    updateState === UpdateState.completed || updateState === UpdateState.rollbackCompleted;
+  return isOver && (traffic?.fault || tallyText(traffic?.tally)) ? 'verdict' : undefined;
 }
 
 export function dueToTask(taskId: string): string {

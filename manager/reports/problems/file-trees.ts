@@ -3,7 +3,7 @@ import { hashesOf, holdersOfTree } from '../../volumes/rules/file-trees.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
-import { noticeIn } from '../../../common/pure/older-texts.ts';
+import { splitStatusMessage } from '../../../common/pure/older-texts.ts';
 
 const missing = {
   kind: 'files-missing',
@@ -42,11 +42,13 @@ function missingOf(service: ServiceRow, lost: ReadonlySet<string>): readonly Fin
 
 function conflictsOf({ view }: ProblemSources, service: ServiceRow): readonly Finding[] {
   const { name } = service.current.spec;
-  const task = view
+  const notice = view
     .tasksOfService(service.id)
-    .find((one) => isLive(one) && noticeIn(one.message) !== '');
-  if (task === undefined) return [];
-  const cause = `files of ${name} were ${noticeIn(task.message)}`;
+    .filter((task) => isLive(task))
+    .map((task) => task.notice || splitStatusMessage(task.message).notice)
+    .find(Boolean);
+  if (notice === undefined) return [];
+  const cause = `files of ${name} were ${notice}`;
   const remedy = `copy the container's version into the project and deploy; only if its changes may be lost, overwrite it in the container with the project's version and run "shoal service update --force ${name}"`;
   return [{ kind: 'files-conflict', subject: serviceSubject(service), cause, remedy }];
 }

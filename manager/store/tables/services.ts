@@ -80,7 +80,7 @@ export const services: TableDescription<ServiceRow, Service> = {
       levelOf: (value: ServiceLifecycle) =>
         levelNeeded({
           trafficRollouts: value.traffic !== undefined,
-          statusCodes: value.isHeld,
+          statusCodes: value.isHeld || value.failedTaskId !== '',
           clientVerdicts:
             value.traffic?.canary?.takesAll === true ||
             [value.traffic?.offset, value.traffic?.tally].some(

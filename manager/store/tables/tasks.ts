@@ -57,7 +57,7 @@ export const tasks: TableDescription<TaskRow, Task> = {
           portsLevel(value),
           levelNeeded({
             restartsInPlace: value.restart !== undefined,
-            statusCodes: value.output !== '' || value.errorCode !== '',
+            statusCodes: value.output !== '' || value.notice !== '' || value.errorCode !== '',
           }),
         ),
       put: putTaskStatus,

@@ -3,10 +3,10 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
-import { isLive, taskError } from '../../store/task-state.ts';
+import { isLive, whyUnplaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { homeName } from './copies.ts';
-import { holdText, transientHold, type VolumeHold } from './holds.ts';
+import { transientHold, type VolumeHold } from './holds.ts';
 import { firstSlotOf, isBound, usesOfTask, withoutDevices, type VolumeUse } from './mounts.ts';
 import { describeVolume, policyLabel } from './policy.ts';
 import { tasksMounting, volumeRow } from './users.ts';
@@ -51,9 +51,9 @@ export function homeRefusal(
 
 /** The `homeRefusal` that the scheduler has recorded for the task. */
 export function recordedRefusal(view: StoreView, task: TaskRow): VolumeHold | undefined {
-  return closedHomes(view, task)
-    .map((row) => refusalAt(view, task, row))
-    .find((hold) => holdText(hold) === taskError(task, view));
+  if (whyUnplaced(task, view)?.explanationCode !== 'extra-replica') return undefined;
+  const [row] = closedHomes(view, task);
+  return row && refusalAt(view, task, row);
 }
 
 function refusalAt(view: StoreView, task: TaskRow, row: VolumeRow): VolumeHold {

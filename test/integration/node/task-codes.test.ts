@@ -23,6 +23,22 @@ test.each([
   expect([task.errorCode, taskCode(task, rig.view)]).toEqual([stored, code]);
 });
 
+test.each([
+  [4, { message: 'started; reworded', output: 'it said no', notice: 'reworded' }],
+  [3, { message: 'started; reworded; it said no', output: '', notice: '' }],
+])('level %i stores an output and a notice in any words', (level, stored) => {
+  const rig = new HomesRig(level);
+  rig.create('db');
+  const { id, nodeId } = rig.live('db');
+  const texts = { message: 'started; reworded', output: 'it said no', notice: 'reworded' };
+  const status = newTaskStatus({ state: TaskState.running, ...texts });
+  const report = reportOf(id, status);
+  expect(report.status).toMatchObject({ output: '', notice: '' });
+  expect(statusIn(report)).toEqual(status);
+  rig.fixture.change({ ops: planReports(rig.view, nodeId, [report]).ops });
+  expect(rig.view.task(id)).toMatchObject(stored);
+});
+
 test('the journal of an older release still marks a task as unhealthy', () => {
   const report = reportOf('t1', newTaskStatus({ error: 'unhealthy container' }));
   expect(statusIn(report).errorCode).toBe('unhealthy');

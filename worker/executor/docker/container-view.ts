@@ -26,6 +26,9 @@ export function containerView(details: ContainerDetails): ContainerView {
     pid: state.Pid,
     exitCode: state.ExitCode,
     error: errorOf(details),
+    // `OOMKilled` is also set when the kernel killed only a child process, so exit code 0 still means success.
+    exitCause:
+      state.OOMKilled && state.ExitCode !== 0 ? 'the container ran out of memory' : undefined,
     startedAtMs: timeOf(state.StartedAt),
     finishedAtMs: timeOf(state.FinishedAt),
     addresses: Object.values(details.Networks)
@@ -40,13 +43,10 @@ export function containerView(details: ContainerDetails): ContainerView {
   };
 }
 
-/** `OOMKilled` is also set when the kernel killed only a child process, so exit code 0 still means success. */
 function errorOf(details: ContainerDetails): string {
-  const { Error: error, ExitCode: exitCode, OOMKilled: isOomKilled, StartedAt } = details.State;
-  if (error !== '' || stateOf(details) !== 'exited') return error;
-  if (exitCode === 0)
-    return timeOf(StartedAt) === 0 ? 'the container was removed before it started' : '';
-  return isOomKilled ? `task: non-zero exit (${exitCode}): the container ran out of memory` : '';
+  const { Error: error, ExitCode: exitCode, StartedAt } = details.State;
+  if (error !== '' || stateOf(details) !== 'exited' || exitCode !== 0) return error;
+  return timeOf(StartedAt) === 0 ? 'the container was removed before it started' : '';
 }
 
 /**

@@ -345,11 +345,10 @@ export class DockerExecutor implements Executor {
    */
   async #explained(details: ContainerDetails, signal: AbortSignal): Promise<ContainerView> {
     const view = containerView(details);
-    if (view.state !== 'exited' || view.exitCode === 0 || view.error !== '') return view;
+    if (view.state !== 'exited' || view.exitCode === 0 || view.error || view.exitCause) return view;
     const architecture = this.#description.platform?.architecture ?? '';
     const reason = await this.#platforms.mismatch(details.Image, architecture, signal);
-    if (reason === '') return view;
-    return { ...view, error: `task: non-zero exit (${view.exitCode}): ${reason}` };
+    return reason === '' ? view : { ...view, exitCause: reason };
   }
 
   /**

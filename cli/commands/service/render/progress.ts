@@ -1,7 +1,7 @@
 import { groupBySlot, type SlotView } from './slots.ts';
 import type { ServiceView, TaskView } from '../../../render/views.ts';
-import { updateMessageCode } from '../../../../common/pure/older-texts.ts';
-import type { ServiceCondition } from '../../../../proto/http/conditions.ts';
+import { blamedTaskIn, updateMessageCode } from '../../../../common/pure/older-texts.ts';
+import type { ServiceCondition, UpdateNews } from '../../../../proto/http/conditions.ts';
 
 /** How long tasks must stay up before a service counts as converged, unless its spec says otherwise. Docker's default. */
 const monitorMsDefault = 5000;
@@ -23,6 +23,8 @@ export interface Progress {
   /** The last result of `trafficNews`. */
   readonly news?: string;
   readonly hasSeenUpdate?: boolean;
+  /** The task whose failure has paused the update or rolled it back. */
+  readonly failedTaskId?: string | undefined;
   readonly overall: string;
   readonly taskLines: ReadonlySet<string>;
   /** The time since which all tasks have been running, on the caller's clock. */
@@ -104,10 +106,12 @@ export function stepProgress(before: Progress, seen: Observation): ProgressStep 
   const abandoned = isUpdating(seen.service) ? undefined : findAbandoned(slots, wanted);
   const givenUpSinceMs =
     abandoned === undefined ? undefined : (before.givenUpSinceMs ?? seen.nowMs);
-  const news = trafficNews(before, seen.service);
+  const update = updateOf(seen);
+  const news = trafficNews(before, update);
   const progress: Progress = {
     overall,
     news,
+    failedTaskId: update?.FailedTaskID ?? before.failedTaskId,
     hasSeenUpdate: before.hasSeenUpdate === true || isUpdating(seen.service),
     taskLines: new Set([...before.taskLines, ...added.lines]),
     runningSinceMs: stability.runningSinceMs,
@@ -198,9 +202,15 @@ function newTaskLines(
 }
 
 /** The update's message if it tells of a canary, or of the requests during an update that this command has watched. */
-function trafficNews({ hasSeenUpdate }: Progress, { updateMessage }: ServiceView): string {
-  const code = updateMessageCode(updateMessage);
-  return code === 'traffic' || (code === 'verdict' && hasSeenUpdate === true) ? updateMessage : '';
+function trafficNews({ hasSeenUpdate }: Progress, update: UpdateNews | undefined): string {
+  const { Code, Message = '' } = update ?? {};
+  return Code === 'traffic' || (Code === 'verdict' && hasSeenUpdate === true) ? Message : '';
+}
+
+function updateOf({ condition, service }: Observation): UpdateNews | undefined {
+  if (condition !== undefined) return condition.Update;
+  const Message = service.updateMessage;
+  return { Message, Code: updateMessageCode(Message), FailedTaskID: blamedTaskIn(Message) };
 }
 
 interface Rollback {

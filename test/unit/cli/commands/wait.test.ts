@@ -190,14 +190,17 @@ test('a terminal sees a screen, a pipe lines, and --quiet nothing', async () => 
 
 test('the wait fails when an extra replica stays refused, but not for an outdated reason', async () => {
   const error = 'an extra replica does not start, because of its volume';
-  const refused = { tasks: [{ id: 'a', state: 'pending', error }] };
+  const refused = {
+    tasks: [{ id: 'a', state: 'pending', error }],
+    condition: { State: 'starting', RefusedTaskID: 'a', UpToDate: 0 },
+  };
   expect(await wait({ looks: [refused] })).toMatchObject({ code: 1, message: `web: ${error}` });
   expect(await wait({ looks: [refused, { tasks: running }] })).toMatchObject({ code: 0 });
 });
 
 test('the condition names a refused replica, whatever its error says', async () => {
   const tasks = [{ id: 'a', state: 'pending', error: 'other words' }];
-  const condition = { State: 'starting', Cause: 'extra-replica', TaskIDs: ['a'], UpToDate: 0 };
+  const condition = { State: 'starting', RefusedTaskID: 'a', UpToDate: 0 };
   expect(await wait({ looks: [{ tasks, condition }] })).toMatchObject({
     code: 1,
     message: 'web: other words',

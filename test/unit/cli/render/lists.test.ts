@@ -168,7 +168,7 @@ test('status shows the images that run and the problems, and stays one screen', 
 });
 
 test("status does not take the daemon's version for that of an engine that is down", () => {
-  const info = readInfo({ ...infoJson(), Warnings: ['WARNING: engine unavailable: no socket'] });
+  const info = readInfo({ ...infoJson(), Driver: '' });
   expect(renderStatus({ ...healthy, info })).toContain('Engine    unavailable\n');
 });
 

@@ -4,6 +4,7 @@ import { healthNote } from '../../../../common/pure/health-note.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { newAssignment } from '../../../../proto/gen/dispatcher.ts';
 import { TaskState, type TaskStatus } from '../../../../proto/gen/objects.ts';
+import { reportOf } from '../../../../worker/agent/task-reports.ts';
 import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 import { TaskSet } from '../../../../worker/agent/task-set.ts';
 import { FakeExecutor } from '../../../lib/fakes/fake-executor.ts';
@@ -30,7 +31,7 @@ beforeEach(() => {
     clock,
     log,
     group,
-    report: (_taskId, status) => reports.push(status),
+    report: (_taskId, status) => reports.push(reportOf('a', status).status),
     forget: () => undefined,
   });
   group.spawn('events', async (signal) => {

@@ -153,7 +153,7 @@ describe('running a task', () => {
     engine.exitContainer('web.1.t1', 137, true);
     expect(await run(executor.inspect('t1', signal))).toMatchObject({
       exitCode: 137,
-      error: 'task: non-zero exit (137): the container ran out of memory',
+      exitCause: 'the container ran out of memory',
     });
   });
 
@@ -326,12 +326,12 @@ describe('images', () => {
     for (const image of ['arm:1', 'emulated:1', 'own:1']) {
       await launch(assignmentOf(image.replace(':', ''), { image }));
       await clock.advance(10);
-      errors.push((await run(executor.inspect(image.replace(':', ''), signal)))?.error ?? 'none');
+      errors.push((await run(executor.inspect(image.replace(':', ''), signal)))?.exitCause);
     }
     expect(errors).toEqual([
-      'task: non-zero exit (1): the image was built for arm64, this node is amd64',
-      '',
-      '',
+      'the image was built for arm64, this node is amd64',
+      undefined,
+      undefined,
     ]);
   });
 
