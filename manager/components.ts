@@ -19,6 +19,7 @@ import { CallBroker } from './agents/calls/call-broker.ts';
 import { StreamBroker } from './agents/calls/stream-broker.ts';
 import type { Leadership } from './consensus/port.ts';
 import { ControlApi } from './controlapi/control-api.ts';
+import { keepImagesArchived } from './controlapi/images/archive-job.ts';
 import { ReleaseDecider } from './releases/driver/release-decider.ts';
 import { CpuWatch } from './agents/usage/cpu-watch.ts';
 import { standardDeciders } from './deciders.ts';
@@ -81,6 +82,7 @@ export class Components {
   readonly store: Store = new Store();
   readonly proposer: Proposer;
   readonly dispatcher: Dispatcher;
+  readonly #calls: CallBroker;
   readonly #traffic: TrafficExchange;
   readonly cpu: CpuWatch;
   readonly logs: LogBroker;
@@ -117,6 +119,7 @@ export class Components {
     this.logs = this.#newLogBroker();
     this.membership = this.#newMembership();
     const calls = this.#newCallBroker();
+    this.#calls = calls;
     this.cpu = this.#newCpuWatch(calls);
     this.trees = this.#newTreeKeeper();
     const handlers = new Map(this.trees && [[treeStream, this.trees]]);
@@ -410,6 +413,8 @@ export class Components {
       certificates: (signal) => this.#certificates?.lead(term, signal),
       restore: (signal) => restore.run(signal),
       volumes: (signal) => this.#volumes.lead(term, signal),
+      images: (signal) =>
+        keepImagesArchived({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, signal),
       location: (signal) => this.#locationGuard.claimAfterRestore(signal),
       'location owner': (signal) => this.#locationGuard.checkOwner(signal),
       notifications: (signal) =>

@@ -4,6 +4,7 @@ import type { Disk } from '../common/ports/disk.ts';
 import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { EngineImages } from '../common/ports/engine-images.ts';
 import type { HostGauges } from '../common/ports/host-gauges.ts';
+import type { ImageArchives } from '../common/ports/image-archives.ts';
 import type { ImageStore } from '../common/ports/image-store.ts';
 import type { Log } from '../common/ports/log.ts';
 import type { Metrics } from '../common/ports/metrics.ts';
@@ -83,6 +84,8 @@ export interface WorkerParts extends VolumePorts {
   readonly engine: EngineApi;
   /** Absent only where no image is ever pushed, as in the simulator. */
   readonly engineImages?: EngineImages | undefined;
+  /** Without it, pushed images are only in the engine. */
+  readonly imageArchives?: ImageArchives | undefined;
   /** Without it, the node removes no images. */
   readonly imageStore?: ImageStore | undefined;
   /** Absent only where no history is kept, as in the simulator. */
@@ -143,7 +146,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const hooks = { statusChanged, planned, addressError: () => addressError };
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks);
   await networks.probe(new AbortController().signal);
-  const servers = newServers(parts, journal, statusChanged, () => executor);
+  const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor }));
   const { pushed, volumes } = servers;
   const { pulledImages, imageCollector } = await newImageCare(parts, journal, servers, () => agent);
   const executor: DockerExecutor = new DockerExecutor({
@@ -165,6 +168,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     deadBackends,
     portWatch: newPortWatch(parts, journal, executor),
     imageCollector,
+    imageKeeper: pushed?.keeper,
     volumes,
     executor,
     secrets: new TaskSecrets(parts.files, log, executor),
@@ -190,7 +194,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       const diskNearlyFull = imageCollector?.isNearlyFull === true;
       const described = parts.describe({ ...description, diskNearlyFull });
       addressError = addressErrorOf(described);
-      return withFeatures(described, networks, volumes);
+      return withFeatures(described, networks, servers);
     },
     ...(parts.heard === undefined ? {} : { heard: parts.heard }),
     ...(parts.sessionEnded === undefined ? {} : { sessionEnded: parts.sessionEnded }),
@@ -210,12 +214,15 @@ function newServers(
   parts: WorkerParts,
   journal: Journal,
   inventoryChanged: () => void,
-  executor: () => DockerExecutor,
+  later: () => { readonly agent: Agent; readonly executor: DockerExecutor },
 ): Servers {
-  const { engineImages: engine, random, clock, log } = parts;
+  const { engineImages: engine, imageArchives: archives, random, clock, log } = parts;
+  const executor = (): DockerExecutor => later().executor;
+  const labels = (): ReadonlyMap<string, string> | undefined => later().agent.labels;
   const cluster = (): StreamServer => streams;
   const pushed =
-    engine && imageServer({ engine, cluster, clock, log, random: random.fork('images') });
+    engine &&
+    imageServer({ engine, archives, labels, cluster, clock, log, random: random.fork('images') });
   const volumes = nodeVolumes({
     ...parts,
     cluster: {
@@ -409,7 +416,7 @@ function addressErrorOf({ dataPathAddress }: NodeDescription): string {
 function withFeatures(
   description: NodeDescription,
   networks: NodeNetworks,
-  volumes: NodeVolumes | undefined,
+  { pushed, volumes }: Servers,
 ): NodeDescription {
   const overlayError = networks.overlayError || addressErrorOf(description);
   const overlay = overlayError === '' ? [Capability.overlay] : [];
@@ -421,6 +428,7 @@ function withFeatures(
       ...capabilities,
       ...overlay,
       ...encryption,
+      ...(pushed?.keeper ? [Capability.imageArchives] : []),
       ...(volumes ? [Capability.volumes] : []),
       ...(volumes?.trees ? [Capability.fileTrees] : []),
     ],

@@ -41,6 +41,8 @@ export const Capability = {
   images: 'images',
   /** The node takes a pushed image whose id in its own engine is another. */
   imageStores: 'image-stores',
+  /** The node keeps the archives of pushed images that the leader assigns to it. No task needs it. */
+  imageArchives: 'image-archives',
   /** The node reports, checks, moves and backs up its volumes (`proto/volumes.proto`). */
   volumes: 'volumes',
   /** The node binds ports to addresses, waits for a first health check, leads a starting task's names to itself, and applies tmpfs options. */

@@ -57,6 +57,14 @@ export function keeperTag(imageId: string): string {
   return `${keeperRepository}:${imageId.replace('sha256:', '')}`;
 }
 
+/** On a node, `shoal-build:HASH` marks the result of a service's latest build, and `shoal-build:HASH-ID` one of its stages. */
+export const buildRepository = 'shoal-build';
+
+/** Returns `shoal-build:HASH` for both kinds of tag, and undefined for any other tag. */
+export function resultTagOf(tag: string): string | undefined {
+  return /^(shoal-build:[0-9a-f]{32})(?:-[0-9a-f]{12})?$/.exec(tag)?.[1];
+}
+
 function repositoryOf(reference: string): string {
   return splitImageReference(reference).name.replace(
     /^(?:(?:index\.)?docker\.io\/)?(?:library\/)?/,

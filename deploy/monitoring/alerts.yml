@@ -293,6 +293,20 @@ groups:
         annotations:
           summary: '{{ or $labels.network $labels.service }} is short of addresses or ports ({{ $labels.kind }}). Run shoal status.'
 
+      - alert: ShoalImageMissing
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="image-missing"}[45s]))
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: No node has the pushed image of {{ $labels.service }}. Run shoal status.
+
+      - alert: ShoalRollbackImageMissing
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="rollback-image-missing"}[45s]))
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: No node has the image that {{ $labels.service }} would roll back to. Run shoal status.
+
       - alert: ShoalShippedFiles
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"files-missing|files-conflict"}[45s]))
         for: 5m

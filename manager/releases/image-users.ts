@@ -1,5 +1,8 @@
-import { isTerminal } from '../store/task-state.ts';
+import { asId } from '../../common/pure/ids.ts';
+import { digestOf } from '../../common/pure/image-reference.ts';
+import { isTerminal, isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { isDown } from '../volumes/rules/copies.ts';
 import { keptSpecs } from './stack.ts';
 
 /** The names of the services that run a pushed image or can roll back to it, by `name:tag@id`. */
@@ -21,4 +24,14 @@ export function imageUsers(view: StoreView): ReadonlyMap<string, readonly string
     if (pushedImage) users.set(image, [...new Set(users.get(image)).add(name)]);
   }
   return users;
+}
+
+/** The ids of the nodes that are up and run a task of a pushed image. */
+export function nodesRunning(view: StoreView, imageId: string): ReadonlySet<string> {
+  const tasks = view
+    .services()
+    .flatMap(({ id }) => view.tasksOfService(id))
+    .filter((task) => digestOf(task.revision?.spec.task?.container?.image ?? '') === imageId);
+  const nodes = tasks.filter(isUp).flatMap(({ nodeId }) => view.node(asId<'node'>(nodeId)) ?? []);
+  return new Set(nodes.filter((node) => !isDown(node)).map(({ id }) => id));
 }

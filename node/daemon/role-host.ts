@@ -1,6 +1,7 @@
 import type { EngineConnection } from '../../common/platform/engine/transport.ts';
 import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
 import { KernelGauges } from '../../common/platform/host-gauges.ts';
+import { ImageArchiveFiles } from '../../common/platform/image-archive-files.ts';
 import { HostResolverFiles } from '../../common/platform/resolver-files.ts';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
 import type { ClusterEvent } from '../../proto/ports/cluster-api.ts';
@@ -133,6 +134,7 @@ export async function startHostWorker(
     engine,
     engineImages: engine.images,
     imageStore: engine.imageStore,
+    imageArchives: engine.images && new ImageArchiveFiles(disk, `${paths.worker}/images`),
     ...hostVolumePorts(parts),
     gauges: new KernelGauges(),
     commands: parts.commands,

@@ -748,3 +748,287 @@ export function readDropImageResponse(reader: Reader): DropImageResponse {
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;
 }
+
+export interface ListImagesRequest {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ListImagesRequest of `fields`, with defaults for the rest. */
+export function newListImagesRequest(fields: Partial<ListImagesRequest> = {}): ListImagesRequest {
+  const value: ListImagesRequest = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeListImagesRequest(value: ListImagesRequest): Uint8Array {
+  const writer = new Writer();
+  writeListImagesRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeListImagesRequest(bytes: Uint8Array): ListImagesRequest {
+  return readListImagesRequest(new Reader(bytes, 'ListImagesRequest'));
+}
+
+export function writeListImagesRequest(writer: Writer, value: ListImagesRequest): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const listImagesRequestFields: readonly number[] = [];
+
+export function readListImagesRequest(reader: Reader): ListImagesRequest {
+  const value: Draft<ListImagesRequest> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, listImagesRequestFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Ids of pushed images. */
+export interface ImageInventory {
+  /** Those that the node can send, from its engine or from an archive. */
+  readonly held: readonly string[];
+  readonly archived: readonly string[];
+  /** Those that the node has recently failed to archive. */
+  readonly failed: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImageInventory of `fields`, with defaults for the rest. */
+export function newImageInventory(fields: Partial<ImageInventory> = {}): ImageInventory {
+  const value: ImageInventory = {
+    held: fields.held ?? noItems,
+    archived: fields.archived ?? noItems,
+    failed: fields.failed ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImageInventory(value: ImageInventory): Uint8Array {
+  const writer = new Writer();
+  writeImageInventory(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImageInventory(bytes: Uint8Array): ImageInventory {
+  return readImageInventory(new Reader(bytes, 'ImageInventory'));
+}
+
+export function writeImageInventory(writer: Writer, value: ImageInventory): void {
+  for (const item of value.held) writer.string(10, item);
+  for (const item of value.archived) writer.string(18, item);
+  for (const item of value.failed) writer.string(26, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imageInventoryFields: readonly number[] = [1, 2, 3];
+
+export function readImageInventory(reader: Reader): ImageInventory {
+  const value: Draft<ImageInventory> = {
+    held: noItems,
+    archived: noItems,
+    failed: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.held = reader.added('held', value.held, reader.string('held'));
+        break;
+      case 18:
+        value.archived = reader.added('archived', value.archived, reader.string('archived'));
+        break;
+      case 26:
+        value.failed = reader.added('failed', value.failed, reader.string('failed'));
+        break;
+      default:
+        unknown = reader.skip(tag, imageInventoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface KeepImagesRequest {
+  readonly archives: readonly ImageToArchive[];
+  /** The ids of the node's images that a service or a kept release needs. */
+  readonly needed: readonly string[];
+  /** The ids for which the stored holders disagree with the inventory. The node checks and reports them. */
+  readonly misrecorded: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A KeepImagesRequest of `fields`, with defaults for the rest. */
+export function newKeepImagesRequest(fields: Partial<KeepImagesRequest> = {}): KeepImagesRequest {
+  const value: KeepImagesRequest = {
+    archives: fields.archives ?? noItems,
+    needed: fields.needed ?? noItems,
+    misrecorded: fields.misrecorded ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeKeepImagesRequest(value: KeepImagesRequest): Uint8Array {
+  const writer = new Writer();
+  writeKeepImagesRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeKeepImagesRequest(bytes: Uint8Array): KeepImagesRequest {
+  return readKeepImagesRequest(new Reader(bytes, 'KeepImagesRequest'));
+}
+
+export function writeKeepImagesRequest(writer: Writer, value: KeepImagesRequest): void {
+  for (const item of value.archives) {
+    const mark = writer.begin(10);
+    writeImageToArchive(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.needed) writer.string(18, item);
+  for (const item of value.misrecorded) writer.string(26, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const keepImagesRequestFields: readonly number[] = [1, 2, 3];
+
+export function readKeepImagesRequest(reader: Reader): KeepImagesRequest {
+  const value: Draft<KeepImagesRequest> = {
+    archives: noItems,
+    needed: noItems,
+    misrecorded: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('archives');
+        value.archives = reader.added('archives', value.archives, readImageToArchive(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18:
+        value.needed = reader.added('needed', value.needed, reader.string('needed'));
+        break;
+      case 26:
+        value.misrecorded = reader.added('misrecorded', value.misrecorded, reader.string('misrecorded'));
+        break;
+      default:
+        unknown = reader.skip(tag, keepImagesRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface ImageToArchive {
+  /** `name:tag@id` */
+  readonly image: string;
+  readonly sizeBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ImageToArchive of `fields`, with defaults for the rest. */
+export function newImageToArchive(fields: Partial<ImageToArchive> = {}): ImageToArchive {
+  const value: ImageToArchive = {
+    image: fields.image ?? '',
+    sizeBytes: fields.sizeBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeImageToArchive(value: ImageToArchive): Uint8Array {
+  const writer = new Writer();
+  writeImageToArchive(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeImageToArchive(bytes: Uint8Array): ImageToArchive {
+  return readImageToArchive(new Reader(bytes, 'ImageToArchive'));
+}
+
+export function writeImageToArchive(writer: Writer, value: ImageToArchive): void {
+  if (value.image !== '') writer.string(10, value.image);
+  if (value.sizeBytes !== 0) writer.uint64(16, value.sizeBytes, 'ImageToArchive.sizeBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const imageToArchiveFields: readonly number[] = [1, 2];
+
+export function readImageToArchive(reader: Reader): ImageToArchive {
+  const value: Draft<ImageToArchive> = {
+    image: '',
+    sizeBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.image = reader.string('image');
+        break;
+      case 16:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, imageToArchiveFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface KeepImagesResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A KeepImagesResponse of `fields`, with defaults for the rest. */
+export function newKeepImagesResponse(fields: Partial<KeepImagesResponse> = {}): KeepImagesResponse {
+  const value: KeepImagesResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeKeepImagesResponse(value: KeepImagesResponse): Uint8Array {
+  const writer = new Writer();
+  writeKeepImagesResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeKeepImagesResponse(bytes: Uint8Array): KeepImagesResponse {
+  return readKeepImagesResponse(new Reader(bytes, 'KeepImagesResponse'));
+}
+
+export function writeKeepImagesResponse(writer: Writer, value: KeepImagesResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const keepImagesResponseFields: readonly number[] = [];
+
+export function readKeepImagesResponse(reader: Reader): KeepImagesResponse {
+  const value: Draft<KeepImagesResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, keepImagesResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}

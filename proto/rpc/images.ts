@@ -15,7 +15,11 @@ import {
   decodeFindImageResponse,
   decodeFindTagRequest,
   decodeFindTagResponse,
+  decodeImageInventory,
   decodeImageList,
+  decodeKeepImagesRequest,
+  decodeKeepImagesResponse,
+  decodeListImagesRequest,
   decodeReportImageRequest,
   decodeReportImageResponse,
   type DescribeImageRequest,
@@ -30,14 +34,22 @@ import {
   encodeFindImageResponse,
   encodeFindTagRequest,
   encodeFindTagResponse,
+  encodeImageInventory,
   encodeImageList,
+  encodeKeepImagesRequest,
+  encodeKeepImagesResponse,
+  encodeListImagesRequest,
   encodeReportImageRequest,
   encodeReportImageResponse,
   type FindImageRequest,
   type FindImageResponse,
   type FindTagRequest,
   type FindTagResponse,
+  type ImageInventory,
   type ImageList,
+  type KeepImagesRequest,
+  type KeepImagesResponse,
+  type ListImagesRequest,
   type ReportImageRequest,
   type ReportImageResponse,
 } from '../gen/images.ts';
@@ -173,6 +185,8 @@ export function imageDirectoryHandlers(
 export const nodeImagesMethods: {
   readonly describeImage: RpcMethod<DescribeImageRequest, DescribeImageResponse>;
   readonly dropImage: RpcMethod<DropImageRequest, DropImageResponse>;
+  readonly listImages: RpcMethod<ListImagesRequest, ImageInventory>;
+  readonly keepImages: RpcMethod<KeepImagesRequest, KeepImagesResponse>;
 } = {
   describeImage: {
     name: 'NodeImages/describeImage',
@@ -192,6 +206,24 @@ export const nodeImagesMethods: {
     encodeResponse: encodeDropImageResponse,
     decodeResponse: decodeDropImageResponse,
   },
+  listImages: {
+    name: 'NodeImages/listImages',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeListImagesRequest,
+    decodeRequest: decodeListImagesRequest,
+    encodeResponse: encodeImageInventory,
+    decodeResponse: decodeImageInventory,
+  },
+  keepImages: {
+    name: 'NodeImages/keepImages',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeKeepImagesRequest,
+    decodeRequest: decodeKeepImagesRequest,
+    encodeResponse: encodeKeepImagesResponse,
+    decodeResponse: decodeKeepImagesResponse,
+  },
 };
 
 /** Served by every node with the capability `images`, through `NodeCalls`. */
@@ -200,6 +232,10 @@ export interface NodeImagesServer {
   describeImage(request: DescribeImageRequest, call: ServerCall): Promise<DescribeImageResponse>;
   /** Removes the node's copy of an image that is no longer pushed, unless another tag names it. */
   dropImage(request: DropImageRequest, call: ServerCall): Promise<DropImageResponse>;
+  /** These two need the capability `image-archives`. */
+  listImages(request: ListImagesRequest, call: ServerCall): Promise<ImageInventory>;
+  /** Replaces the node's assignment of archives. The node writes them in the background. */
+  keepImages(request: KeepImagesRequest, call: ServerCall): Promise<KeepImagesResponse>;
 }
 
 /** Served by every node with the capability `images`, through `NodeCalls`. */
@@ -214,6 +250,16 @@ export interface NodeImagesClient {
     request: DropImageRequest,
     options: CallOptions,
   ): Promise<DropImageResponse>;
+  /** These two need the capability `image-archives`. */
+  listImages(
+    request: ListImagesRequest,
+    options: CallOptions,
+  ): Promise<ImageInventory>;
+  /** Replaces the node's assignment of archives. The node writes them in the background. */
+  keepImages(
+    request: KeepImagesRequest,
+    options: CallOptions,
+  ): Promise<KeepImagesResponse>;
 }
 
 /** Calls NodeImages over `channel`. */
@@ -223,6 +269,10 @@ export function nodeImagesClient(channel: RpcChannel): NodeImagesClient {
       channel.unary(nodeImagesMethods.describeImage, request, options),
     dropImage: (request, options) =>
       channel.unary(nodeImagesMethods.dropImage, request, options),
+    listImages: (request, options) =>
+      channel.unary(nodeImagesMethods.listImages, request, options),
+    keepImages: (request, options) =>
+      channel.unary(nodeImagesMethods.keepImages, request, options),
   };
 }
 
@@ -242,6 +292,18 @@ export function nodeImagesHandlers(
       method: nodeImagesMethods.dropImage,
       handle: (request, call) =>
         server.dropImage(request as DropImageRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeImagesMethods.listImages,
+      handle: (request, call) =>
+        server.listImages(request as ListImagesRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeImagesMethods.keepImages,
+      handle: (request, call) =>
+        server.keepImages(request as KeepImagesRequest, call),
     },
   ];
 }

@@ -21,6 +21,7 @@ import type { JournalMark, PortFailure } from '../../proto/gen/node.ts';
 import type { NodeAttachments } from '../attachments/node-attachments.ts';
 import type { Executor } from '../executor/contract.ts';
 import type { ImageCollector } from '../executor/pulled/image-collector.ts';
+import type { ImageKeeper } from '../executor/pushed/image-keeper.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { TrialNetwork } from '../network/trial-network.ts';
@@ -97,6 +98,7 @@ export interface AgentParts extends ManagerWatchParts {
   readonly certificates?: SessionServer | undefined;
   readonly traffic?: SessionServer | undefined;
   readonly imageCollector?: Pick<ImageCollector, 'warnings' | 'run'> | undefined;
+  readonly imageKeeper?: Pick<ImageKeeper, 'warnings' | 'run'> | undefined;
   readonly history?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly heldImages?: HeldImages | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
@@ -197,10 +199,11 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('data plane', async (signal) => await this.#parts.dataPlane?.run(signal));
     this.#group.spawn('ports', async (signal) => await this.#parts.ingressPorts?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
-    const { attachments, deadBackends, history, imageCollector, portWatch } = this.#parts;
+    const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } = this.#parts;
     if (portWatch) this.#group.spawn('ports of tasks', (signal) => portWatch.run(signal));
     if (history) this.#group.spawn('history', (signal) => history.run(signal));
     if (imageCollector) this.#group.spawn('unused images', (signal) => imageCollector.run(signal));
+    if (imageKeeper) this.#group.spawn('image archives', (signal) => imageKeeper.run(signal));
     if (deadBackends) this.#group.spawn('dead backends', (signal) => deadBackends.run(signal));
     if (attachments) this.#group.spawn('attachments', (signal) => attachments.run(signal));
     for (const job of this.#parts.volumes?.jobs ?? []) this.#group.spawn('volumes', job);
@@ -252,10 +255,10 @@ export class Agent implements AsyncDisposable {
 
   /** Warnings about the disk, the data plane, ports and peers, shown by `docker info`. */
   get warnings(): readonly string[] {
-    const { imageCollector, dataPlane, ingressPorts, portWatch, deadBackends } = this.#parts;
+    const { imageCollector, imageKeeper, dataPlane, ingressPorts, portWatch, deadBackends } = this.#parts;
     // A node that is cut off altogether could report its silent peers only once they answer again.
     const peers = this.#watch.isOverdue ? undefined : deadBackends;
-    return [imageCollector, dataPlane, ingressPorts, peers, portWatch].flatMap(
+    return [imageCollector, imageKeeper, dataPlane, ingressPorts, peers, portWatch].flatMap(
       (part) => part?.warnings ?? [],
     );
   }

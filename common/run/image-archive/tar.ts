@@ -34,8 +34,11 @@ export class TarReader {
     if (block[0] === 0) return undefined;
     const text = (start: number, length: number): string =>
       String.fromCodePoint(...block.subarray(start, start + length)).split('\0')[0] ?? '';
-    const size = Number.parseInt(text(124, 12).trim() || '0', 8);
-    if (!(size >= 0)) throw damaged('has an invalid header');
+    const size =
+      block[124] === 0x80
+        ? block.subarray(125, 136).reduce((sum, byte) => sum * 256 + byte, 0)
+        : Number.parseInt(text(124, 12).trim() || '0', 8);
+    if (!(size >= 0 && Number.isSafeInteger(size))) throw damaged('has an invalid header');
     return { name: text(0, 100), type: text(156, 1) || '0', size, link: text(157, 100) };
   }
 

@@ -7,6 +7,7 @@ import { certificateFindings } from './certificates.ts';
 import { isLeftToRestore, restoreFindings } from './cluster-restore.ts';
 import { treeFindings } from './file-trees.ts';
 import type { Finding, ProblemSources } from './finding.ts';
+import { missingImageFindings } from './images.ts';
 import { networkFindings } from './networks.ts';
 import { nodeFindings, quorumFindings } from './nodes.ts';
 import { notifierFindings } from './notifiers.ts';
@@ -24,6 +25,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   routeFindings,
   releaseFindings,
   treeFindings,
+  missingImageFindings,
   networkFindings,
   certificateFindings,
   volumeFindings,

@@ -27,6 +27,7 @@ const features: Readonly<Record<Capability, string>> = {
   history: 'history',
   images: 'pushed images',
   'image-stores': 'mixed image stores',
+  'image-archives': 'archives of pushed images',
   volumes: 'volume moves',
   compose: 'port addresses and other Compose behaviours',
   'file-trees': 'file trees',

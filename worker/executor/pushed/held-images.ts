@@ -23,13 +23,8 @@ export class HeldImages {
     if (this.#reportedIncarnation === incarnation) return;
     const directory = imageDirectoryClient(channel);
     try {
-      for (const { id, tags } of await this.#engine.list(keeperRepository, signal)) {
-        for (const tag of tags.filter((one) => one.startsWith(`${keeperRepository}:`))) {
-          const imageId = tag.replace(keeperRepository, 'sha256');
-          if (await canSend(this.#engine, { imageId, id }, signal))
-            await directory.reportImage(newReportImageRequest({ imageId, held: true }), { signal });
-        }
-      }
+      for (const imageId of await sendableCopies(this.#engine, signal))
+        await directory.reportImage(newReportImageRequest({ imageId, held: true }), { signal });
     } catch (error) {
       // An older manager has no pushed images, and an authorization plugin may forbid the list.
       const lasting = ['notImplemented', 'notFound', 'engineRefused'] as const;
@@ -37,4 +32,21 @@ export class HeldImages {
     }
     this.#reportedIncarnation = incarnation;
   }
+}
+
+/** The ids of the pushed images that the engine has and can pass on. */
+export async function sendableCopies(
+  engine: Pick<EngineImages, 'list' | 'usesContainerdStore'>,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  let answer: Promise<boolean> | undefined;
+  const store = { usesContainerdStore: () => (answer ??= engine.usesContainerdStore(signal)) };
+  const ids: string[] = [];
+  for (const { id, tags } of await engine.list(keeperRepository, signal)) {
+    for (const tag of tags.filter((one) => one.startsWith(`${keeperRepository}:`))) {
+      const imageId = tag.replace(keeperRepository, 'sha256');
+      if (await canSend(store, { imageId, id }, signal)) ids.push(imageId);
+    }
+  }
+  return ids;
 }

@@ -1,8 +1,5 @@
-import {
-  imageStreams,
-  type EngineImages,
-  type LocalImage,
-} from '../../../common/ports/engine-images.ts';
+import { imageStreams, type EngineImages } from '../../../common/ports/engine-images.ts';
+import type { ImageArchives } from '../../../common/ports/image-archives.ts';
 import type { RpcHandler } from '../../../common/ports/rpc.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
@@ -12,21 +9,35 @@ import { archiveAbove } from '../../../common/run/image-archive/layers.ts';
 import { ImageIdentity } from '../../../common/run/image-archive/image-identity.ts';
 import { readerOf, tarFile } from '../../../common/run/image-archive/tar.ts';
 import { untaggedArchive } from '../../../common/run/image-archive/untagged-archive.ts';
-import { newDescribeImageResponse, newDropImageResponse } from '../../../proto/gen/images.ts';
+import {
+  newDescribeImageResponse,
+  newDropImageResponse,
+  newKeepImagesResponse,
+} from '../../../proto/gen/images.ts';
 import { newPlatform } from '../../../proto/gen/specs.ts';
 import { nodeImagesHandlers } from '../../../proto/rpc/images.ts';
-import { canSend, PushedImages, type PushedImagesParts } from './pushed-images.ts';
+import { ImageKeeper, type ImageKeeperParts } from './image-keeper.ts';
+import { PushedImages, type PushedImagesParts } from './pushed-images.ts';
 
 type Chunks = AsyncIterable<Uint8Array>;
 
 interface Holder {
   readonly engine: EngineImages;
+  readonly archives: ImageArchives | undefined;
   readonly images: PushedImages;
+}
+
+/** A copy that can be sent. One that lists no layers is sent whole. */
+interface Source {
+  readonly layers: readonly string[];
+  readonly save: () => Chunks;
 }
 
 /** A node's pushed images, with the calls and streams through which other nodes reach them. */
 export interface ImageServer {
   readonly images: PushedImages;
+  /** Undefined if the node has no place for archives. */
+  readonly keeper: ImageKeeper | undefined;
   readonly calls: readonly RpcHandler[];
   readonly streams: readonly StreamHandler[];
   /** Streams what `docker save` writes for a pushed image. */
@@ -35,10 +46,15 @@ export interface ImageServer {
   readonly load: (imageId: string, archive: Chunks, signal: AbortSignal) => Promise<void>;
 }
 
-export function imageServer(parts: PushedImagesParts): ImageServer {
-  const { engine } = parts;
-  const images = new PushedImages(parts);
-  const calls = nodeImagesHandlers({
+function imageCalls(
+  { engine, images }: Holder,
+  keeper: ImageKeeper | undefined,
+): readonly RpcHandler[] {
+  const requireKeeper = (): ImageKeeper => {
+    if (keeper === undefined) throw new ShoalError('notImplemented', 'the node keeps no archives');
+    return keeper;
+  };
+  return nodeImagesHandlers({
     describeImage: async ({ reference, forPush }, { signal }) => {
       const image = await engine.find(reference, signal);
       if (image === undefined) throw new ShoalError('notFound', 'its engine has no such image');
@@ -48,12 +64,28 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
       return newDescribeImageResponse({ imageId, portableId, platform, sizeBytes });
     },
     dropImage: async ({ imageId }, { signal }) => {
+      await keeper?.drop(imageId);
       await engine.remove(keeperTag(imageId), signal);
       return newDropImageResponse();
     },
+    listImages: (_request, { signal }) => requireKeeper().inventory(signal),
+    keepImages: async (request, { signal }) => {
+      await requireKeeper().keep(request, signal);
+      return newKeepImagesResponse();
+    },
   });
+}
+
+export function imageServer(
+  parts: PushedImagesParts & Pick<ImageKeeperParts, 'labels'>,
+): ImageServer {
+  const { engine, archives } = parts;
+  const images = new PushedImages(parts);
+  const holder = { engine, archives, images };
+  const keeper = archives && new ImageKeeper({ ...parts, archives, images });
+  const calls = imageCalls(holder, keeper);
   const archive: ImageServer['archive'] = (imageId, signal) =>
-    readKept({ engine, images }, imageId, ({ id }) => saved(engine, id, signal), signal);
+    readKept(holder, imageId, ({ save }) => save(), signal);
   const streams: readonly StreamHandler[] = [
     {
       name: imageStreams.send,
@@ -66,24 +98,19 @@ export function imageServer(parts: PushedImagesParts): ImageServer {
     {
       name: imageStreams.fetch,
       roles: ['manager'],
-      serve: (stream, request) => fetch({ engine, images }, decodeUtf8(request), stream),
+      serve: (stream, request) => fetch(holder, decodeUtf8(request), stream),
     },
     {
       name: imageStreams.sendMissing,
       roles: ['manager', 'worker'],
       serve: async (stream, request) => {
-        const read = (image: LocalImage): Chunks => missingLayers(engine, image, stream);
-        for await (const chunk of readKept(
-          { engine, images },
-          decodeUtf8(request),
-          read,
-          stream.signal,
-        ))
+        const read = (source: Source): Chunks => missingLayers(source, stream);
+        for await (const chunk of readKept(holder, decodeUtf8(request), read, stream.signal))
           await stream.write(chunk);
       },
     },
   ];
-  return { images, calls, streams, archive, load: (...job) => load({ engine, images }, ...job) };
+  return { images, keeper, calls, streams, archive, load: (...job) => load(holder, ...job) };
 }
 
 async function load(
@@ -92,14 +119,13 @@ async function load(
   archive: Chunks,
   signal: AbortSignal,
 ): Promise<void> {
-  let id = (await engine.find(keeperTag(imageId), signal))?.id;
-  if (id === undefined) {
+  if ((await engine.find(keeperTag(imageId), signal)) === undefined) {
     await using source = readerOf(archive);
     const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
-    id = await engine.load(untaggedArchive(source.reader, { identity }), signal);
+    const id = await engine.load(untaggedArchive(source.reader, { identity }), signal);
     await engine.tag(id, keeperTag(imageId), signal);
   }
-  await images.report(imageId, await canSend(engine, { imageId, id }, signal), signal);
+  await images.report(imageId, signal);
 }
 
 async function* saved(engine: EngineImages, imageId: string, signal: AbortSignal): Chunks {
@@ -107,34 +133,32 @@ async function* saved(engine: EngineImages, imageId: string, signal: AbortSignal
 }
 
 /** See `imageStreams.sendMissing`. */
-async function* missingLayers(
-  engine: EngineImages,
-  { id, layers }: LocalImage,
-  stream: ByteStream,
-): Chunks {
+async function* missingLayers({ layers, save }: Source, stream: ByteStream): Chunks {
   yield tarFile('layers', encodeUtf8(layers.join(' ')));
   // One byte is enough: an image has at most 127 layers.
   const [held = 0] = (await stream.read()) ?? [];
-  const save = (): Chunks => saved(engine, id, stream.signal);
   yield* held === 0 ? save() : archiveAbove(save, held);
 }
 
-/** Reads only images that have the keeper tag, so that no node can read the engine's other images. */
+/** Reads only archives and images that have the keeper tag, so that no node can read the engine's other images. */
 async function* readKept(
-  { engine, images }: Holder,
+  { engine, archives, images }: Holder,
   imageId: string,
-  read: (image: LocalImage) => Chunks,
+  read: (source: Source) => Chunks,
   signal: AbortSignal,
 ): AsyncGenerator<Uint8Array> {
   if (!/^sha256:[0-9a-f]{64}$/.test(imageId))
     throw new ShoalError('invalidArgument', 'the request names no image id');
   try {
-    const image = await engine.find(keeperTag(imageId), signal);
-    if (image === undefined || !(await canSend(engine, { imageId, id: image.id }, signal))) {
-      await images.report(imageId, false, signal);
+    const image = await images.sendable(imageId, signal);
+    if (image !== undefined) {
+      yield* read({ layers: image.layers, save: () => saved(engine, image.id, signal) });
+    } else if (archives !== undefined && (await archives.has(imageId))) {
+      yield* read({ layers: [], save: () => archives.read(imageId) });
+    } else {
+      await images.report(imageId, signal);
       throw new ShoalError('notFound', 'the image was removed from its engine');
     }
-    yield* read(image);
   } catch (cause) {
     // The receiver must not take this for an error of its own engine.
     throw isShoalError(cause) ? new ShoalError('unavailable', cause.message, { cause }) : cause;
@@ -142,7 +166,7 @@ async function* readKept(
 }
 
 /** Progress is dropped while the manager does not read it. */
-async function fetch({ engine, images }: Holder, image: string, stream: ByteStream): Promise<void> {
+async function fetch({ images }: Holder, image: string, stream: ByteStream): Promise<void> {
   let writing: Promise<void> | undefined;
   const written = (): void => {
     writing = undefined;
@@ -151,8 +175,7 @@ async function fetch({ engine, images }: Holder, image: string, stream: ByteStre
     writing ??= stream.write(encodeUtf8(`${text}\n`)).then(written, written);
   };
   const { signal } = stream;
-  const imageId = digestOf(image);
-  const id = await images.ensure(image, progress, signal);
-  await images.report(imageId, await canSend(engine, { imageId, id }, signal), signal);
+  await images.ensure(image, progress, signal);
+  await images.report(digestOf(image), signal);
   await writing;
 }

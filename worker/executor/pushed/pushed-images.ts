@@ -4,6 +4,7 @@ import {
   type EngineImages,
   type LocalImage,
 } from '../../../common/ports/engine-images.ts';
+import type { ImageArchives } from '../../../common/ports/image-archives.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
@@ -12,6 +13,7 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import type { Random } from '../../../common/pure/random.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
 import {
@@ -44,6 +46,7 @@ type Progress = (message: string) => void;
 
 export interface PushedImagesParts {
   readonly engine: EngineImages;
+  readonly archives?: ImageArchives | undefined;
   /** `manager` throws while the node has no session. */
   readonly cluster: () => StreamOpener & { manager(): RpcChannel };
   readonly clock: Clock;
@@ -57,6 +60,8 @@ export class PushedImages {
   readonly #flights = new SingleFlight<string>();
   /** The engine's ids of the images that are about to be pushed, by their ids in the cluster, oldest first. */
   readonly #offers = new Map<string, string>();
+  /** The latest report of each image that is under way. */
+  readonly #reports = new Map<string, Promise<void>>();
   readonly #listeners = new Set<{ readonly imageId: string; readonly progress: Progress }>();
 
   constructor(parts: PushedImagesParts) {
@@ -99,16 +104,53 @@ export class PushedImages {
     return imageId;
   }
 
-  /** Tells the managers whether this node has a copy. A failure is only logged: the other holders remain. */
-  async report(imageId: string, held: boolean, signal: AbortSignal): Promise<void> {
+  /** The engine's copy of an image, if other nodes can get it from there. */
+  async sendable(imageId: string, signal: AbortSignal): Promise<LocalImage | undefined> {
+    const { engine } = this.#parts;
+    const image = await engine.find(keeperTag(imageId), signal);
+    return image && (await canSend(engine, { imageId, id: image.id }, signal)) ? image : undefined;
+  }
+
+  /**
+   * Tells the managers whether this node can send an image. Reports of one image run in order, so that the last one is true.
+   * A failure is only logged: the leader asks again.
+   */
+  async report(imageId: string, signal: AbortSignal): Promise<void> {
+    const earlier = Promise.allSettled([this.#reports.get(imageId)]);
+    const report = earlier.then(() => this.#report(imageId, signal));
+    this.#reports.set(imageId, report);
     try {
-      const directory = imageDirectoryClient(this.#parts.cluster().manager());
-      await directory.reportImage(newReportImageRequest({ imageId, held }), { signal });
-    } catch (error) {
-      signal.throwIfAborted();
-      if (!isShoalError(error)) throw error;
-      this.#parts.log.at('warn', 'cannot report the copy of a pushed image', { imageId, error });
+      await awaitSignal(report, signal);
+    } finally {
+      if (this.#reports.get(imageId) === report) this.#reports.delete(imageId);
     }
+  }
+
+  /** Passes the checked archive of `name:tag@id` to `write`, from this engine or else from another node. It loads nothing into the engine. */
+  async copyInto(
+    image: string,
+    write: (archive: AsyncIterable<Uint8Array>) => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { engine, cluster } = this.#parts;
+    const imageId = digestOf(image);
+    const local = (await this.sendable(imageId, signal)) ?? (await engine.find(imageId, signal));
+    try {
+      if (local !== undefined) {
+        await using source = readerOf(await engine.save(local.id, signal));
+        await write(this.#checked(source.reader, imageId));
+        return;
+      }
+    } catch (error) {
+      // The containerd image store may have an image that it cannot save.
+      if (!isShoalError(error, 'corrupt')) throw error;
+    }
+    const receive = async ({ holder: { nodeId } }: Transfer): Promise<void> => {
+      const target = { nodeId, handler: imageStreams.send, request: encodeUtf8(imageId) };
+      using stream = await cluster().openStream(target, signal);
+      await write(this.#checked(new TarReader(() => stream.read()), imageId));
+    };
+    await this.#tryHolders(image, receive, signal);
   }
 
   /** Adds the remedy to the error of a failed pull, if another node's engine has the tag. */
@@ -144,16 +186,62 @@ export class PushedImages {
       if (reference !== undefined) local ??= await engine.find(reference, signal);
     this.#offers.delete(imageId);
     if (local?.tags.includes(keeper) === true) return local.id;
-    const id = local?.id ?? (await this.#fetch(image, signal));
+    const id =
+      local?.id ?? (await this.#unarchive(image, signal)) ?? (await this.#fetch(image, signal));
     await engine.tag(id, keeper, signal);
-    await this.report(imageId, await canSend(engine, { imageId, id }, signal), signal);
+    await this.report(imageId, signal);
     return id;
   }
 
-  async #fetch(image: string, signal: AbortSignal): Promise<string> {
+  async #report(imageId: string, signal: AbortSignal): Promise<void> {
+    const { archives, cluster, log } = this.#parts;
+    try {
+      const held =
+        (await this.sendable(imageId, signal)) !== undefined ||
+        (await archives?.has(imageId)) === true;
+      const directory = imageDirectoryClient(cluster().manager());
+      await directory.reportImage(newReportImageRequest({ imageId, held }), { signal });
+    } catch (error) {
+      if (signal.aborted) return;
+      if (!isShoalError(error)) throw error;
+      log.at('warn', 'cannot report the copy of a pushed image', { imageId, error });
+    }
+  }
+
+  /** Loads this node's archive, which needs no manager. Undefined if it has none that is whole. */
+  async #unarchive(image: string, signal: AbortSignal): Promise<string | undefined> {
+    const { engine, archives, log } = this.#parts;
     const imageId = digestOf(image);
+    try {
+      if (archives === undefined || !(await archives.has(imageId))) return undefined;
+      await using source = readerOf(archives.read(imageId));
+      const id = await engine.load(this.#checked(source.reader, imageId), signal);
+      log.at('info', 'loaded a pushed image from its archive', { image });
+      return id;
+    } catch (error) {
+      if (!isShoalError(error) || error.code === 'engineUnavailable') throw error;
+      if (isDiskFull(error)) throw diskFull(image, error);
+      log.at('warn', 'cannot load a pushed image from its archive', { image, error });
+      return undefined;
+    }
+  }
+
+  #checked(reader: TarReader, imageId: string, held = 0): AsyncIterable<Uint8Array> {
+    const identity = new ImageIdentity(imageId, (content) => this.#parts.engine.digest(content));
+    return untaggedArchive(reader, { held, identity });
+  }
+
+  async #fetch(image: string, signal: AbortSignal): Promise<string> {
+    await this.report(digestOf(image), signal);
+    return await this.#tryHolders(image, (transfer) => this.#load(transfer, signal), signal);
+  }
+
+  async #tryHolders<Result>(
+    image: string,
+    receive: (transfer: Transfer) => Promise<Result>,
+    signal: AbortSignal,
+  ): Promise<Result> {
     const { holders, sizeBytes } = await this.#lookUp(image, signal);
-    await this.report(imageId, false, signal);
     const reasons: string[] = [];
     // A random order spreads the load over the holders.
     const sources = holders
@@ -163,12 +251,12 @@ export class PushedImages {
     for (const { holder } of sources) {
       try {
         if (holder.down) throw new ShoalError('unavailable', 'the node is down');
-        return await this.#load({ image, sizeBytes, holder }, signal);
+        return await receive({ image, sizeBytes, holder });
       } catch (error) {
         signal.throwIfAborted();
         if (!isShoalError(error)) throw error;
-        if (isDiskFull(error))
-          throw unobtainable(image, `the disk of this node is full: ${error.message}`);
+        if (error.code === 'diskFull') throw error;
+        if (isDiskFull(error)) throw diskFull(image, error);
         reasons.push(`${holder.hostname}: ${error.message}`);
       }
     }
@@ -231,8 +319,7 @@ export class PushedImages {
       held = await engine.countHeldLayers(await readLayers(reader), signal);
       await stream.write(Uint8Array.of(Math.min(held, 255)));
     }
-    const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
-    const id = await engine.load(untaggedArchive(reader, { held, identity }), signal);
+    const id = await engine.load(this.#checked(reader, imageId, held), signal);
     this.#parts.log.at('info', 'fetched a pushed image', { image, bytes: received });
     return id;
   }
@@ -265,6 +352,10 @@ async function readLayers(reader: TarReader): Promise<readonly string[]> {
 /** True if the local engine has no room, so that another holder would not help. A holder's errors arrive as `unavailable`. */
 function isDiskFull(error: ShoalError): boolean {
   return error.code === 'engineRefused' && /no space left|quota exceeded/i.test(error.message);
+}
+
+function diskFull(image: string, { message }: ShoalError): ShoalError {
+  return unobtainable(image, `the disk of this node is full: ${message}`);
 }
 
 function unobtainable(image: string, reason: string): ShoalError {
