@@ -491,6 +491,27 @@ tests:
             exp_annotations:
               summary: Files of a project are missing from the managers, or could not be updated. Run shoal status.
 
+  - name: pushed images that no node has
+    interval: 15s
+    input_series:
+      - series: shoal_problem_since_timestamp_seconds{kind="image-missing", service="web"}
+        values: 1x80
+      - series: shoal_problem_since_timestamp_seconds{kind="rollback-image-missing", service="api"}
+        values: 1x80
+    alert_rule_test:
+      - alertname: ShoalImageMissing
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: image-missing, service: web }
+            exp_annotations:
+              summary: No node has the pushed image of web. Run shoal status.
+      - alertname: ShoalRollbackImageMissing
+        eval_time: 16m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: rollback-image-missing, service: api }
+            exp_annotations:
+              summary: No node has the image that api would roll back to. Run shoal status.
+
   - name: a notifier whose deliveries fail
     interval: 1m
     input_series:

@@ -233,8 +233,10 @@ test('a node of 0.2.0 with the containerd store sends and receives, and its imag
   await manager.mustDocker('service', 'create', '-d', '--name=mixed', '--mode=global', 'mixed:1');
   for (const number of [1, 2, 3])
     await expect.poll(() => running(number, 'mixed'), waiting).toHaveLength(1);
-  // The classic store runs such an image, but cannot pass it on.
-  expect(outputOf(await manager.shoal('image', 'ls'))).toMatch(/^mixed:1 .* n1, n3 +mixed$/m);
+  // The classic store runs such an image, but can pass it on only once it has an archive.
+  expect(outputOf(await manager.shoal('image', 'ls'))).toMatch(
+    /^mixed:1 .* n1, (n2, )?n3 +mixed$/m,
+  );
   await manager.mustDocker('node', 'rm', '--force', 'n3');
   expect(await push('n1')).toBe(pinned);
 });

@@ -1,3 +1,4 @@
+import { buildRepository } from '../../../../common/pure/image-reference.ts';
 import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { basesOf, type Recipe } from '../../../compose/build/recipes.ts';
 import type { ProjectDisk } from '../../../compose/paths/disk.ts';
@@ -7,6 +8,7 @@ import { BuildOutput, hiddenValues } from './build-output.ts';
 import { runBuild } from './builders.ts';
 import { type EngineImage, findImage, getJson, platformOf } from './engine.ts';
 import type { DockerHost } from './host.ts';
+import { isSameEngine, NodeBuild } from './node-builds.ts';
 
 const parallelBuilds = 4;
 const failureLines = 30;
@@ -42,6 +44,7 @@ export async function buildImages(
   const { context } = parts;
   const { engine, cluster, own } = await chooseEngine(parts, recipes, signal);
   const isLocal = engine === parts.local;
+  const isOnNode = !isLocal || (await isSameEngine([engine, context.api], signal));
   const failed = new AbortController();
   const inner = AbortSignal.any([signal, failed.signal]);
   const names = recipes.map(({ service }) => service).join(', ');
@@ -51,15 +54,19 @@ export async function buildImages(
     const { service, tags } = recipe;
     const isBase = recipes.some((other) => basesOf(other, recipes).includes(recipe));
     // A task may run a tag of the manager's engine, so that moves only if another build needs it.
-    const scratch = `shoal-build:${parts.disk.sha256(encodeUtf8(tags.join(' '))).slice(0, 32)}`;
-    const given = isLocal || isBase ? [...tags, ...(recipe.build.tags ?? [])] : [scratch];
+    const scratch = `${buildRepository}:${parts.disk.sha256(encodeUtf8(tags.join(' '))).slice(0, 32)}`;
+    const named = isLocal || isBase ? [...tags, ...(recipe.build.tags ?? [])] : [];
+    const given = isOnNode ? [...named, scratch] : named;
     const platform = recipe.platform ?? (own === cluster ? undefined : cluster);
     const job = { ...parts, recipe, engine, isLocal, tags: given, platform };
     try {
-      const isBuilt = await runBuild(
-        { ...job, output: (text) => progress.add(recipe, text) },
-        inner,
-      );
+      const onNode = isOnNode ? await NodeBuild.begin(engine, scratch, inner) : undefined;
+      const output = (text: string): void => {
+        progress.add(recipe, text);
+        onNode?.read(text);
+      };
+      const isBuilt = await runBuild({ ...job, output }, inner);
+      await onNode?.end(isBuilt, inner);
       const image = isBuilt ? await findImage(engine, given[0] ?? '', inner) : undefined;
       if (image !== undefined) return { tags, image, engine };
       throw new CliError(['the build failed:', ...progress.lastLines(recipe)].join('\n  '));

@@ -1,0 +1,106 @@
+// The archives of pushed images: their files on a real disk, the leader's plan, and a node's keeper on virtual time.
+import * as fs from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { expect, onTestFinished, test } from 'vitest';
+
+import { NodeDisk } from '../../../../../common/platform/disk.ts';
+import { ImageArchiveFiles } from '../../../../../common/platform/image-archive-files.ts';
+import { keeperTag } from '../../../../../common/pure/image-reference.ts';
+import { tarFile } from '../../../../../common/run/image-archive/tar.ts';
+import { ImageKeeper } from '../../../../../worker/executor/pushed/image-keeper.ts';
+import { KeptLog } from '../../../../lib/fakes/kept-log.ts';
+import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
+
+const [one, two] = ['1', '2'].map((digit) => `sha256:${digit.repeat(64)}`);
+const hourMs = 3_600_000;
+
+test('archives share equal layers, and a damaged file ends those that have it', async () => {
+  const directory = await fs.mkdtemp(join(tmpdir(), 'shoal-archives-'));
+  onTestFinished(() => fs.rm(directory, { recursive: true }));
+  const files = new ImageArchiveFiles(new NodeDisk(), directory);
+  const tar = (top) => [
+    tarFile('base', Buffer.alloc(600_000, 1)),
+    tarFile('top', Buffer.from(top)),
+    new Uint8Array(1024),
+  ];
+  const entries = () => fs.readdir(join(directory, 'entries'));
+  for (const id of [one, two]) await files.write(id, ReadableStream.from(tar(id)), async () => {});
+  expect(await entries()).toHaveLength(3);
+  await files.remove(one);
+  await files.sweep();
+  expect(await entries()).toHaveLength(2);
+  const read = Buffer.concat(await Array.fromAsync(files.read(two)));
+  expect(read.equals(Buffer.concat(tar(two)))).toBe(true);
+  const top = (await entries()).find((name) => name.endsWith('-1024'));
+  await fs.writeFile(join(directory, 'entries', top), Buffer.alloc(1024, 2));
+  await expect(Array.fromAsync(files.read(two))).rejects.toMatchObject({ code: 'corrupt' });
+  expect([await files.list(), await files.has(two)]).toEqual([[], false]);
+});
+
+function node() {
+  const clock = new VirtualClock();
+  const [archived, tags] = [new Set(), new Map()];
+  const space = { usedBytes: 50e9, freeBytes: 50e9 };
+  const keeper = new ImageKeeper({
+    engine: {
+      list: async () => [...tags].map(([tag, id]) => ({ id, tags: [tag] })),
+      find: async (tag) => ({ id: tags.get(tag), tags: [tag, keeperTag(tags.get(tag))] }),
+      remove: async (tag) => tags.delete(tag),
+    },
+    archives: {
+      list: async () => [...archived],
+      write: async (id) => archived.add(id),
+      remove: async (id) => archived.delete(id),
+      sweep: async () => {},
+      space: async () => space,
+    },
+    images: { copyInto: (_, write) => write([]), report: async () => {} },
+    labels: () => new Map(),
+    clock,
+    log: new KeptLog(),
+  });
+  const stop = new AbortController();
+  const running = keeper.run(stop.signal).catch(() => {});
+  onTestFinished(() => (stop.abort(), running));
+  const assign = async (ids, afterMs = 0) => {
+    await clock.advance(afterMs);
+    const archives = ids.map((id) => ({ image: `app:1@${id}`, sizeBytes: 2e9 }));
+    await keeper.keep({ archives, needed: ids, misrecorded: [] }, stop.signal);
+    await clock.settle();
+    return [...archived];
+  };
+  return { keeper, space, tags, assign };
+}
+
+test('an archive that is no longer assigned goes after an hour, or at once from a full disk', async () => {
+  const { assign, space } = node();
+  await assign([one, two]);
+  expect(await assign([one])).toEqual([one, two]);
+  expect(await assign([one], hourMs)).toEqual([one]);
+  Object.assign(space, { usedBytes: 90e9, freeBytes: 10e9 });
+  expect(await assign([one])).toEqual([one]);
+  expect(await assign([])).toEqual([]);
+});
+
+test('no archive fills the disk above its threshold, and the node warns if it is asked again', async () => {
+  const { assign, space, keeper } = node();
+  Object.assign(space, { usedBytes: 84e9, freeBytes: 16e9 });
+  expect([await assign([one]), keeper.warnings]).toEqual([[], []]);
+  await assign([one]);
+  expect(keeper.warnings).toEqual([expect.stringMatching(/cannot archive app:1.*nearly full/)]);
+  Object.assign(space, { usedBytes: 50e9, freeBytes: 50e9 });
+  expect([await assign([one], 60_000), keeper.warnings]).toEqual([[one], []]);
+});
+
+test("the tags of a build go an hour after its result was last needed, and a user's stay", async () => {
+  const { assign, tags } = node();
+  const [live, dead] = ['a', 'b'].map((digit) => `shoal-build:${digit.repeat(32)}`);
+  const kept = [live, `${live}-${'c'.repeat(12)}`, 'shoal-build:mine'];
+  for (const tag of [...kept, dead, `${dead}-${'c'.repeat(12)}`])
+    tags.set(tag, tag === live ? one : two);
+  await assign([one]);
+  expect(tags.size).toBe(5);
+  await assign([one], hourMs);
+  expect([...tags.keys()]).toEqual(kept);
+});
