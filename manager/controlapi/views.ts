@@ -10,7 +10,7 @@ import { NodeRole } from '../../proto/gen/specs.ts';
 import { replicasOf, withReplicas } from '../store/replicas.ts';
 import type { ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { shownStatus } from '../store/node-status.ts';
-import { previousRevision } from './services/update.ts';
+import { previousRevision } from '../specs/previous-revision.ts';
 import { cronOf } from '../specs/cron-labels.ts';
 import { latestRun } from '../specs/job.ts';
 import { isLive, isUp } from '../store/task-state.ts';

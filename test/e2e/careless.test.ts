@@ -7,11 +7,16 @@
 import { describe } from 'vitest';
 
 import { faultSteps } from './careless/fault-steps.ts';
+import { imageSteps } from './careless/image-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
 import { Cluster } from './lib/project-cluster.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
+
+describe('pushed images', () => {
+  imageSteps(cluster);
+});
 
 describe('limits of the proxy', () => {
   limitSteps(cluster);

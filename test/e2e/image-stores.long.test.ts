@@ -170,6 +170,29 @@ test.for([1, 2])(
   },
 );
 
+test('both stores get a needed image back from their archives after a prune', async () => {
+  const manager = bed.host(1);
+  const pinned = outputOf(await shoal(3, 1, ['push', 'shop31:1']));
+  const create = ['service', 'create', '-d', '--name=idle', '--mode=global'];
+  await manager.mustDocker(...create, '--constraint=node.labels.awake==yes', 'shop31:1');
+  for (const number of [1, 2]) {
+    const index = `${bed.host(number).node.dataRoot}/worker/images/index`;
+    await expect.poll(() => fs.readdir(index), waiting).toContain(pinned.slice(-64));
+    await onEngine(number, 'system', 'prune', '-af');
+    expect(await onEngine(number, 'images', '-q', 'shoal-pushed')).toBe('');
+  }
+  await manager.mustDocker(
+    'service',
+    'update',
+    '-d',
+    '--constraint-rm=node.labels.awake==yes',
+    'idle',
+  );
+  for (const number of [1, 2])
+    await expect.poll(() => running(number, 'idle'), waiting).toHaveLength(1);
+  await manager.mustDocker('service', 'rm', 'idle');
+});
+
 test('a full disk during unpacking fails a push and a pull, and only its own copy is removed', async () => {
   const { configId } = await loadIndex(3, 'large:1', { bytes: 500_000 });
   const remote = `${bed.image.split('/')[0]}/large:1`;

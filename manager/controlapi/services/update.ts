@@ -6,8 +6,9 @@ import { encodeServiceSpec, newHttpRoute, newServiceSpec } from '../../../proto/
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isInProgress } from '../../orchestrator/slot/update-state.ts';
 import { requestedRollback, silentStatus } from '../../orchestrator/update/update-status.ts';
+import { previousRevision } from '../../specs/previous-revision.ts';
 import { deleteFacetOp, putOp, readOf } from '../../store/ops.ts';
-import type { ServiceRow, SpecRevisionRow } from '../../store/rows.ts';
+import type { ServiceRow } from '../../store/rows.ts';
 import { putJob, readJob } from '../../orchestrator/job/runs.ts';
 import { jobAfterDeploy } from './job.ts';
 import type { SpecWrite } from './service.ts';
@@ -36,15 +37,6 @@ export function updateWrite(
         : statusOps(row, spec)),
     ],
   };
-}
-
-/**
- * Returns the revision that a rollback restores. A revision that failed and was rolled back is not
- * eligible.
- */
-export function previousRevision({ previous, lifecycle }: ServiceRow): SpecRevisionRow | undefined {
-  const failedVersion = lifecycle?.failedVersion ?? 0;
-  return previous?.version === failedVersion ? undefined : previous;
 }
 
 export function previousSpec(row: ServiceRow): ServiceSpec {

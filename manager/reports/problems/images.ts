@@ -4,6 +4,7 @@ import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { holdersOfContent } from '../../releases/contents.ts';
 import { nodesRunning } from '../../releases/image-users.ts';
 import { lostImage } from '../../specs/lost-image.ts';
+import { previousRevision } from '../../specs/previous-revision.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -32,7 +33,8 @@ function findingOf(view: StoreView, service: ServiceRow): Finding | undefined {
       remedy: `${otherwise}run "shoal deploy" in its project, or "shoal push ${tag}" and "shoal service update --image ${tag} ${name}"`,
     };
   }
-  const previous = service.previous && lossOf(view, service.previous.spec);
+  const target = previousRevision(service);
+  const previous = target && lossOf(view, target.spec);
   if (previous === undefined) return undefined;
   return {
     kind: 'rollback-image-missing',

@@ -10,8 +10,10 @@ import { writeProject } from './site.ts';
 const waiting = { timeout: 45_000, interval: 300 };
 const archivesOf = (host: Host): string => `${host.node.dataRoot}/worker/images`;
 
+type Project = ReturnType<typeof projectOn>;
+
 /** The service has no replica, as while it sleeps, so no container protects its images. */
-export function imageSteps(cluster: Cluster): void {
+function projectOn(cluster: Cluster) {
   const shoal = async (...args: string[]) => outputOf(await cluster.bed.host(1).shoal(...args));
   const onAll = (...args: string[]) =>
     Promise.all(cluster.bed.hosts.map(async (one) => outputOf(await one.dockerOfEngine(...args))));
@@ -28,9 +30,21 @@ export function imageSteps(cluster: Cluster): void {
     return await cluster.must('DOCKER_HOST=unix:///none shoal deploy --yes', 'pruned');
   };
   const pruneAll = async () => {
+    await expect.poll(() => cluster.containers('pruned_app'), waiting).toEqual([]);
     await onAll('system', 'prune', '-af', '--volumes');
     expect(await onAll('images', '-q', 'shoal-pushed')).toEqual(['', '', '']);
   };
+  return { shoal, keepers, ids, counts, build, pruneAll };
+}
+
+export function imageSteps(cluster: Cluster): void {
+  const project = projectOn(cluster);
+  pruneSteps(cluster, project);
+  lossSteps(cluster, project);
+}
+
+function pruneSteps(cluster: Cluster, project: Project): void {
+  const { shoal, ids, counts, build, pruneAll } = project;
 
   test("a build on a node removes the stages of the one before, and none of the user's", async () => {
     const engine = async (...args: string[]) =>
@@ -54,15 +68,20 @@ export function imageSteps(cluster: Cluster): void {
     await pruneAll();
     await shoal('service', 'scale', 'pruned_app=3');
     await shoal('service', 'scale', 'pruned_app=0');
-    await shoal('rollback', 'pruned');
+    await shoal('stack', 'rollback', '--yes', 'pruned');
     await shoal('service', 'scale', 'pruned_app=3');
     expect(await shoal('service', 'inspect', '--format', '{{json .Spec}}', 'pruned_app')).toContain(
       ids[0],
     );
     await shoal('service', 'scale', 'pruned_app=0');
   });
+}
+
+function lossSteps(cluster: Cluster, project: Project): void {
+  const { shoal, keepers, ids, counts, build, pruneAll } = project;
 
   test('the archives of a lost node are made again', { tags: ['long'] }, async () => {
+    await pruneAll();
     const lost = keepers(ids[0]).at(-1);
     await lost.kill();
     try {

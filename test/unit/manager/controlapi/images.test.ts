@@ -1,6 +1,8 @@
 import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
+import { planArchives } from '../../../../manager/controlapi/images/archive-plan.ts';
+import { missingImageFindings } from '../../../../manager/reports/problems/images.ts';
 import { ImageControl } from '../../../../manager/controlapi/images/image-control.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { taskFeed } from '../../../../manager/agents/dispatcher/feed.ts';
@@ -156,6 +158,46 @@ describe('pushed images', () => {
       signal: context.signal,
     });
     expect(unused.images.map(({ id }) => id)).toEqual(['old', 'never']);
+  });
+
+  test.each([
+    ['the holder and one more', { c: { held: [idOf(1)] } }, ['a', 'c']],
+    ['those that have it', { b: { archived: [idOf(1)] }, c: { archived: [idOf(1)] } }, ['b', 'c']],
+    ['others after a failure', { a: { failed: [idOf(1)] } }, ['b', 'c']],
+  ])('a needed image is archived by %s, and an unused one by none', async (_, facts, expected) => {
+    const { rig, add, push } = pushing();
+    await push(1);
+    await rig.create(running('app'));
+    await push(2);
+    const inventories = ['a', 'b', 'c'].map((name) => {
+      add(name);
+      const node = rig.proposer.view.node(name);
+      return { node, held: [], archived: [], failed: [], ...facts[name] };
+    });
+    const planned = [...planArchives(rig.proposer.view, inventories)].flatMap(([name, request]) =>
+      request.archives.map(({ image }) => [name, image]),
+    );
+    expect(planned).toEqual(expected.map((name) => [name, `app:latest@${idOf(1)}`]));
+  });
+
+  test('an image of a service or its rollback that no node has is a problem', async () => {
+    const { rig, add, images, push } = pushing();
+    const report = (digit, nodeId, held) =>
+      images.reportImage({ imageId: idOf(digit), held }, { ...context, peer: { nodeId } });
+    const found = () =>
+      missingImageFindings(rig.proposer).map(({ kind, cause }) => `${kind}: ${cause}`);
+    await push(1);
+    await rig.create(running('app'));
+    await push(2);
+    const { meta } = await rig.api.getService(context, 'web');
+    await rig.api.updateService(context, 'web', meta.version, running('app'));
+    expect(found()).toEqual([]);
+    await report(1, 'n1', false);
+    expect(found()).toEqual([expect.stringMatching(/^rollback-image-missing: .*no node has/)]);
+    add('gone', { state: NodeState.nodeDown });
+    await report(2, 'gone', true);
+    await report(2, 'n1', false);
+    expect(found()).toEqual([expect.stringMatching(/^image-missing: .*are down .*: gone$/)]);
   });
 
   test('the holders follow the reports of the nodes', async () => {
