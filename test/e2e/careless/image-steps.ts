@@ -99,7 +99,10 @@ function lossSteps(cluster: Cluster, project: Project): void {
       await rm(archivesOf(host), { recursive: true, force: true });
     await expect.poll(status, waiting).toMatch(/"image-missing".*no node has image.*shoal deploy/s);
     await build('3');
-    expect(await status()).not.toContain('image-missing');
+    const kinds = async () => (await cluster.problems()).map(({ Kind }) => Kind);
+    expect(await kinds()).toEqual(['rollback-image-missing']);
+    await shoal('service', 'update', '--force', 'pruned_app');
+    expect(await kinds()).toEqual([]);
   });
 
   test('removing the tag removes its archives', async () => {
