@@ -78,12 +78,12 @@ function inputsOf(view: StoreView): string {
   return [...needed, ...keepersOf(view).map(({ id }) => id)].join(' ');
 }
 
-/** Returns true if a node has an archive still to write. */
+/** Returns true if a node has an archive still to write, or is still connecting. */
 async function runPass(parts: ArchiveJobParts, signal: AbortSignal): Promise<boolean> {
   const { proposer, channelTo } = parts;
   const options = { signal, deadlineMs: callMs };
   const inventories: NodeInventory[] = [];
-  await callEach(parts, keepersOf(proposer.view), signal, async (node) => {
+  const isComplete = await callEach(parts, keepersOf(proposer.view), signal, async (node) => {
     const client = nodeImagesClient(channelTo(node.id));
     inventories.push({ ...(await client.listImages(newListImagesRequest(), options)), node });
   });
@@ -93,6 +93,7 @@ async function runPass(parts: ArchiveJobParts, signal: AbortSignal): Promise<boo
   await callEach(parts, [...requests], signal, async ([nodeId, request]) => {
     await nodeImagesClient(channelTo(nodeId)).keepImages(request, options);
   });
+  if (!isComplete && proposer.view.rows(Table.pushedImages).length > 0) return true;
   return inventories.some(({ node, archived, failed }) =>
     (requests.get(node.id)?.archives ?? [])
       .map(({ image }) => digestOf(image))
@@ -100,13 +101,14 @@ async function runPass(parts: ArchiveJobParts, signal: AbortSignal): Promise<boo
   );
 }
 
-/** A node whose call fails is left out until the next pass. */
+/** A node whose call fails is left out until the next pass. Returns false if one was unavailable. */
 async function callEach<Item>(
   { log }: ArchiveJobParts,
   items: readonly Item[],
   signal: AbortSignal,
   call: (item: Item) => Promise<void>,
-): Promise<void> {
+): Promise<boolean> {
+  let isComplete = true;
   const waiting = items.values();
   const work = async (): Promise<void> => {
     for (const item of waiting) {
@@ -115,9 +117,11 @@ async function callEach<Item>(
       } catch (error) {
         signal.throwIfAborted();
         if (!isShoalError(error)) throw error;
+        if (error.code === 'unavailable') isComplete = false;
         log.at('debug', 'cannot ask a node about its images', { error });
       }
     }
   };
   await Promise.all(Array.from({ length: parallelCalls }, work));
+  return isComplete;
 }
