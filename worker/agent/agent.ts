@@ -199,7 +199,8 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('data plane', async (signal) => await this.#parts.dataPlane?.run(signal));
     this.#group.spawn('ports', async (signal) => await this.#parts.ingressPorts?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
-    const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } = this.#parts;
+    const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } =
+      this.#parts;
     if (portWatch) this.#group.spawn('ports of tasks', (signal) => portWatch.run(signal));
     if (history) this.#group.spawn('history', (signal) => history.run(signal));
     if (imageCollector) this.#group.spawn('unused images', (signal) => imageCollector.run(signal));
@@ -255,7 +256,8 @@ export class Agent implements AsyncDisposable {
 
   /** Warnings about the disk, the data plane, ports and peers, shown by `docker info`. */
   get warnings(): readonly string[] {
-    const { imageCollector, imageKeeper, dataPlane, ingressPorts, portWatch, deadBackends } = this.#parts;
+    const { imageCollector, imageKeeper, dataPlane, ingressPorts, portWatch, deadBackends } =
+      this.#parts;
     // A node that is cut off altogether could report its silent peers only once they answer again.
     const peers = this.#watch.isOverdue ? undefined : deadBackends;
     return [imageCollector, imageKeeper, dataPlane, ingressPorts, peers, portWatch].flatMap(
