@@ -20,6 +20,7 @@ import { StreamBroker } from './agents/calls/stream-broker.ts';
 import type { Leadership } from './consensus/port.ts';
 import { ControlApi } from './controlapi/control-api.ts';
 import { keepImagesArchived } from './controlapi/images/archive-job.ts';
+import { ImageFetcher } from './releases/driver/image-fetcher.ts';
 import { ReleaseDecider } from './releases/driver/release-decider.ts';
 import { CpuWatch } from './agents/usage/cpu-watch.ts';
 import { standardDeciders } from './deciders.ts';
@@ -85,6 +86,7 @@ export class Components {
   readonly #calls: CallBroker;
   readonly #traffic: TrafficExchange;
   readonly cpu: CpuWatch;
+  readonly #images: ImageFetcher;
   readonly logs: LogBroker;
   readonly #ids: Random;
   readonly others: PeerManagers;
@@ -121,6 +123,7 @@ export class Components {
     const calls = this.#newCallBroker();
     this.#calls = calls;
     this.cpu = this.#newCpuWatch(calls);
+    this.#images = this.#newImageFetcher(calls);
     this.trees = this.#newTreeKeeper();
     const handlers = new Map(this.trees && [[treeStream, this.trees]]);
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls, handlers });
@@ -291,6 +294,14 @@ export class Components {
     });
   }
 
+  #newImageFetcher(calls: CallBroker): ImageFetcher {
+    return new ImageFetcher({
+      ...this.#jobParts(),
+      view: () => this.view,
+      channelTo: (nodeId) => calls.channelTo(nodeId),
+    });
+  }
+
   #newRouteCertificates(calls: CallBroker): RouteCertificates | undefined {
     const { https: platform } = this.#parts;
     if (platform === undefined) return undefined;
@@ -411,6 +422,7 @@ export class Components {
       liveness: (signal) => this.dispatcher.lead(term, signal),
       membership: (signal) => this.membership.lead(term, signal),
       certificates: (signal) => this.#certificates?.lead(term, signal),
+      'image fetches': (signal) => this.#images.run(signal),
       restore: (signal) => restore.run(signal),
       volumes: (signal) => this.#volumes.lead(term, signal),
       images: (signal) =>
@@ -436,13 +448,21 @@ export class Components {
   controlLoop(): ControlLoop {
     const { clock, random, log, turn, loopOptions, metrics = noMetrics } = this.#parts;
     const { calendar, deciders: standard = standardDeciders } = this.#parts;
-    const releases = new ReleaseDecider({ calendar, secrets: this.#certificates?.secrets });
+    const releases = new ReleaseDecider(
+      { calendar, secrets: this.#certificates?.secrets },
+      this.#images,
+    );
     const scale = new ScaleDecider({ traffic: this.#traffic.figures, cpu: this.cpu });
     const traffic = {
       figures: this.#traffic.figures,
       term: `${this.#parts.nodeId}/${clock.wallMs()}`,
     };
-    const deciders = [...standard(traffic), new CronDecider(calendar), releases, scale];
+    const deciders = [
+      ...standard(traffic, this.#images),
+      new CronDecider(calendar),
+      releases,
+      scale,
+    ];
     const names = deciders.map(({ name }) => name);
     return new ControlLoop({
       deciders,

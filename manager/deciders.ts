@@ -7,6 +7,7 @@ import { ReaperDecider } from './orchestrator/reaper/reaper.ts';
 import { RebalanceDecider } from './orchestrator/rebalance/rebalance.ts';
 import { ReplicatedDecider } from './orchestrator/replicated/replicated.ts';
 import { RestartDecider } from './orchestrator/restart/restart.ts';
+import type { ImageFetches } from './orchestrator/update/image-needs.ts';
 import type { TrafficSource } from './orchestrator/update/traffic-judge.ts';
 import { UpdateDecider } from './orchestrator/update/update.ts';
 import { spreadPlanner } from './volumes/placement/rebalance-plan.ts';
@@ -18,14 +19,17 @@ import type { Decider } from './store/decider.ts';
 /**
  * Creates the deciders for one leader term, in the order in which they receive each store event.
  */
-export function standardDeciders(traffic?: TrafficSource): readonly Decider[] {
+export function standardDeciders(
+  traffic?: TrafficSource,
+  images?: ImageFetches,
+): readonly Decider[] {
   const scheduler = new Scheduler();
   return [
     new ReplicatedDecider(),
     new GlobalDecider(),
     new JobDecider(),
     new VolumeDecider(),
-    new UpdateDecider(hasRoom, traffic),
+    new UpdateDecider(hasRoom, traffic, images),
     new Allocator(),
     scheduler,
     new RestartDecider(),

@@ -18,6 +18,7 @@ import type { EventBroker } from './reports/events/port.ts';
 import type { HttpsPlatform } from './https/port.ts';
 import type { LoopOptions } from './loop/ports.ts';
 import type { SendWebhook } from './reports/notify/port.ts';
+import type { ImageFetches } from './orchestrator/update/image-needs.ts';
 import type { TrafficSource } from './orchestrator/update/traffic-judge.ts';
 import type { Decider } from './store/decider.ts';
 import type { TreeArchives } from './trees/tree-archives.ts';
@@ -73,7 +74,7 @@ export interface ManagerParts extends DaemonFacts {
   readonly turn: (signal: AbortSignal) => Promise<void>;
   readonly loopOptions: LoopOptions;
   /** Creates the control loop's deciders, once per leader term. Defaults to `standardDeciders`. */
-  readonly deciders?: (traffic: TrafficSource) => readonly Decider[];
+  readonly deciders?: (traffic: TrafficSource, images: ImageFetches) => readonly Decider[];
   /**
    * Receives the user-visible event (`docker events`) for each change, except changes replayed at
    * startup.

@@ -34,6 +34,7 @@ import { StoppedAttachments } from './attachments/stopped-attachments.ts';
 import { DockerExecutor, type DockerExecutorParts } from './executor/docker/docker-executor.ts';
 import { ResolverRedirects } from './executor/docker/resolver-redirects.ts';
 import { TaskResolvConf } from './executor/docker/task-resolv-conf.ts';
+import { imageFetchCalls } from './executor/image-fetches.ts';
 import { ImageCollector } from './executor/pulled/image-collector.ts';
 import { PulledImages } from './executor/pulled/pulled-images.ts';
 import { HeldImages } from './executor/pushed/held-images.ts';
@@ -187,20 +188,31 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    ...newSessionServers(parts, ports, servers, newHistory(parts, journal, executor)),
+    ...newSessionServers(
+      parts,
+      ports,
+      { ...servers, executor },
+      newHistory(parts, journal, executor),
+    ),
     connect: parts.connect,
     replaceManager: parts.replaceManager,
     describe: (description) => {
       const diskNearlyFull = imageCollector?.isNearlyFull === true;
       const described = parts.describe({ ...description, diskNearlyFull });
       addressError = addressErrorOf(described);
-      return withFeatures(described, networks, servers);
+      return withFetches(withFeatures(described, networks, servers), parts);
     },
     ...(parts.heard === undefined ? {} : { heard: parts.heard }),
     ...(parts.sessionEnded === undefined ? {} : { sessionEnded: parts.sessionEnded }),
   });
   agent.start();
   return agent;
+}
+
+/** Only a node that serves calls about images can be asked to fetch one. */
+function withFetches(description: NodeDescription, parts: WorkerParts): NodeDescription {
+  if (parts.callHandlers === undefined || parts.engineImages === undefined) return description;
+  return { ...description, capabilities: [...description.capabilities, Capability.imageFetches] };
 }
 
 /** The parts that serve streams from other nodes, and open their own. */
@@ -248,7 +260,7 @@ function newServers(
 function newSessionServers(
   parts: WorkerParts,
   ports: IngressPorts,
-  { streams, pushed, volumes }: Servers,
+  { streams, pushed, volumes, executor }: Servers & { readonly executor: DockerExecutor },
   history: HistoryRecorder | undefined,
 ): Pick<AgentParts, 'calls' | 'certificates' | 'heldImages' | 'history' | 'traffic'> {
   const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
@@ -259,6 +271,7 @@ function newSessionServers(
   const handlers = [
     ...callHandlers,
     ...(pushed?.calls ?? []),
+    ...imageFetchCalls(executor),
     ...(volumes?.calls ?? []),
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
     ...usageReportsHandlers(new UsageSampler(parts)),

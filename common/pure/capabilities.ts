@@ -43,6 +43,8 @@ export const Capability = {
   imageStores: 'image-stores',
   /** The node keeps the archives of pushed images that the leader assigns to it. No task needs it. */
   imageArchives: 'image-archives',
+  /** The node fetches an image before it has a task for it. No task needs it. */
+  imageFetches: 'image-fetches',
   /** The node reports, checks, moves and backs up its volumes (`proto/volumes.proto`). */
   volumes: 'volumes',
   /** The node binds ports to addresses, waits for a first health check, leads a starting task's names to itself, and applies tmpfs options. */

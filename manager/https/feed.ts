@@ -14,6 +14,7 @@ import { batches } from '../agents/dispatcher/batches.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import { parseUserList } from '../specs/user-list.ts';
 import type { StoreView } from '../store/view.ts';
+import { formerSecret } from './former-secret.ts';
 import { keyPemOf } from './pem-blocks.ts';
 import { hostId, stateOf } from './records.ts';
 import type { SecretCertificates } from './secret-certificate.ts';
@@ -76,7 +77,7 @@ function servedCertificates(view: StoreView, secrets: SecretCertificates): Entri
     const entry =
       tls === RouteTls.secret
         ? secretEntry(secrets.read(view, tlsSecret))
-        : issuedEntry(view, host);
+        : issuedEntry(view, secrets, host);
     if (entry === undefined) continue;
     entries.set(entry.id, { ...entry, hosts: [...(entries.get(entry.id)?.hosts ?? []), host] });
   }
@@ -95,10 +96,19 @@ function secretEntry(read: ReturnType<SecretCertificates['read']>): ServedCertif
   return newServedCertificate({ id: `secret/${secretId}`, chainPem, keyPem });
 }
 
-function issuedEntry(view: StoreView, host: string): ServedCertificate | undefined {
+function issuedEntry(
+  view: StoreView,
+  secrets: SecretCertificates,
+  host: string,
+): ServedCertificate | undefined {
   const id = hostId(host);
   const { chainPem, keyPkcs8, order } = stateOf(view, id);
   const { token = '', keyAuthorization = '' } = order ?? {};
+  const former = formerSecret(view, secrets, host);
+  if (former !== undefined) {
+    const pair = { chainPem: former.chainPem, keyPem: former.keyPem };
+    return newServedCertificate({ id, ...pair, token, keyAuthorization });
+  }
   if (chainPem === '' && token === '') return undefined;
   const keyPem = chainPem === '' ? '' : keyPemOf(keyPkcs8);
   return newServedCertificate({ id, chainPem, keyPem, token, keyAuthorization });

@@ -4,6 +4,7 @@ import { RouteTls } from '../../proto/gen/specs.ts';
 import type { RouteCertificate } from '../../proto/http/routes.ts';
 import type { StoreView } from '../store/view.ts';
 import { acmeSettingsOf } from './acme-settings.ts';
+import { formerSecret } from './former-secret.ts';
 import { hostId, stateOf } from './records.ts';
 import { goalOf, nextAttemptMs, type Goal } from './schedule.ts';
 import type { SecretCertificates } from './secret-certificate.ts';
@@ -28,7 +29,11 @@ export function certificateStatuses(
         : issuedDetails(stateOf(view, hostId(host)), goal, wallMs);
     const managed = source.tls === RouteTls.auto ? 'auto' : 'internal';
     const Source = goal === undefined ? `secret:${source.tlsSecret}` : managed;
-    statuses.set(host, { Host: host, Source, ...details });
+    const former = goal && details.Error ? formerSecret(view, secrets, host) : undefined;
+    const kept = former && {
+      Error: `${details.Error}; the previous certificate is still served, and expires at ${formatRfc3339(former.facts.notAfterMs)}`,
+    };
+    statuses.set(host, { Host: host, Source, ...details, ...kept });
   }
   return statuses;
 }

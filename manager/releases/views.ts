@@ -14,6 +14,7 @@ import type { ServiceRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { tallyText } from '../traffic/rollout-words.ts';
+import { needsOfRelease } from './needed-fetches.ts';
 import { messageOf, progressOf, restorationOf, type PartProgress } from './progress.ts';
 import {
   activeRelease,
@@ -114,8 +115,14 @@ export function releaseStatus(
   const summary = releaseSummary(stack, release);
   if (release.state === ReleaseState.releaseRollingBack)
     return { ...summary, Services: restorationOf(view, release, nowMs).map(restoring) };
-  if (release.state === ReleaseState.releaseRunning)
-    return { ...summary, Services: progressOf(view, release, nowMs).map(advancing) };
+  if (release.state === ReleaseState.releaseRunning) {
+    const fetching = needsOfRelease(view, release).filter(({ needs }) => needs.length > 0);
+    const names = new Set(fetching.map(({ part }) => part.spec.name));
+    const Services = progressOf(view, release, nowMs)
+      .map(advancing)
+      .map((one) => (names.has(one.Name) ? { ...one, Message: one.Message || 'fetching its image' } : one));
+    return { ...summary, Services };
+  }
   const Services = summary.Kept ? progressOf(view, release, nowMs).map(succeeded) : [];
   return { ...summary, Services };
 }

@@ -6,6 +6,113 @@ import {
 } from './specs.ts';
 import { type Draft, noItems, Reader, Writer } from './wire.ts';
 
+/** The fields are those of `ContainerSpec`. */
+export interface FetchImageRequest {
+  readonly image: string;
+  readonly registryAuth: string;
+  readonly pushedImage: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FetchImageRequest of `fields`, with defaults for the rest. */
+export function newFetchImageRequest(fields: Partial<FetchImageRequest> = {}): FetchImageRequest {
+  const value: FetchImageRequest = {
+    image: fields.image ?? '',
+    registryAuth: fields.registryAuth ?? '',
+    pushedImage: fields.pushedImage ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFetchImageRequest(value: FetchImageRequest): Uint8Array {
+  const writer = new Writer();
+  writeFetchImageRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFetchImageRequest(bytes: Uint8Array): FetchImageRequest {
+  return readFetchImageRequest(new Reader(bytes, 'FetchImageRequest'));
+}
+
+export function writeFetchImageRequest(writer: Writer, value: FetchImageRequest): void {
+  if (value.image !== '') writer.string(10, value.image);
+  if (value.registryAuth !== '') writer.string(18, value.registryAuth);
+  if (value.pushedImage) writer.bool(24, value.pushedImage);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const fetchImageRequestFields: readonly number[] = [1, 2, 3];
+
+export function readFetchImageRequest(reader: Reader): FetchImageRequest {
+  const value: Draft<FetchImageRequest> = {
+    image: '',
+    registryAuth: '',
+    pushedImage: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.image = reader.string('image');
+        break;
+      case 18:
+        value.registryAuth = reader.string('registryAuth');
+        break;
+      case 24:
+        value.pushedImage = reader.bool('pushedImage');
+        break;
+      default:
+        unknown = reader.skip(tag, fetchImageRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface FetchImageResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FetchImageResponse of `fields`, with defaults for the rest. */
+export function newFetchImageResponse(fields: Partial<FetchImageResponse> = {}): FetchImageResponse {
+  const value: FetchImageResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFetchImageResponse(value: FetchImageResponse): Uint8Array {
+  const writer = new Writer();
+  writeFetchImageResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFetchImageResponse(bytes: Uint8Array): FetchImageResponse {
+  return readFetchImageResponse(new Reader(bytes, 'FetchImageResponse'));
+}
+
+export function writeFetchImageResponse(writer: Writer, value: FetchImageResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const fetchImageResponseFields: readonly number[] = [];
+
+export function readFetchImageResponse(reader: Reader): FetchImageResponse {
+  const value: Draft<FetchImageResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, fetchImageResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
 /** Also the content of a node's file `worker/pulled-images`. */
 export interface ImageList {
   readonly images: readonly NamedImage[];

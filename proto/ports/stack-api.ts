@@ -51,6 +51,8 @@ export type ImageAnswer =
       readonly kind: 'unpinned' | 'missing';
       readonly message: string;
       readonly missingImage?: string;
+      /** Why the lookup failed. Set only if a node's engine has the image. */
+      readonly lookupError?: string;
     };
 
 /** What a release needs of the server that received the request. */

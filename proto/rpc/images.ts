@@ -11,6 +11,8 @@ import {
   decodeDescribeImageResponse,
   decodeDropImageRequest,
   decodeDropImageResponse,
+  decodeFetchImageRequest,
+  decodeFetchImageResponse,
   decodeFindImageRequest,
   decodeFindImageResponse,
   decodeFindTagRequest,
@@ -30,6 +32,8 @@ import {
   encodeDescribeImageResponse,
   encodeDropImageRequest,
   encodeDropImageResponse,
+  encodeFetchImageRequest,
+  encodeFetchImageResponse,
   encodeFindImageRequest,
   encodeFindImageResponse,
   encodeFindTagRequest,
@@ -41,6 +45,8 @@ import {
   encodeListImagesRequest,
   encodeReportImageRequest,
   encodeReportImageResponse,
+  type FetchImageRequest,
+  type FetchImageResponse,
   type FindImageRequest,
   type FindImageResponse,
   type FindTagRequest,
@@ -304,6 +310,58 @@ export function nodeImagesHandlers(
       method: nodeImagesMethods.keepImages,
       handle: (request, call) =>
         server.keepImages(request as KeepImagesRequest, call),
+    },
+  ];
+}
+
+/** The methods of ImageFetches: names, roles and codecs. */
+export const imageFetchesMethods: {
+  readonly fetchImage: RpcMethod<FetchImageRequest, FetchImageResponse>;
+} = {
+  fetchImage: {
+    name: 'ImageFetches/fetchImage',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeFetchImageRequest,
+    decodeRequest: decodeFetchImageRequest,
+    encodeResponse: encodeFetchImageResponse,
+    decodeResponse: decodeFetchImageResponse,
+  },
+};
+
+/** Served by every node with the capability `image-fetches`, through `NodeCalls`. */
+export interface ImageFetchesServer {
+  /** Returns once the node's engine has the image. Fails with `notFound` and the cause. */
+  fetchImage(request: FetchImageRequest, call: ServerCall): Promise<FetchImageResponse>;
+}
+
+/** Served by every node with the capability `image-fetches`, through `NodeCalls`. */
+export interface ImageFetchesClient {
+  /** Returns once the node's engine has the image. Fails with `notFound` and the cause. */
+  fetchImage(
+    request: FetchImageRequest,
+    options: CallOptions,
+  ): Promise<FetchImageResponse>;
+}
+
+/** Calls ImageFetches over `channel`. */
+export function imageFetchesClient(channel: RpcChannel): ImageFetchesClient {
+  return {
+    fetchImage: (request, options) =>
+      channel.unary(imageFetchesMethods.fetchImage, request, options),
+  };
+}
+
+/** Returns the RPC handlers that serve ImageFetches with `server`. */
+export function imageFetchesHandlers(
+  server: ImageFetchesServer,
+): readonly RpcHandler[] {
+  return [
+    {
+      kind: 'unary',
+      method: imageFetchesMethods.fetchImage,
+      handle: (request, call) =>
+        server.fetchImage(request as FetchImageRequest, call),
     },
   ];
 }

@@ -33,9 +33,10 @@ export async function withLocalCopies(
   const holders = await nodesWithImage(nodes, reporting, image);
   const [first] = holders;
   if (first === undefined) return answer;
-  if (holders.length === reporting.length) return { kind: 'unpinned', message: '' };
+  const local = { kind: 'unpinned', lookupError: answer.message } as const;
+  if (holders.length === reporting.length) return { ...local, message: '' };
   const message = `${answer.message}, and only some nodes have it: run "shoal push --from ${first} ${image}"`;
-  return { kind: 'unpinned', message, missingImage: '' };
+  return { ...local, message, missingImage: '' };
 }
 
 /** Asks the engines of the first `candidates`, and returns the names of the nodes that have an image. */

@@ -13,13 +13,15 @@ import { pushedVersion } from '../services/image.ts';
 import { serviceNamed } from '../services/service.ts';
 import { isImageReference } from '../validate/image-reference.ts';
 
+type Doubt = Exclude<ImageAnswer, { kind: 'found' }>;
+
 export interface ImageChoice {
   /** The service's spec with the image that it is to run. */
   readonly spec: ServiceSpec;
   /** The plan's words for an image that is yet to be built or pushed. */
   readonly pending?: string | undefined;
   /** A lookup that found no digest. */
-  readonly doubt?: Exclude<ImageAnswer, { kind: 'found' }>;
+  readonly doubt?: Doubt;
 }
 
 /** Chooses the images, and asks the registries about new tags only. The result is by service name. */
@@ -37,12 +39,24 @@ export async function chooseImages(
     if (known !== undefined) return known;
     const { image = '', registryAuth = '' } = spec.task?.container ?? {};
     const answer = await lookUp(image, registryAuth);
-    if (answer.kind !== 'found') return { spec: keptImage(spec, current) ?? spec, doubt: answer };
+    if (answer.kind !== 'found') {
+      const kept = keptImage(spec, current) ?? spec;
+      const mustLookUp = service.pull && digestOf(image) === '';
+      return { spec: kept, doubt: mustLookUp ? failedPull(answer, kept) : answer };
+    }
     if (digestOf(image) !== '') return { spec: withImage(spec, image, answer.platforms) };
     return { spec: withImage(spec, `${canonicalTag(image)}@${answer.digest}`, answer.platforms) };
   };
   const choices = project.services.map(async (one) => [one.name, await choose(one)] as const);
   return new Map(await Promise.all(choices));
+}
+
+/** A lookup that the user asked for must succeed. It is only a warning for an image that nodes have and no registry has ever pinned. */
+function failedPull(answer: Doubt, kept: ServiceSpec): Doubt {
+  const { message, lookupError } = answer;
+  if (lookupError === undefined || digestOf(imageOf(kept)) !== '')
+    return { ...answer, kind: 'missing', message: lookupError ?? message };
+  return { ...answer, message: message || `${lookupError}, so the nodes' copies are used` };
 }
 
 /** The choice that needs no registry, if there is one. Admission pins a pushed tag, and refuses a malformed one. */

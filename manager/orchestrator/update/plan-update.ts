@@ -13,6 +13,7 @@ import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { hasOldTask, planCanary, withdrawSteps } from './canary.ts';
 import { withHold } from './held-update.ts';
+import { fetchPollMs, type ImageFetches } from './image-needs.ts';
 import { isIdle, isPending, msUntilStuck, passingSlots, type RoomCheck } from './pending-slots.ts';
 import { failureIn, settledAtMs, type SlotProgress } from './slot-progress.ts';
 import {
@@ -52,6 +53,7 @@ export interface UpdateInput {
   readonly grant: (count: number) => number;
   readonly hasRoom: RoomCheck;
   readonly judge: TrafficJudge | undefined;
+  readonly images?: ImageFetches | undefined;
 }
 
 export interface UpdatePlan {
@@ -91,8 +93,15 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   const slots = status === before ? seen : input.look(status);
   const isDue = slots.some((slot) => slot.isDue);
   const { view, service } = input;
+  const image = isDue ? input.images?.ofUpdate(view, service) : undefined;
+  if (image?.hasFailed === true) {
+    const settings = settingsOf(view, service.current.spec, status);
+    const work = { ...input, before, status, slots, hold: undefined };
+    return giveUp(work, { settings, cause: `because ${image.text}` }, now);
+  }
+  const fetching = image && { reason: `waiting for ${image.text}`, restMs: fetchPollMs };
   const hold = isDue
-    ? (updateHold(view, service, now.clusterMs) ?? allocationHold(view, service))
+    ? (fetching ?? updateHold(view, service, now.clusterMs) ?? allocationHold(view, service))
     : undefined;
   const noted = input.judge?.noted(status, slots.some(hasOldTask)) ?? status;
   return proceed({ ...input, before, status: withHold(view, noted, hold), slots, hold }, now);

@@ -33,6 +33,7 @@ import { parseKey, serviceKey } from '../slot/keys.ts';
 import { isWanted, type Slot } from '../slot/slot.ts';
 import { Freshness } from '../slot/freshness.ts';
 import { isInProgress } from '../slot/update-state.ts';
+import type { ImageFetches } from './image-needs.ts';
 import type { RoomCheck } from './pending-slots.ts';
 import { planUpdate, type UpdatePlan } from './plan-update.ts';
 import { ProgressMemo } from './progress-memo.ts';
@@ -52,8 +53,10 @@ export class UpdateDecider implements Decider {
   readonly derivedIndex: ProgressMemo = new ProgressMemo();
   readonly #hasRoom: RoomCheck;
   readonly #traffic: TrafficSource | undefined;
+  readonly #images: ImageFetches | undefined;
 
-  constructor(hasRoom: RoomCheck, traffic?: TrafficSource) {
+  constructor(hasRoom: RoomCheck, traffic?: TrafficSource, images?: ImageFetches) {
+    this.#images = images;
     this.#hasRoom = hasRoom;
     this.#traffic = traffic;
   }
@@ -108,7 +111,10 @@ export class UpdateDecider implements Decider {
       memo.look(view, service, status);
     const grant = (count: number): number => spendUpTo(budget, count);
     const judge = this.#traffic && new TrafficJudge(this.#traffic, view, service, now);
-    const plan = planUpdate({ view, service, look, grant, judge, hasRoom: this.#hasRoom }, now);
+    const plan = planUpdate(
+      { view, service, look, grant, judge, hasRoom: this.#hasRoom, images: this.#images },
+      now,
+    );
     return {
       sets: draftsOf({ view, service }, plan, now),
       wakeAtMs: plan.wakeAtMs,

@@ -8,6 +8,8 @@ import {
   type ReleaseFault,
 } from '../../../proto/gen/objects.ts';
 import { scanCost } from '../../orchestrator/slot/chunks.ts';
+import { fetchPollMs, type ImageFetches } from '../../orchestrator/update/image-needs.ts';
+import { needsOfRelease } from '../needed-fetches.ts';
 import {
   afterFailure,
   faultOf,
@@ -66,8 +68,10 @@ export class ReleaseDecider implements Decider {
   readonly name = 'release';
   readonly derivedIndex = undefined;
   readonly #checks: Scope['checks'];
+  readonly #images: ImageFetches | undefined;
 
-  constructor(checks: Scope['checks']) {
+  constructor(checks: Scope['checks'], images?: ImageFetches) {
+    this.#images = images;
     this.#checks = checks;
   }
 
@@ -104,7 +108,8 @@ export class ReleaseDecider implements Decider {
     const release = activeRelease(stack);
     if (release === undefined) return nextCleanup(view, stack, nowMs);
     const scope = { view, stack, release, nowMs, checks: this.#checks };
-    return release.state === ReleaseState.releaseRunning ? advance(scope) : rollBack(scope);
+    if (release.state !== ReleaseState.releaseRunning) return rollBack(scope);
+    return awaitImages(scope, this.#images) ?? advance(scope);
   }
 }
 
@@ -112,6 +117,24 @@ function unlock(stack: StackRow): Draft {
   const reason = `an unfinished request to change stack ${stack.id} was given up`;
   const ops = [putReleases(stack, { lock: undefined })];
   return { reason, reads: [readReleases(stack)], claims: [], ops };
+}
+
+/** Holds the first step until the nodes have every new image, so that a failed pull leaves all services untouched. */
+function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetches): Next {
+  const missing = needsOfRelease(view, release).flatMap(({ part, needs }) => {
+    const image = images?.missing(view, needs);
+    return image === undefined ? [] : { ...image, name: part.spec.name };
+  });
+  const first = missing.find((image) => image.hasFailed) ?? missing[0];
+  if (first === undefined) return undefined;
+  const { name, text, hasFailed: isFinal } = first;
+  const deadlineMs = Math.max(release.startedAtMs, restoredAtMs(view)) + release.timeoutMs;
+  if (!isFinal && nowMs < deadlineMs) return nowMs + fetchPollMs;
+  const cause = isFinal
+    ? `${name} cannot be released: ${text}`
+    : `${name} is not ready after ${release.timeoutMs / 1000} s: waiting for ${text}`;
+  const fault = { ...faultWith(name, cause), timedOut: !isFinal };
+  return verdictDraft(stack, afterFailure(release, fault, nowMs));
 }
 
 function advance(scope: Scope): Next {

@@ -1,0 +1,33 @@
+import { RouteTls } from '../../proto/gen/specs.ts';
+import { keptSpecs } from '../releases/stack.ts';
+import type { StoreView } from '../store/view.ts';
+import { hostId, stateOf } from './records.ts';
+import type { SecretCertificate, SecretCertificates } from './secret-certificate.ts';
+
+/**
+ * The certificate that a host keeps after a change from `secret:NAME`, until one is issued: the longest valid one among the secrets
+ * that earlier specs and kept releases name for the host.
+ */
+export function formerSecret(
+  view: StoreView,
+  secrets: SecretCertificates,
+  host: string,
+): SecretCertificate | undefined {
+  if (stateOf(view, hostId(host)).notAfterMs > view.clusterMs) return undefined;
+  const earlier = view
+    .servicesWithRoutes()
+    .filter(({ current }) => current.spec.route?.hosts.includes(host))
+    .flatMap(({ id, previous }) => [
+      previous,
+      ...view.tasksOfService(id).map(({ revision }) => revision),
+    ])
+    .flatMap((revision) => revision?.spec ?? []);
+  return [...earlier, ...keptSpecs(view)]
+    .flatMap(({ route }) =>
+      route?.tls === RouteTls.secret && route.hosts.includes(host) ? route.tlsSecret : [],
+    )
+    .map((name) => secrets.read(view, name))
+    .filter((read) => typeof read !== 'string')
+    .filter(({ facts }) => facts.covers(host) && facts.notAfterMs > view.clusterMs)
+    .toSorted((left, right) => right.facts.notAfterMs - left.facts.notAfterMs)[0];
+}

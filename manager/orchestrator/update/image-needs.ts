@@ -1,0 +1,33 @@
+// The images that nodes must have before a running task is stopped for them.
+import type { NodeId } from '../../../common/pure/ids.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+
+/** How often a decider that waits for an image reads `ImageFetches` again. */
+export const fetchPollMs = 200;
+
+/** One node's need for the image of `spec`. */
+export interface ImageNeed {
+  /** Differs between releases and between updates, so that each tries a failed pull again. */
+  readonly key: string;
+  readonly nodeId: NodeId;
+  readonly spec: ServiceSpec;
+  /** False if the release or update goes on after a failure on this node. */
+  readonly isRequired: boolean;
+}
+
+/** A service's image is not on all of its nodes. */
+export interface MissingImage {
+  readonly hasFailed: boolean;
+  /** The image and the node; after a failure, a clause with the cause. */
+  readonly text: string;
+}
+
+/** The leader's knowledge of the fetches. It is not stored: a new leader asks the nodes again. */
+export interface ImageFetches {
+  /** What the service's update must wait for. */
+  ofUpdate(view: StoreView, service: ServiceRow): MissingImage | undefined;
+  /** The first of `needs` that has failed, or else the first that is not met yet. */
+  missing(view: StoreView, needs: readonly ImageNeed[]): MissingImage | undefined;
+}

@@ -1,0 +1,142 @@
+import type { Clock } from '../../../common/ports/clock.ts';
+import type { RpcChannel } from '../../../common/ports/rpc.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
+import type { NodeId } from '../../../common/pure/ids.ts';
+import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { hasCredentials, loginRegistryOf } from '../../../common/pure/registry-auth.ts';
+import { TaskGroup } from '../../../common/run/task-group.ts';
+import { Wakeup } from '../../../common/run/wakeup.ts';
+import { newFetchImageRequest, type FetchImageRequest } from '../../../proto/gen/images.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { imageFetchesClient } from '../../../proto/rpc/images.ts';
+import { watchTables, type Subscribe } from '../../leader/jobs.ts';
+import {
+  fetchPollMs,
+  type ImageFetches,
+  type ImageNeed,
+  type MissingImage,
+} from '../../orchestrator/update/image-needs.ts';
+import type { ServiceRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { imageOf, needsOfRelease, needsOfUpdate, needsOfUpdates } from '../needed-fetches.ts';
+import { activeRelease } from '../stack.ts';
+
+/** Deadline of one call. The next call continues with the layers that the engine has kept. */
+const fetchMs = 3_600_000;
+const retryMs = 1000;
+/** Leaves room for the node's other calls. */
+const fetchesPerNode = 4;
+
+interface ImageFetcherParts {
+  readonly view: () => StoreView;
+  readonly subscribe: Subscribe;
+  readonly channelTo: (nodeId: NodeId) => RpcChannel;
+  readonly clock: Clock;
+}
+
+interface Fetch {
+  readonly nodeId: NodeId;
+  readonly cancel: AbortController;
+  /** Undefined while the node works, and empty once it has the image. */
+  error?: string;
+}
+
+/** The leader's job that has nodes fetch the images for which releases and updates wait. */
+export class ImageFetcher implements ImageFetches {
+  readonly #parts: ImageFetcherParts;
+  #fetches = new Map<string, Fetch>();
+
+  constructor(parts: ImageFetcherParts) {
+    this.#parts = parts;
+  }
+
+  ofUpdate(view: StoreView, service: ServiceRow): MissingImage | undefined {
+    return this.missing(view, needsOfUpdate(view, service));
+  }
+
+  missing(view: StoreView, needs: readonly ImageNeed[]): MissingImage | undefined {
+    const errorOf = ({ key }: ImageNeed): string | undefined => this.#fetches.get(key)?.error;
+    const failed = needs.find((need) => need.isRequired && (errorOf(need) ?? '') !== '');
+    const need = failed ?? needs.find((one) => errorOf(one) === undefined);
+    const node = need && view.node(need.nodeId);
+    if (need === undefined || node === undefined) return undefined;
+    const text = failed
+      ? `${nodeName(node)} cannot fetch the image: ${errorOf(failed)}`
+      : `image ${canonicalTag(imageOf(need.spec))} on ${nodeName(node)}`;
+    return { hasFailed: failed !== undefined, text };
+  }
+
+  /** Runs for one term, until `signal` aborts. */
+  async run(signal: AbortSignal): Promise<void> {
+    const { subscribe, clock } = this.#parts;
+    const fetches = (this.#fetches = new Map<string, Fetch>());
+    const changed = new Wakeup();
+    await using group = new TaskGroup(signal);
+    using _watch = watchTables(subscribe, 'all', () => {
+      changed.notify();
+    });
+    while (!group.signal.aborted) {
+      if (!this.#pass(fetches, group)) await changed.wait(group.signal);
+      await clock.sleep(fetchPollMs, group.signal).catch(() => undefined);
+    }
+  }
+
+  /** Starts the fetches that are needed and forgets the others. Returns true while any is unfinished. */
+  #pass(fetches: Map<string, Fetch>, group: TaskGroup): boolean {
+    const view = this.#parts.view();
+    const releases = view.rows(Table.stacks).flatMap((stack) => activeRelease(stack) ?? []);
+    const needs = [
+      ...releases.flatMap((release) => needsOfRelease(view, release).flatMap((one) => one.needs)),
+      ...needsOfUpdates(view),
+    ];
+    const keys = new Set(needs.map(({ key }) => key));
+    for (const [key, { cancel }] of fetches) {
+      if (keys.has(key)) continue;
+      cancel.abort();
+      fetches.delete(key);
+    }
+    for (const need of needs.filter(({ key }) => !fetches.has(key))) {
+      const { key, nodeId } = need;
+      const busy = fetches.values().filter((one) => one.nodeId === nodeId && !('error' in one));
+      if (busy.toArray().length >= fetchesPerNode) continue;
+      const fetch: Fetch = { nodeId, cancel: new AbortController() };
+      fetches.set(key, fetch);
+      group.spawn(key, async (outer) => {
+        const signal = AbortSignal.any([outer, fetch.cancel.signal]);
+        try {
+          fetch.error = await this.#fetch(need, signal);
+        } catch (error) {
+          if (!signal.aborted) throw error;
+        }
+      });
+    }
+    return needs.some(({ key }) => fetches.get(key)?.error === undefined);
+  }
+
+  /** Returns why the node cannot get the image, or an empty text. Asks again while the node or its engine does not respond. */
+  async #fetch({ nodeId, spec }: ImageNeed, signal: AbortSignal): Promise<string> {
+    const { view, channelTo, clock } = this.#parts;
+    for (; ; await clock.sleep(retryMs, signal)) {
+      try {
+        const client = imageFetchesClient(channelTo(nodeId));
+        await client.fetchImage(requestOf(view(), spec), { signal, deadlineMs: fetchMs });
+        return '';
+      } catch (error) {
+        if (signal.aborted || !isShoalError(error)) throw error;
+        if (error.code === 'notImplemented') return '';
+        if (['notFound', 'engineRefused', 'invalidArgument'].includes(error.code))
+          return error.message;
+      }
+    }
+  }
+}
+
+/** The service's own login wins over the cluster's, as for its tasks. */
+function requestOf(view: StoreView, spec: ServiceSpec): FetchImageRequest {
+  const { image = '', registryAuth: own = '', pushedImage = false } = spec.task?.container ?? {};
+  const hasNoUse = pushedImage || hasCredentials(own);
+  const [login] = hasNoUse ? [] : view.named(Table.registryLogins, loginRegistryOf(image));
+  return newFetchImageRequest({ image, pushedImage, registryAuth: login?.spec.auth ?? own });
+}

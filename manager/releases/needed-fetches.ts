@@ -1,0 +1,120 @@
+// Decides which nodes fetch which images before a release or an update stops anything.
+import { Capability } from '../../common/pure/capabilities.ts';
+import { digestOf } from '../../common/pure/image-reference.ts';
+import { PartAction, ReleaseState, type Release } from '../../proto/gen/objects.ts';
+import { UpdateFailureAction, UpdateOrder, type ServiceSpec } from '../../proto/gen/specs.ts';
+import { Freshness } from '../orchestrator/slot/freshness.ts';
+import { isInProgress } from '../orchestrator/slot/update-state.ts';
+import type { ImageNeed } from '../orchestrator/update/image-needs.ts';
+import { settingsOf } from '../orchestrator/update/update-config.ts';
+import { isRollback } from '../orchestrator/update/update-status.ts';
+import { Candidate } from '../scheduler/candidate.ts';
+import { FilterPipeline } from '../scheduler/filters/pipeline.ts';
+import { noLoad } from '../scheduler/node-index.ts';
+import { demandOf } from '../scheduler/place-group.ts';
+import { isSticky } from '../scheduler/sticky-node.ts';
+import { isSameVersion } from '../specs/same-container.ts';
+import { compareText } from '../store/order.ts';
+import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
+import type { PartRow } from '../store/tables/stacks.ts';
+import { isLive, isPlaced, isUp } from '../store/task-state.ts';
+import type { StoreView } from '../store/view.ts';
+import { boundUses } from '../volumes/rules/mounts.ts';
+import { isMember, partsOf, serviceOfPart } from './stack.ts';
+
+export function imageOf(spec: ServiceSpec): string {
+  return spec.task?.container?.image ?? '';
+}
+
+/** The needs of each service of a release that has not taken its first step. One that only adds services stops nothing, and has none. */
+export function needsOfRelease(
+  view: StoreView,
+  release: Release,
+): readonly { readonly part: PartRow; readonly needs: readonly ImageNeed[] }[] {
+  const parts = partsOf(view, release);
+  const hasBegun = parts.some(({ step }) => step !== undefined);
+  if (release.state !== ReleaseState.releaseRunning || hasBegun) return [];
+  if (parts.every(({ before }) => before === undefined)) return [];
+  return parts.filter(isMember).flatMap((part) => {
+    const { service: spec, action } = part.spec;
+    if (spec === undefined || action === PartAction.partUnchanged) return [];
+    const service = serviceOfPart(view, part);
+    if (service !== undefined && isSameVersion(service.current.spec, spec)) return [];
+    const tasks = service === undefined ? [] : view.tasksOfService(service.id);
+    const replaced = tasks.filter((task) => isLive(task) && isPlaced(task));
+    return { part, needs: needsOf(view, { scope: part.id, service, spec, replaced }) };
+  });
+}
+
+/** The needs of an update that stops running tasks first. A rollback does not wait: the tasks that it replaces have failed. */
+export function needsOfUpdate(view: StoreView, service: ServiceRow): readonly ImageNeed[] {
+  const { id, current, lifecycle } = service;
+  const { spec } = current;
+  const { order, failureAction, maxFailureRatio } = settingsOf(view, spec, lifecycle);
+  if (order !== UpdateOrder.stopFirst || isRollback(lifecycle)) return [];
+  const freshness = new Freshness(view, service);
+  const replaced = view
+    .tasksOfService(id)
+    .filter((task) => isLive(task) && isUp(task) && freshness.isStale(task));
+  if (replaced.length === 0) return [];
+  const needs = needsOf(view, { scope: `${id}/${current.version}`, service, spec, replaced });
+  const isTolerant = failureAction === UpdateFailureAction.updateContinue || maxFailureRatio > 0;
+  return isTolerant ? needs.map((need) => ({ ...need, isRequired: false })) : needs;
+}
+
+export function needsOfUpdates(view: StoreView): readonly ImageNeed[] {
+  const updating = view.services().filter(({ lifecycle }) => isInProgress(lifecycle));
+  return updating.flatMap((service) => needsOfUpdate(view, service));
+}
+
+interface Change {
+  readonly scope: string;
+  readonly service: ServiceRow | undefined;
+  readonly spec: ServiceSpec;
+  readonly replaced: readonly TaskRow[];
+}
+
+/**
+ * Chooses the nodes of the replaced tasks and, unless the tasks stay there, the emptiest nodes, which the scheduler prefers.
+ * Those also stand in for nodes of an older release, which cannot be asked.
+ */
+function needsOf(view: StoreView, { scope, service, spec, replaced }: Change): ImageNeed[] {
+  const able = ableNodes(view, service?.id ?? '', spec);
+  const used = new Set(replaced.map(({ nodeId }) => nodeId));
+  const own = able.filter(({ id }) => used.has(id));
+  const stays =
+    own.length > 0 &&
+    (isSticky(service) || replaced.every((task) => boundUses(view, task).length > 0));
+  const isOther = (task: TaskRow): boolean => isLive(task) && task.serviceId !== service?.id;
+  const emptiest = (stays ? [] : able)
+    .map((node) => ({ node, load: view.tasksOfNode(node.id).filter(isOther).length }))
+    .toSorted((left, right) => left.load - right.load || compareText(left.node.id, right.node.id))
+    .slice(0, Math.max(1, used.size))
+    .map(({ node }) => node);
+  const image = imageOf(spec);
+  const holders = new Set(
+    replaced
+      .filter((task) => isUp(task) && imageOf(task.revision.spec) === image)
+      .map(({ nodeId }) => nodeId),
+  );
+  return [...new Set([...own, ...emptiest])]
+    .filter(({ id }) => !holders.has(id))
+    .map(({ id }) => ({
+      key: `${scope}/${id}`,
+      nodeId: id,
+      spec,
+      // An image without a digest may have been built on only some nodes.
+      isRequired: digestOf(image) !== '' || used.has(id),
+    }));
+}
+
+/** The nodes that fetch on request and could run the spec if they were empty. */
+function ableNodes(view: StoreView, serviceId: string, spec: ServiceSpec): readonly NodeRow[] {
+  const demand = demandOf(view, serviceId, spec);
+  const pipeline = new FilterPipeline(demand);
+  const idle = { occupants: 0, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
+  return view
+    .nodes()
+    .filter(({ status }) => status.description?.capabilities.includes(Capability.imageFetches))
+    .filter((row) => pipeline.admits(new Candidate({ ...idle, row }, noLoad, demand)));
+}
