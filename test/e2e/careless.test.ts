@@ -8,6 +8,7 @@ import { describe } from 'vitest';
 
 import { faultSteps } from './careless/fault-steps.ts';
 import { imageSteps } from './careless/image-steps.ts';
+import { fetchSteps } from './careless/fetch-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
 import { Cluster } from './lib/project-cluster.ts';
@@ -16,6 +17,10 @@ const cluster = new Cluster({ site: loadSiteImage });
 
 describe('pushed images', () => {
   imageSteps(cluster);
+});
+
+describe('having it before giving up the old one', () => {
+  fetchSteps(cluster);
 });
 
 describe('limits of the proxy', () => {

@@ -28,6 +28,7 @@ const features: Readonly<Record<Capability, string>> = {
   images: 'pushed images',
   'image-stores': 'mixed image stores',
   'image-archives': 'archives of pushed images',
+  'image-fetches': 'fetching images ahead',
   volumes: 'volume moves',
   compose: 'port addresses and other Compose behaviours',
   'file-trees': 'file trees',

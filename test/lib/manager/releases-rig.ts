@@ -84,6 +84,8 @@ export class ReleasesRig extends DeciderRig {
   readonly api;
   /** The figures that the leader has heard. */
   traffic = new TrafficTable();
+  /** What the next leader knows about the fetches of images. Without it, nothing waits for them. */
+  images;
   #term = 0;
   #deciders = [];
   #timers = [];
@@ -216,8 +218,8 @@ export class ReleasesRig extends DeciderRig {
     this.#term += 1;
     const traffic = { figures: this.traffic, term: String(this.#term) };
     this.#deciders = [
-      ...standardDeciders(traffic),
-      new ReleaseDecider({ calendar: systemCalendar }),
+      ...standardDeciders(traffic, this.images),
+      new ReleaseDecider({ calendar: systemCalendar }, this.images),
     ];
     this.#events();
     this.#timers = this.#deciders.flatMap((decider) =>

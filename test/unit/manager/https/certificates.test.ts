@@ -159,6 +159,17 @@ describe('shoal.http.tls=secret:NAME', () => {
     ).rejects.toThrow('label shoal.http.tls: secret v1 was removed');
   });
 
+  test('is served after a change of the source until a certificate is issued', async () => {
+    await using rig = new HttpsRig();
+    await addSecret(rig, 'pem', shop.chainPem + shop.keyPem);
+    await rig.create('shop', 'shop.test', 'secret:pem');
+    await rig.update('shop', 'shop.test', 'internal');
+    rig.addNode('n3');
+    expect(await rig.served('shop.test')).toBe(shop.chainPem);
+    await rig.lead();
+    expect(await rig.served('shop.test', shop.chainPem)).not.toBe(shop.chainPem);
+  });
+
   test('wins over another route of the host, and is reported once it has expired', async () => {
     await using rig = new HttpsRig();
     await addSecret(rig, 'pem', shop.chainPem + shop.keyPem);

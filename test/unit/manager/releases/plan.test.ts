@@ -180,6 +180,13 @@ describe('a plan', () => {
     expect(lines(pulled.Warnings)).toContain('api: no answer');
   });
 
+  it('refuses to pull a tag that cannot be looked up', async () => {
+    const rig = new ReleasesRig();
+    await rig.deploy({ api: { image: 'api:silent' } });
+    const pulled = await rig.plan({ api: { image: 'api:silent', pull_policy: 'always' } });
+    expect(lines(pulled.Errors)).toEqual(['api: no answer']);
+  });
+
   it('takes an image that is yet to be pushed as given', async () => {
     const rig = new ReleasesRig();
     await rig.deploy({ web: {} });

@@ -1,0 +1,21 @@
+// A program that stands in front of a registry, and answers 429 while a file exists: limited-registry.ts PORT REGISTRY FILE
+import { existsSync } from 'node:fs';
+import { createServer, request as forward } from 'node:http';
+
+const [port = '', registry = '', file = ''] = process.argv.slice(2);
+const limited = '{"errors":[{"code":"TOOMANYREQUESTS","message":"pull rate limit reached"}]}';
+
+createServer((request, response) => {
+  const { method, url = '', headers } = request;
+  if (existsSync(file) && url !== '/v2/') {
+    response.writeHead(429, { 'content-type': 'application/json' }).end(limited);
+    return;
+  }
+  const outgoing = forward(`http://${registry}${url}`, { method, headers }, (answer) => {
+    answer.pipe(response.writeHead(answer.statusCode ?? 502, answer.headers));
+  });
+  outgoing.on('error', () => response.destroy());
+  request.pipe(outgoing);
+}).listen(Number(port), '127.0.0.1', () => {
+  console.log('listening');
+});

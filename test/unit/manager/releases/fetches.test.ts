@@ -1,0 +1,108 @@
+// Releases whose nodes are slow to fetch an image, or fail to.
+import { setImmediate as turn } from 'node:timers/promises';
+import { expect, test } from 'vitest';
+
+import { ShoalError } from '../../../../common/pure/errors.ts';
+import { ImageFetcher } from '../../../../manager/releases/driver/image-fetcher.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+class FetchRig extends ReleasesRig {
+  /** The node and image of each call, as `n1 db:2`. */
+  asked = [];
+  /** What a node does with an image. */
+  fetch = async (_image) => undefined;
+  #term = new AbortController();
+
+  /** Starts a leader that knows nothing of earlier fetches. */
+  lead() {
+    this.#term.abort();
+    this.#term = new AbortController();
+    const call = (nodeId, { image }) => {
+      this.asked.push(`${nodeId} ${image.replace(/@.*/, '')}`);
+      return this.fetch(image);
+    };
+    this.images = new ImageFetcher({
+      view: () => this.view,
+      subscribe: (_, wake) => {
+        const timer = setInterval(wake, 1);
+        return () => clearInterval(timer);
+      },
+      channelTo: (nodeId) => ({ unary: (_, request) => call(nodeId, request) }),
+      clock: { sleep: (_, signal) => turn(undefined, { signal }) },
+    });
+    this.images.run(this.#term.signal).catch(() => undefined);
+    this.newLeader();
+  }
+
+  async verdict({ Release }) {
+    const step = () => {
+      this.run(1000);
+      return this.status(Release);
+    };
+    await expect.poll(step, { interval: 5, timeout: 10_000 }).toHaveProperty('EndedAt', expect.any(String));
+    return await this.status(Release);
+  }
+
+  [Symbol.dispose]() {
+    this.#term.abort();
+  }
+}
+
+const stack = (tag) => ({
+  db: { image: `db:${tag}` },
+  web: { image: `web:${tag}`, depends_on: { db: { condition: 'service_started' } } },
+});
+
+async function deployed() {
+  const rig = new FetchRig();
+  await rig.deploy(stack(1));
+  rig.started.length = 0;
+  rig.lead();
+  return rig;
+}
+
+test('a failed pull for one service leaves its dependency untouched', async () => {
+  using rig = await deployed();
+  rig.fetch = async (image) => {
+    if (image.startsWith('web')) throw new ShoalError('notFound', 'the login was refused');
+  };
+  expect(await rig.verdict(await rig.start(stack(2)))).toMatchObject({
+    State: 'rolled-back',
+    Failure: { Service: 'web', Cause: expect.stringContaining('image: the login was refused') },
+  });
+  expect([rig.started, rig.running()]).toEqual([[], ['db db:1', 'web web:1']]);
+});
+
+test('a new leader asks again, and continues once the nodes have the images', async () => {
+  using rig = await deployed();
+  rig.fetch = () => new Promise(() => undefined);
+  const started = await rig.start(stack(2));
+  await expect.poll(() => rig.asked.join()).toMatch(/db:2.*web:2/);
+  rig.run(10_000);
+  expect(rig.started).toEqual([]);
+  expect((await rig.status(started.Release)).Services[0].Message).toBe('fetching its image');
+  rig.fetch = async () => undefined;
+  rig.lead();
+  expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
+});
+
+test('a pull that never ends fails the release at its deadline', async () => {
+  using rig = await deployed();
+  rig.fetch = () => new Promise(() => undefined);
+  const started = await rig.start(stack(2), { options: { TimeoutSeconds: 20 } });
+  expect((await rig.verdict(started)).Failure).toMatchObject({
+    TimedOut: true,
+    Cause: expect.stringContaining('waiting for image db:2 on '),
+  });
+  expect(rig.started).toEqual([]);
+});
+
+test('nodes of an older release are not asked', async () => {
+  using rig = await deployed();
+  for (const { id, status } of rig.view.nodes()) {
+    const capabilities = status.description.capabilities.filter((one) => one !== 'image-fetches');
+    rig.nodeDescription(id, { capabilities });
+  }
+  expect(await rig.verdict(await rig.start(stack(2)))).toMatchObject({ State: 'succeeded' });
+  expect(rig.asked).toEqual([]);
+});
