@@ -46,17 +46,18 @@ export function needsOfRelease(
   });
 }
 
-/** The needs of an update that stops running tasks first. A rollback does not wait: the tasks that it replaces have failed. */
+/** The needs of an update that stops running tasks first. A rollback waits only if its tasks cannot move to a node that has the image. */
 export function needsOfUpdate(view: StoreView, service: ServiceRow): readonly ImageNeed[] {
   const { id, current, lifecycle } = service;
   const { spec } = current;
   const { order, failureAction, maxFailureRatio } = settingsOf(view, spec, lifecycle);
-  if (order !== UpdateOrder.stopFirst || isRollback(lifecycle)) return [];
+  if (order !== UpdateOrder.stopFirst) return [];
   const freshness = new Freshness(view, service);
   const replaced = view
     .tasksOfService(id)
     .filter((task) => isLive(task) && isUp(task) && freshness.isStale(task));
   if (replaced.length === 0) return [];
+  if (isRollback(lifecycle) && !staysPut(view, service, replaced)) return [];
   const needs = needsOf(view, { scope: `${id}/${current.version}`, service, spec, replaced });
   const isTolerant = failureAction === UpdateFailureAction.updateContinue || maxFailureRatio > 0;
   return isTolerant ? needs.map((need) => ({ ...need, isRequired: false })) : needs;
@@ -82,9 +83,7 @@ function needsOf(view: StoreView, { scope, service, spec, replaced }: Change): I
   const able = ableNodes(view, service?.id ?? '', spec);
   const used = new Set(replaced.map(({ nodeId }) => nodeId));
   const own = able.filter(({ id }) => used.has(id));
-  const stays =
-    own.length > 0 &&
-    (isSticky(service) || replaced.every((task) => boundUses(view, task).length > 0));
+  const stays = own.length > 0 && staysPut(view, service, replaced);
   const isOther = (task: TaskRow): boolean => isLive(task) && task.serviceId !== service?.id;
   const emptiest = (stays ? [] : able)
     .map((node) => ({ node, load: view.tasksOfNode(node.id).filter(isOther).length }))
@@ -106,6 +105,17 @@ function needsOf(view: StoreView, { scope, service, spec, replaced }: Change): I
       // An image without a digest may have been built on only some nodes.
       isRequired: digestOf(image) !== '' || used.has(id),
     }));
+}
+
+/** True when each replacement runs on the node of the task that it replaces. */
+function staysPut(
+  view: StoreView,
+  service: ServiceRow | undefined,
+  tasks: readonly TaskRow[],
+): boolean {
+  return (
+    isSticky(service) || tasks.every((task) => task.slot === 0 || boundUses(view, task).length > 0)
+  );
 }
 
 /** The nodes that fetch on request and could run the spec if they were empty. */

@@ -120,7 +120,9 @@ export function releaseStatus(
     const names = new Set(fetching.map(({ part }) => part.spec.name));
     const Services = progressOf(view, release, nowMs)
       .map(advancing)
-      .map((one) => (names.has(one.Name) ? { ...one, Message: one.Message || 'fetching its image' } : one));
+      .map((one) =>
+        names.has(one.Name) ? { ...one, Message: one.Message || 'fetching its image' } : one,
+      );
     return { ...summary, Services };
   }
   const Services = summary.Kept ? progressOf(view, release, nowMs).map(succeeded) : [];

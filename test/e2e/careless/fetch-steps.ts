@@ -36,7 +36,10 @@ export function fetchSteps(cluster: Cluster): void {
       },
       volumes: { data: {} },
     });
-    const [old, next] = [`${front}/site`, `${front}/${cluster.bed.image.slice(cluster.registry.length + 1)}`];
+    const [old, next] = [
+      `${front}/site`,
+      `${front}/${cluster.bed.image.slice(cluster.registry.length + 1)}`,
+    ];
     expect(await deploy(cluster, 'limited', db(old))).toMatchObject({ code: 0 });
     const { id } = await cluster.container('limited_db');
     await writeFile(file, '');
@@ -46,7 +49,7 @@ export function fetchSteps(cluster: Cluster): void {
 
     const cause = /cannot fetch the image: .*the registry is rate-limiting pulls/;
     const released = await deploy(cluster, 'limited', db(next));
-    expect(released).toMatchObject({ code: 1, stdout: expect.stringMatching(cause) });
+    expect(released).toMatchObject({ code: 3, stdout: expect.stringMatching(cause) });
     const update = `shoal service update --no-resolve-image --image ${next} limited_db`;
     expect(await cluster.refusal(update)).toMatch(cause);
     expect(await cluster.containers('limited_db')).toMatchObject([{ id }]);

@@ -39,7 +39,9 @@ class FetchRig extends ReleasesRig {
       this.run(1000);
       return this.status(Release);
     };
-    await expect.poll(step, { interval: 5, timeout: 10_000 }).toHaveProperty('EndedAt', expect.any(String));
+    await expect
+      .poll(step, { interval: 5, timeout: 10_000 })
+      .toHaveProperty('EndedAt', expect.any(String));
     return await this.status(Release);
   }
 
