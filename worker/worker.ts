@@ -188,12 +188,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    ...newSessionServers(
-      parts,
-      ports,
-      { ...servers, executor },
-      newHistory(parts, journal, executor),
-    ),
+    ...newSessionServers(parts, ports, servers, newHistory(parts, journal, executor)),
     connect: parts.connect,
     replaceManager: parts.replaceManager,
     describe: (description) => {
@@ -220,6 +215,7 @@ interface Servers {
   readonly streams: StreamServer;
   readonly pushed: ImageServer | undefined;
   readonly volumes: NodeVolumes | undefined;
+  readonly fetches: readonly RpcHandler[];
 }
 
 function newServers(
@@ -254,13 +250,13 @@ function newServers(
     ...(volumes?.streams ?? []),
   ];
   const streams = new StreamServer({ handlers, clock, log });
-  return { streams, pushed, volumes };
+  return { streams, pushed, volumes, fetches: imageFetchCalls(executor) };
 }
 
 function newSessionServers(
   parts: WorkerParts,
   ports: IngressPorts,
-  { streams, pushed, volumes, executor }: Servers & { readonly executor: DockerExecutor },
+  { streams, pushed, volumes, fetches }: Servers,
   history: HistoryRecorder | undefined,
 ): Pick<AgentParts, 'calls' | 'certificates' | 'heldImages' | 'history' | 'traffic'> {
   const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
@@ -271,7 +267,7 @@ function newSessionServers(
   const handlers = [
     ...callHandlers,
     ...(pushed?.calls ?? []),
-    ...imageFetchCalls(executor),
+    ...fetches,
     ...(volumes?.calls ?? []),
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
     ...usageReportsHandlers(new UsageSampler(parts)),

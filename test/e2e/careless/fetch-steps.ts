@@ -15,7 +15,7 @@ const front = '127.0.0.1:5429';
 async function startFronts(cluster: Cluster, file: string): Promise<Disposable> {
   const program = [process.execPath, join(import.meta.dirname, 'limited-registry.ts')];
   const children = cluster.bed.hosts.map(({ engine }) => {
-    const [command = '', ...args] = [...engine.inside, ...program, '5429', cluster.registry, file];
+    const [command, ...args] = [...engine.inside, ...program, '5429', cluster.registry, file];
     return spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });
   });
   await Promise.all(children.map(({ stdout }) => once(stdout, 'data')));
