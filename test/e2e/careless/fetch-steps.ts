@@ -50,7 +50,7 @@ export function fetchSteps(cluster: Cluster): void {
     const cause = /cannot fetch the image: .*the registry is rate-limiting pulls/;
     const released = await deploy(cluster, 'limited', db(next));
     expect(released).toMatchObject({ code: 3, stdout: expect.stringMatching(cause) });
-    const update = `shoal service update --no-resolve-image --image ${next} limited_db`;
+    const update = `docker service update --no-resolve-image --image ${next} limited_db`;
     expect(await cluster.refusal(update)).toMatch(cause);
     expect(await cluster.containers('limited_db')).toMatchObject([{ id }]);
 
