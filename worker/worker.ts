@@ -12,6 +12,7 @@ import type { ResolverFiles } from '../common/ports/resolver-files.ts';
 import type { RpcChannel, RpcHandler } from '../common/ports/rpc.ts';
 import type { StreamHandler } from '../common/ports/streams.ts';
 import type { TaskFiles } from '../common/ports/task-files.ts';
+import type { TaskSockets } from '../common/ports/task-sockets.ts';
 import { Capability } from '../common/pure/capabilities.ts';
 import type { ShoalError } from '../common/pure/errors.ts';
 import type { NodeId } from '../common/pure/ids.ts';
@@ -91,6 +92,8 @@ export interface WorkerParts extends VolumePorts {
   readonly imageStore?: ImageStore | undefined;
   /** Absent only where no history is kept, as in the simulator. */
   readonly gauges?: HostGauges | undefined;
+  /** Absent only where no container listens, as in the simulator. */
+  readonly taskSockets?: TaskSockets | undefined;
   readonly commands: Commands;
   readonly hostFiles?: NodeNetworksParts['hostFiles'];
   /**
@@ -173,6 +176,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     volumes,
     executor,
     secrets: new TaskSecrets(parts.files, log, executor),
+    sockets: parts.taskSockets,
     endpointServer: ports,
     connectionActivity: (pid, signal) => connectionActivity(parts.commands, pid, signal),
     journal,

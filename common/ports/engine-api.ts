@@ -44,6 +44,8 @@ export interface EngineApi {
   stopContainer(container: string, graceSeconds: number, signal: AbortSignal): Promise<void>;
   /** Runs the container's health check once, beside the engine's own checks. Returns undefined if it has none, or it takes over about 2 s. */
   runHealthCheck(container: string, signal: AbortSignal): Promise<boolean | undefined>;
+  /** The program that the container's health check needs and the container lacks; otherwise empty. */
+  missingCheckProgram(container: string, signal: AbortSignal): Promise<string>;
   /** Sends `signalName` (`SIGKILL`, ...); `conflict` when the container does not run. */
   killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void>;
   /** Resolves when the container is gone, also if another caller's removal was already in progress. */

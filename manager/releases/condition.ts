@@ -27,6 +27,7 @@ import {
   repeats,
   steadyMs,
 } from '../specs/serving.ts';
+import { unreadinessOf } from '../specs/readiness.ts';
 import { reportedCode, taskCode } from '../specs/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../proto/http/conditions.ts';
 
@@ -99,6 +100,8 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   const completed = ended.filter(({ reportedState }) => reportedState === TaskState.complete);
   if (wanted > 0 && completed.length >= wanted && stale.length === 0) return done;
   const crashes = tasks.filter(isFresh).flatMap((task) => crashesOf(task, watch));
+  const unready = lastingObstacle(service, tasks.filter(isFresh));
+  if (unready !== undefined) return unready;
   const dead = ended.filter((task) => isTerminal(task) && !completed.includes(task));
   // A canary that its traffic has failed is stopped, so its ending is not the cause.
   if (dead.length > 0 && !(isPaused(service.lifecycle) && service.lifecycle?.traffic?.fault))
@@ -124,6 +127,15 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
     ...starting(cause, [count, why].filter(Boolean).join('; '), [...others, ...crashes]),
     isStarted,
   };
+}
+
+/** A task that will not become ready is shut down when it has paused its update. */
+function lastingObstacle(service: ServiceRow, fresh: readonly TaskRow[]): Condition | undefined {
+  const tasks = fresh.filter(
+    (task) => unreadinessOf(task)?.isLasting && (isWanted(task) || isPaused(service.lifecycle)),
+  );
+  const why = tasks[0] && unreadinessOf(tasks[0]);
+  return why && failed(why.cause, why.text, tasks);
 }
 
 function paused(
@@ -194,9 +206,10 @@ function runCondition(view: StoreView, { job }: ServiceRow, all: readonly TaskRo
   };
 }
 
-/** A task stays STARTING until its health check passes. */
-function hasStarted({ reportedState, revision }: TaskRow): boolean {
-  const first = hasHealthCheck(revision.spec) ? TaskState.starting : TaskState.running;
+/** A task stays STARTING until its health check passes and its ports are open. */
+function hasStarted({ reportedState, revision, readiness }: TaskRow): boolean {
+  const first =
+    hasHealthCheck(revision.spec) || readiness?.obstacle ? TaskState.starting : TaskState.running;
   return reportedState >= first && reportedState <= TaskState.complete;
 }
 
@@ -236,6 +249,8 @@ function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): Obstacle {
   if (isPlaced(task) && isDown(view.node(task.nodeId))) return ['node-down', 'its node is down'];
   const hold = volumeHoldOf(view, task);
   if (hold?.kind === 'vanished') return ['volume', hold.reason];
+  const unready = unreadinessOf(task);
+  if (unready !== undefined) return [unready.cause, unready.text];
   if (isRestarting(task))
     return ['restarting', `it is restarting (${withoutEnvDetails(task.error)})`];
   if (task.reportedState === TaskState.starting && hasHealthCheck(task.revision.spec))

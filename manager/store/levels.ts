@@ -116,6 +116,8 @@ export const featureLevel = {
   clusterRestores: 4,
   /** A task's output and the codes of a task's error, a failed volume operation and a held update are stored apart from their sentences. */
   statusCodes: 4,
+  /** A node waits for a task's ports, and the task's status says what it has seen. */
+  readiness: 4,
   /** Labels take every form of a duration, such as `1d`. */
   durationForms: 4,
 } as const;

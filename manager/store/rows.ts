@@ -14,6 +14,7 @@ import type {
   TaskAddress,
   TaskMove,
   TaskState,
+  TaskReadiness,
   TaskRestart,
 } from '../../proto/gen/objects.ts';
 import type {
@@ -174,6 +175,7 @@ export interface TaskRow {
   readonly output: string;
   readonly notice: string;
   readonly errorCode: string;
+  readonly readiness: TaskReadiness | undefined;
   readonly runningSinceMs: number;
   // Versions of the row and its facets.
   readonly rowVersion: number;

@@ -163,6 +163,7 @@ export function statusOf(task: TaskRow): TaskStatus {
     output: task.output,
     notice: task.notice,
     errorCode: task.errorCode,
+    readiness: task.readiness,
     runningSinceMs: task.runningSinceMs,
     ...kept(task.unknown?.status),
   };
@@ -213,6 +214,7 @@ function setStatus(task: TaskDraft, value: TaskStatus): void {
   task.output = value.output;
   task.notice = value.notice;
   task.errorCode = value.errorCode;
+  task.readiness = value.readiness;
   task.runningSinceMs = value.runningSinceMs;
   setUnknown(task, 'status', value.unknown);
 }
@@ -283,6 +285,7 @@ function emptyTask(id: string, revision: SpecRevisionRow): TaskDraft {
     output: '',
     notice: '',
     errorCode: '',
+    readiness: undefined,
     runningSinceMs: 0,
     rowVersion: 0,
     desiredVersion: 0,
@@ -333,6 +336,7 @@ function copyTask(task: TaskRow): TaskDraft {
     output: task.output,
     notice: task.notice,
     errorCode: task.errorCode,
+    readiness: task.readiness,
     runningSinceMs: task.runningSinceMs,
     rowVersion: task.rowVersion,
     desiredVersion: task.desiredVersion,

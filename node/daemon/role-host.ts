@@ -48,6 +48,7 @@ import { requireManagerPorts } from './ports-check.ts';
 import { renewCertificate } from './certificates/renew-request.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
 import { WarningWatch } from './warning-watch.ts';
+import { taskSockets } from '../../common/platform/task-sockets.ts';
 
 export interface RoleHostParts {
   readonly identity: PersistedIdentity;
@@ -138,6 +139,7 @@ export async function startHostWorker(
     ...hostVolumePorts(parts),
     gauges: new KernelGauges(),
     commands: parts.commands,
+    taskSockets,
     hostFiles: new NodeHostFiles(),
     peerSockets: new NodePeerSockets(),
     metrics: parts.metrics,

@@ -5,14 +5,20 @@ import {
   readNode,
   readNodeDescription,
   readTaskAddress,
+  readTaskReadiness,
   readTaskStatus,
+  readTcpPort,
   type TaskAddress,
+  type TaskReadiness,
   TaskState,
   type TaskStatus,
+  type TcpPort,
   writeNode,
   writeNodeDescription,
   writeTaskAddress,
+  writeTaskReadiness,
   writeTaskStatus,
+  writeTcpPort,
 } from './objects.ts';
 import {
   type GenericResource,
@@ -987,6 +993,7 @@ export interface Assignment {
   readonly inPlace: InPlaceRestarts | undefined;
   /** Present if the slot keeps its host name and its image's volumes. The node then reports a `FoundIdentity`. */
   readonly identity: AssignedIdentity | undefined;
+  readonly readiness: ReadinessChecks | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1018,6 +1025,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     requestDrain: fields.requestDrain,
     inPlace: fields.inPlace,
     identity: fields.identity,
+    readiness: fields.readiness,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1099,10 +1107,15 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writeAssignedIdentity(writer, value.identity);
     writer.finish(mark);
   }
+  if (value.readiness !== undefined) {
+    const mark = writer.begin(3922);
+    writeReadinessChecks(writer, value.readiness);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 490];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1130,6 +1143,7 @@ export function readAssignment(reader: Reader): Assignment {
     requestDrain: undefined,
     inPlace: undefined,
     identity: undefined,
+    readiness: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1237,6 +1251,12 @@ export function readAssignment(reader: Reader): Assignment {
         reader.leave(outerEnd);
         break;
       }
+      case 3922: {
+        const outerEnd = reader.enter('readiness');
+        value.readiness = readReadinessChecks(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
     }
@@ -1308,6 +1328,90 @@ export function readRequestDrain(reader: Reader): RequestDrain {
         break;
       default:
         unknown = reader.skip(tag, requestDrainFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What a node checks beside a task's health. */
+export interface ReadinessChecks {
+  /** Each run of the container stays STARTING until these ports accept connections. */
+  readonly awaitedPorts: readonly TcpPort[];
+  /** The node reports on which of these ports the container listens. */
+  readonly watchedPorts: readonly TcpPort[];
+  /** The node reports a health check whose program is missing. */
+  readonly findsCheckProgram: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ReadinessChecks of `fields`, with defaults for the rest. */
+export function newReadinessChecks(fields: Partial<ReadinessChecks> = {}): ReadinessChecks {
+  const value: ReadinessChecks = {
+    awaitedPorts: fields.awaitedPorts ?? noItems,
+    watchedPorts: fields.watchedPorts ?? noItems,
+    findsCheckProgram: fields.findsCheckProgram ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeReadinessChecks(value: ReadinessChecks): Uint8Array {
+  const writer = new Writer();
+  writeReadinessChecks(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeReadinessChecks(bytes: Uint8Array): ReadinessChecks {
+  return readReadinessChecks(new Reader(bytes, 'ReadinessChecks'));
+}
+
+export function writeReadinessChecks(writer: Writer, value: ReadinessChecks): void {
+  for (const item of value.awaitedPorts) {
+    const mark = writer.begin(10);
+    writeTcpPort(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.watchedPorts) {
+    const mark = writer.begin(18);
+    writeTcpPort(writer, item);
+    writer.finish(mark);
+  }
+  if (value.findsCheckProgram) writer.bool(24, value.findsCheckProgram);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const readinessChecksFields: readonly number[] = [1, 2, 3];
+
+export function readReadinessChecks(reader: Reader): ReadinessChecks {
+  const value: Draft<ReadinessChecks> = {
+    awaitedPorts: noItems,
+    watchedPorts: noItems,
+    findsCheckProgram: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('awaitedPorts');
+        value.awaitedPorts = reader.added('awaitedPorts', value.awaitedPorts, readTcpPort(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18: {
+        const outerEnd = reader.enter('watchedPorts');
+        value.watchedPorts = reader.added('watchedPorts', value.watchedPorts, readTcpPort(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 24:
+        value.findsCheckProgram = reader.bool('findsCheckProgram');
+        break;
+      default:
+        unknown = reader.skip(tag, readinessChecksFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -2850,6 +2954,8 @@ export interface TaskReport {
   readonly errorCode: string;
   /** Present if the status has an output or a notice. `status.message` then joins the three for an older manager. */
   readonly texts: StatusTexts | undefined;
+  /** Stands for `status.readiness`, likewise. */
+  readonly readiness: TaskReadiness | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2862,6 +2968,7 @@ export function newTaskReport(fields: Partial<TaskReport> = {}): TaskReport {
     identity: fields.identity,
     errorCode: fields.errorCode ?? '',
     texts: fields.texts,
+    readiness: fields.readiness,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2896,10 +3003,15 @@ export function writeTaskReport(writer: Writer, value: TaskReport): void {
     writeStatusTexts(writer, value.texts);
     writer.finish(mark);
   }
+  if (value.readiness !== undefined) {
+    const mark = writer.begin(3922);
+    writeTaskReadiness(writer, value.readiness);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskReportFields: readonly number[] = [1, 2, 120, 280, 281];
+const taskReportFields: readonly number[] = [1, 2, 120, 280, 281, 490];
 
 export function readTaskReport(reader: Reader): TaskReport {
   const value: Draft<TaskReport> = {
@@ -2908,6 +3020,7 @@ export function readTaskReport(reader: Reader): TaskReport {
     identity: undefined,
     errorCode: '',
     texts: undefined,
+    readiness: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2934,6 +3047,12 @@ export function readTaskReport(reader: Reader): TaskReport {
       case 2250: {
         const outerEnd = reader.enter('texts');
         value.texts = readStatusTexts(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 3922: {
+        const outerEnd = reader.enter('readiness');
+        value.readiness = readTaskReadiness(reader);
         reader.leave(outerEnd);
         break;
       }

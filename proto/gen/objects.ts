@@ -8640,6 +8640,8 @@ export interface TaskStatus {
    * sends it in `TaskReport`.
    */
   readonly notice: string;
+  /** Absent below level 4. A node sends it in `TaskReport`. */
+  readonly readiness: TaskReadiness | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8662,6 +8664,7 @@ export function newTaskStatus(fields: Partial<TaskStatus> = {}): TaskStatus {
     output: fields.output ?? '',
     errorCode: fields.errorCode ?? '',
     notice: fields.notice ?? '',
+    readiness: fields.readiness,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8702,10 +8705,15 @@ export function writeTaskStatus(writer: Writer, value: TaskStatus): void {
   if (value.output !== '') writer.string(2242, value.output);
   if (value.errorCode !== '') writer.string(2250, value.errorCode);
   if (value.notice !== '') writer.string(2258, value.notice);
+  if (value.readiness !== undefined) {
+    const mark = writer.begin(3922);
+    writeTaskReadiness(writer, value.readiness);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 110, 280, 281, 282];
+const taskStatusFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 110, 280, 281, 282, 490];
 
 export function readTaskStatus(reader: Reader): TaskStatus {
   const value: Draft<TaskStatus> = {
@@ -8724,6 +8732,7 @@ export function readTaskStatus(reader: Reader): TaskStatus {
     output: '',
     errorCode: '',
     notice: '',
+    readiness: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8780,8 +8789,152 @@ export function readTaskStatus(reader: Reader): TaskStatus {
       case 2258:
         value.notice = reader.string('notice');
         break;
+      case 3922: {
+        const outerEnd = reader.enter('readiness');
+        value.readiness = readTaskReadiness(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, taskStatusFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What a node has seen of a container's ports and of its health check's program. */
+export interface TaskReadiness {
+  /** Why the running container is not ready: `port` or `check-program`; otherwise empty. It stays on a task that is shut down meanwhile. */
+  readonly obstacle: string;
+  /** The obstacle as a clause about the task. */
+  readonly detail: string;
+  /** Waiting is unlikely to remove the obstacle. The task fails its update, but keeps waiting. */
+  readonly isLasting: boolean;
+  /** Those of `ReadinessChecks.watched_ports` on which the container has listened. */
+  readonly openPorts: readonly TcpPort[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TaskReadiness of `fields`, with defaults for the rest. */
+export function newTaskReadiness(fields: Partial<TaskReadiness> = {}): TaskReadiness {
+  const value: TaskReadiness = {
+    obstacle: fields.obstacle ?? '',
+    detail: fields.detail ?? '',
+    isLasting: fields.isLasting ?? false,
+    openPorts: fields.openPorts ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTaskReadiness(value: TaskReadiness): Uint8Array {
+  const writer = new Writer();
+  writeTaskReadiness(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTaskReadiness(bytes: Uint8Array): TaskReadiness {
+  return readTaskReadiness(new Reader(bytes, 'TaskReadiness'));
+}
+
+export function writeTaskReadiness(writer: Writer, value: TaskReadiness): void {
+  if (value.obstacle !== '') writer.string(10, value.obstacle);
+  if (value.detail !== '') writer.string(18, value.detail);
+  if (value.isLasting) writer.bool(24, value.isLasting);
+  for (const item of value.openPorts) {
+    const mark = writer.begin(34);
+    writeTcpPort(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const taskReadinessFields: readonly number[] = [1, 2, 3, 4];
+
+export function readTaskReadiness(reader: Reader): TaskReadiness {
+  const value: Draft<TaskReadiness> = {
+    obstacle: '',
+    detail: '',
+    isLasting: false,
+    openPorts: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.obstacle = reader.string('obstacle');
+        break;
+      case 18:
+        value.detail = reader.string('detail');
+        break;
+      case 24:
+        value.isLasting = reader.bool('isLasting');
+        break;
+      case 34: {
+        const outerEnd = reader.enter('openPorts');
+        value.openPorts = reader.added('openPorts', value.openPorts, readTcpPort(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, taskReadinessFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A TCP port of a container. */
+export interface TcpPort {
+  readonly port: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A TcpPort of `fields`, with defaults for the rest. */
+export function newTcpPort(fields: Partial<TcpPort> = {}): TcpPort {
+  const value: TcpPort = {
+    port: fields.port ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeTcpPort(value: TcpPort): Uint8Array {
+  const writer = new Writer();
+  writeTcpPort(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeTcpPort(bytes: Uint8Array): TcpPort {
+  return readTcpPort(new Reader(bytes, 'TcpPort'));
+}
+
+export function writeTcpPort(writer: Writer, value: TcpPort): void {
+  if (value.port !== 0) writer.uint32(8, value.port, 'TcpPort.port');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const tcpPortFields: readonly number[] = [1];
+
+export function readTcpPort(reader: Reader): TcpPort {
+  const value: Draft<TcpPort> = {
+    port: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.port = reader.uint32('port');
+        break;
+      default:
+        unknown = reader.skip(tag, tcpPortFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

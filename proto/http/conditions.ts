@@ -13,6 +13,8 @@ export type ConditionCause =
   | 'node-down'
   | 'preparing'
   | 'health-check'
+  | 'no-check-program'
+  | 'not-listening'
   | 'restarting'
   | 'monitoring'
   | 'updating'

@@ -118,6 +118,8 @@ export interface PlannedService {
   readonly SharesNodeWith: readonly string[];
   /** `rolling`: replicas stop one at a time while others serve. `brief`: nothing serves until the new task has started. */
   readonly Downtime: 'none' | 'rolling' | 'brief';
+  /** The new tasks start first, but Shoal has no health check or port to wait for, so a `Downtime` of `none` is not certain. */
+  readonly ReadinessUnknown?: boolean | undefined;
 }
 
 export interface ReleaseStart {

@@ -10,6 +10,7 @@ import { faultSteps } from './careless/fault-steps.ts';
 import { imageSteps } from './careless/image-steps.ts';
 import { fetchSteps } from './careless/fetch-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
+import { readySteps } from './careless/ready-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
 import { Cluster } from './lib/project-cluster.ts';
 
@@ -21,6 +22,10 @@ describe('pushed images', () => {
 
 describe('having it before giving up the old one', () => {
   fetchSteps(cluster);
+});
+
+describe('ready means reachable', () => {
+  readySteps(cluster);
 });
 
 describe('limits of the proxy', () => {

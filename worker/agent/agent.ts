@@ -6,6 +6,7 @@ import { limits } from '../../common/pure/limits.ts';
 import type { Random } from '../../common/pure/random.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import type { NetworkSink } from '../../proto/ports/network-sink.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
@@ -69,6 +70,7 @@ export interface AgentParts extends ManagerWatchParts {
   readonly nodeId: string;
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
+  readonly sockets?: TaskSockets | undefined;
   readonly endpointServer: EndpointServer;
   readonly connectionActivity: DrainProbes['activity'];
   /** The kernel's data plane and the DNS server. */
@@ -151,6 +153,7 @@ export class Agent implements AsyncDisposable {
     this.#tasks = new TaskSet({
       executor: parts.executor,
       secrets: parts.secrets,
+      sockets: parts.sockets,
       guard: parts.volumes?.guard,
       drained: (taskId, signal) => parts.endpointServer.drained(taskId, signal),
       isServed: (serviceId) => {

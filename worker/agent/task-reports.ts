@@ -1,4 +1,4 @@
-// A status leaves the process with its code, output and notice beside it. Release 0.3.0 keeps the unknown fields of a status,
+// A status leaves the process with its code, output, notice and readiness beside it. Release 0.3.0 keeps the unknown fields of a status,
 // from a report or from the journal, and its manager would store a field that the cluster's level forbids.
 import { reportedMessage } from '../../common/pure/health-note.ts';
 import { isStoppingUnhealthy, splitStatusMessage } from '../../common/pure/older-texts.ts';
@@ -6,12 +6,20 @@ import { newStatusTexts, newTaskReport, type TaskReport } from '../../proto/gen/
 import type { TaskStatus } from '../../proto/gen/objects.ts';
 
 export function reportOf(taskId: string, status: TaskStatus): TaskReport {
-  const { errorCode, message, output, notice } = status;
+  const { errorCode, message, output, notice, readiness } = status;
   return newTaskReport({
     taskId,
     errorCode,
+    readiness,
     texts: output || notice ? newStatusTexts({ message, output, notice }) : undefined,
-    status: { ...status, message: reportedMessage(status), output: '', notice: '', errorCode: '' },
+    status: {
+      ...status,
+      message: reportedMessage(status),
+      output: '',
+      notice: '',
+      errorCode: '',
+      readiness: undefined,
+    },
   });
 }
 
@@ -19,5 +27,12 @@ export function statusIn(report: TaskReport | undefined): TaskStatus | undefined
   if (report?.status === undefined) return undefined;
   const { message, output, notice } = report.texts ?? splitStatusMessage(report.status.message);
   const older = isStoppingUnhealthy(report.status.error) ? 'unhealthy' : '';
-  return { ...report.status, message, output, notice, errorCode: report.errorCode || older };
+  return {
+    ...report.status,
+    message,
+    output,
+    notice,
+    errorCode: report.errorCode || older,
+    readiness: report.readiness,
+  };
 }

@@ -2,6 +2,7 @@ import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
@@ -12,6 +13,7 @@ import type { ContainerView, Executor } from '../executor/contract.ts';
 import { ConnectionDrain, type DrainProbes } from './connection-drain.ts';
 import { EarlyChecks } from './early-checks.ts';
 import { HealthNotes } from './health-notes.ts';
+import { Readiness } from './readiness.ts';
 import { currentRun, Restarts, type RestartChange } from './restarts.ts';
 import type { ActionFailure } from '../task/step.ts';
 import type { StartGuard } from '../volumes/start-guard.ts';
@@ -40,6 +42,7 @@ const checkPollMs = 2_000;
 export interface TaskRunnerParts extends DrainProbes {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
+  readonly sockets?: TaskSockets | undefined;
   readonly guard?: StartGuard | undefined;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
@@ -91,6 +94,7 @@ export class TaskRunner {
   readonly #notes: HealthNotes;
   readonly #restarts: Restarts;
   #earlyChecks = new EarlyChecks();
+  #readiness: Readiness;
   /** The engine's last error message, so that a repeated error is logged only once. */
   #trouble = '';
   /** What the executor has noticed while it prepared the task. It follows every message until the task ends. */
@@ -107,6 +111,7 @@ export class TaskRunner {
     this.#stopRetry = new StopRetry(parts.clock);
     this.#restarts = new Restarts(parts.clock);
     this.#notes = new HealthNotes(this.#status);
+    this.#readiness = new Readiness(parts, this.#status);
   }
 
   get assignment(): Assignment {
@@ -211,6 +216,7 @@ export class TaskRunner {
 
   async #step(signal: AbortSignal): Promise<void> {
     const container = this.#earlyChecks.apply(await this.#inspect(signal));
+    await this.#readiness.look(this.#assignment, currentRun(this.#status), container, signal);
     if (this.#isRemoved) return;
     if (container !== undefined && this.#identified !== this.#assignment) this.#identify(container);
     this.#notes.observe(currentRun(this.#status), container);
@@ -224,6 +230,7 @@ export class TaskRunner {
       failure: this.#failure,
       lostAddresses: lostAddresses(this.#assignment, container),
       waitsForHealth: this.#assignment.waitsForHealth,
+      isUnreachable: this.#readiness.isUnreachable,
       anonymousVolumes: anonymousVolumes(this.#assignment, container),
     });
     if (step.action !== 'start') this.#endLaunch();
@@ -251,10 +258,24 @@ export class TaskRunner {
     signal: AbortSignal,
   ): Promise<void> {
     const isStarting = currentRun(this.#status).state === TaskState.starting;
-    if (againInMs === 0) this.kick();
-    else if (againInMs !== undefined) await this.#lookAgainSoon(signal, againInMs);
+    if (container?.state === 'running') this.#reportReadiness();
+    const pauseMs = againInMs ?? this.#readiness.pauseMs;
+    if (pauseMs === 0) this.kick();
+    else if (pauseMs !== undefined) await this.#lookAgainSoon(signal, pauseMs);
     else if (isStarting && container?.state === 'running') await this.#watchChecks(signal);
     else if (container?.health === 'unknown') await this.#lookAgainSoon(signal);
+  }
+
+  #reportReadiness(): void {
+    const readiness = this.#readiness.news(this.#status);
+    if (readiness === undefined) return;
+    const message =
+      readiness.detail === '' ? this.#status.message : `not ready: ${readiness.detail}`;
+    this.#setStatus({
+      ...this.#status,
+      readiness,
+      message: message.slice(0, limits.taskTextLength),
+    });
   }
 
   /** Drops what applied only to the run of the container that has just ended. */
@@ -263,6 +284,7 @@ export class TaskRunner {
     this.#drain = new ConnectionDrain({ ...this.#parts, kicked: this.#kicked });
     this.#stopRetry = new StopRetry(this.#parts.clock);
     this.#earlyChecks = new EarlyChecks();
+    this.#readiness = new Readiness(this.#parts, this.#status);
   }
 
   /**
@@ -563,6 +585,7 @@ export class TaskRunner {
         notice: hasNotice ? this.#notice : '',
         error: change.error.slice(0, limits.taskTextLength),
         errorCode: change.errorCode ?? '',
+        readiness: this.#readiness.at(change.state, this.#status),
         containerId: container?.containerId ?? this.#status.containerId,
         pid: container?.pid ?? 0,
         exitCode: container?.exitCode ?? this.#status.exitCode,

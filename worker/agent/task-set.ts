@@ -2,6 +2,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
+import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import { Semaphore } from '../../common/run/semaphore.ts';
 import { type Assignment, type FoundIdentity } from '../../proto/gen/dispatcher.ts';
@@ -21,6 +22,7 @@ const orphanRetryMs = 2_000;
 export interface TaskSetParts extends DrainProbes {
   readonly executor: Executor;
   readonly secrets: TaskSecrets;
+  readonly sockets?: TaskSockets | undefined;
   readonly guard?: StartGuard | undefined;
   /** Resolves when this node's routes and DNS know the task. @throws ShoalError `timeout` with the cause */
   readonly routed: (assignment: Assignment, signal: AbortSignal) => Promise<void>;

@@ -88,6 +88,8 @@ export interface Executor {
   inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined>;
   /** Runs the container's health check once. Returns undefined without a result. */
   checkHealth(taskId: string, signal: AbortSignal): Promise<boolean | undefined>;
+  /** The program that the health check needs and the container lacks; otherwise empty. */
+  missingCheckProgram(taskId: string, signal: AbortSignal): Promise<string>;
   /** True when the container, which has exited, was stopped by a shutdown of the engine. Its exit code then says nothing about its work. */
   endedWithEngine(container: ContainerView, signal: AbortSignal): Promise<boolean>;
   /**

@@ -47,6 +47,8 @@ export interface TaskStepInput {
   readonly lostAddresses: readonly string[];
   /** A task that has never been healthy keeps starting, however many checks fail. */
   readonly waitsForHealth: boolean;
+  /** A port on which the starting task must listen accepts no connections yet. */
+  readonly isUnreachable?: boolean;
   /** The image's volumes that the report of RUNNING names, because the spec does not mount them. */
   readonly anonymousVolumes?: readonly string[];
 }
@@ -200,6 +202,7 @@ function stepRunning(facts: TaskStepInput, container: ContainerInfo): TaskStep {
       return coded('unhealthy', stopRunning(facts, unhealthy));
     case 'none':
     case 'healthy':
+      if (facts.isUnreachable === true) return report(facts, TaskState.starting, 'starting', '');
       return report(facts, TaskState.running, startedMessage(facts.anonymousVolumes ?? []), '');
   }
 }

@@ -1,5 +1,6 @@
 import {
   type Ending,
+  isUpdating,
   type Progress,
   type ProgressStep,
   startProgress,
@@ -7,7 +8,7 @@ import {
 } from './render/progress.ts';
 import { progressScreen } from './render/progress-screen.ts';
 import { printable } from '../../render/text.ts';
-import { isJob, readService, readTask } from '../../render/views.ts';
+import { isJob, readService, readTask, type TaskView } from '../../render/views.ts';
 import {
   CliError,
   type CommandContext,
@@ -17,6 +18,7 @@ import {
 } from '../context.ts';
 import { jobObserver } from '../job/follow-job.ts';
 import { getService, isNotFound, listTasks, getObject } from '../resources.ts';
+import type { ServiceCondition } from '../../../proto/http/conditions.ts';
 import { askConditions } from '../conditions.ts';
 import { isOutage } from '../outage.ts';
 import { checkWith, type Observation, waitFor } from '../waiter.ts';
@@ -110,7 +112,7 @@ async function followService(
     }
     const [condition] = (await askConditions(context, { service: serviceId }, signal)) ?? [];
     const filters = { service: [serviceId], '_up-to-date': ['true'] };
-    const tasks = await listTasks(context, filters, signal);
+    const tasks = withObstacles(await listTasks(context, filters, signal), condition);
     const nowMs = context.clock.nowMs();
     if (isResumed) {
       progress = { ...progress, runningSinceMs: undefined, givenUpSinceMs: undefined };
@@ -124,6 +126,13 @@ async function followService(
     if (step.verdict.kind !== 'waiting') {
       return { result: await withCause(context, step.verdict, progress, signal) };
     }
+    if (condition?.State === 'failed' && isUnready(condition) && !isUpdating(service))
+      return {
+        result: {
+          kind: 'failed',
+          message: `service ${name} cannot converge: ${progress.taskError}`,
+        },
+      };
     const refused = tasks.find(({ id, error }) => id === condition?.RefusedTaskID && error !== '');
     if (refused === undefined) unrefusedAtMs = nowMs;
     else if (nowMs - unrefusedAtMs >= refusedMs)
@@ -158,7 +167,7 @@ async function withCause(
   if (ending.kind !== 'rolledBack' && ending.kind !== 'stoppedHalfway') return ending;
   if (taskId === undefined || (seenError !== '' && ending.message.includes(seenError)))
     return ending;
-  const error = await findTaskError(context, taskId, signal);
+  const error = (await findTaskError(context, taskId, signal)) || seenError;
   return error === '' ? ending : { ...ending, message: `${ending.message} (${error})` };
 }
 
@@ -187,4 +196,21 @@ function show(
   } else {
     screen.draw(progressScreen(step, screen.columns()));
   }
+}
+
+function isUnready({ Cause }: ServiceCondition): boolean {
+  return Cause === 'not-listening' || Cause === 'no-check-program';
+}
+
+/** A task that is not ready has no error. Its message says why, and is shown like one. */
+function withObstacles(
+  tasks: readonly TaskView[],
+  condition: ServiceCondition | undefined,
+): readonly TaskView[] {
+  if (condition === undefined || !isUnready(condition)) return tasks;
+  return tasks.map((task) =>
+    task.state === 'starting' && task.error === '' && condition.TaskIDs.includes(task.id)
+      ? { ...task, error: task.message }
+      : task,
+  );
 }

@@ -43,7 +43,7 @@ import {
   readPlugin,
   readVersion,
 } from './decode.ts';
-import { runHealthCheck } from './health-check.ts';
+import { missingCheckProgram, runHealthCheck, type Calls } from './health-check.ts';
 import { ImageStoreClient } from './image-store-client.ts';
 import { jsonLines } from './lines.ts';
 import { containerLogLines } from './log-lines.ts';
@@ -142,10 +142,18 @@ export class EngineClient implements EngineApi, AsyncDisposable {
   }
 
   async runHealthCheck(container: string, signal: AbortSignal): Promise<boolean | undefined> {
-    const get = (path: string): Promise<unknown> => this.#get(path, signal);
-    const post = (path: string, body: unknown): Promise<unknown> =>
-      this.#work('POST', path, signal, body);
-    return await runHealthCheck({ get, post }, containerPath(container));
+    return await runHealthCheck(this.#calls(signal), containerPath(container));
+  }
+
+  async missingCheckProgram(container: string, signal: AbortSignal): Promise<string> {
+    return await missingCheckProgram(this.#calls(signal), containerPath(container));
+  }
+
+  #calls(signal: AbortSignal): Calls {
+    return {
+      get: (path) => this.#get(path, signal),
+      post: (path, body) => this.#work('POST', path, signal, body),
+    };
   }
 
   async killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void> {

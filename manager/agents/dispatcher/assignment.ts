@@ -17,6 +17,7 @@ import { volumesToSeed } from '../../volumes/rules/file-trees.ts';
 import { withIdentity } from './slot-identity.ts';
 import { inPlaceOf } from './in-place.ts';
 import { isDeployed } from '../../specs/deployed.ts';
+import { readinessChecksOf } from './readiness.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -46,6 +47,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     rotatesLogs: rotation === 'all' || (isDeployed(view, spec) && rotation !== 'none'),
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     checksEarly: spec.scaling?.min === 0,
+    readiness: readinessChecksOf(view, task),
     inPlace: inPlaceOf(view, task),
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],

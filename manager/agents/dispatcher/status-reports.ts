@@ -20,6 +20,7 @@ import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { exitTimesMax } from '../../../common/pure/restart-rules.ts';
+import { storedReadiness } from './readiness.ts';
 
 /** The store operations that result from a node's task status report. */
 export interface ReportPlan {
@@ -62,7 +63,9 @@ export function planReports(
       continue;
     }
     if (report.status === undefined) continue;
-    const value = bounded(withRestart(view, task, withCodes(view, report.status, report)), view);
+    const readiness = storedReadiness(view, task, report.readiness);
+    const status = { ...withCodes(view, report.status, report), readiness };
+    const value = bounded(withRestart(view, task, status), view);
     if (isNews(task, value)) {
       ops.push(putOp({ ...homeOf.taskStatus, key: task.id }, { kind: 'taskStatus', value }));
     }
@@ -121,6 +124,9 @@ function isNews(task: TaskRow, status: TaskStatus): boolean {
     reportedMessage(status) !== reportedMessage(task) ||
     status.error !== task.error ||
     status.containerId !== task.containerId ||
+    status.readiness?.detail !== task.readiness?.detail ||
+    status.readiness?.isLasting !== task.readiness?.isLasting ||
+    status.readiness?.openPorts.length !== task.readiness?.openPorts.length ||
     status.restart?.phase !== task.restart?.phase ||
     status.restart?.exits !== task.restart?.exits ||
     status.localRestarts !== task.localRestarts

@@ -11,6 +11,10 @@ import { conditionOf } from '../../releases/condition.ts';
 import { stackOf } from '../../releases/stack.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { isSameContainer } from '../../specs/same-container.ts';
+import { servedTargets } from '../../specs/readiness.ts';
+import { hasHealthCheck } from '../../specs/serving.ts';
+import { nodeHasFeature } from '../../store/levels.ts';
+import { isDown } from '../../volumes/rules/copies.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
@@ -38,6 +42,7 @@ export interface ServicePlan extends Pick<
   /** True if the service gets new tasks. */
   readonly restarts: boolean;
   readonly downtime: PlannedService['Downtime'];
+  readonly isReadinessUnknown?: boolean;
 }
 
 /** True if a failed release gives the service its old spec again. The `dependsOn` of a pruned service are its successors. */
@@ -145,6 +150,8 @@ function planUpdate(
   const change = causes.length > 0 && before.job === undefined ? admit(1) : plain;
   const restarts = rolls || causes.length > 0;
   const downtime = restarts ? downtimeOf(draft.view, before, change.spec) : 'none';
+  const isReadinessUnknown =
+    restarts && downtime === 'none' && !awaitsReadiness(draft.view, before, change.spec);
   accept(draft, wanted, change);
   const changes = [...pending, ...shownChanges(current.spec, plain.spec), ...causes];
   return {
@@ -154,6 +161,7 @@ function planUpdate(
     changes: changes.length > 0 ? changes : ['other settings'],
     restarts,
     downtime,
+    isReadinessUnknown,
   };
 }
 
@@ -230,4 +238,17 @@ function downtimeOf(
   if (isJobSpec(spec) || !hasLiveTasks(view, before) || order === UpdateOrder.startFirst)
     return 'none';
   return view.tasksOfService(before.id).filter(isLive).length > parallelism ? 'rolling' : 'brief';
+}
+
+/** False if an old task may stop as soon as the new container has started, whether or not that can serve. */
+function awaitsReadiness(view: StoreView, before: ServiceRow, spec: ServiceSpec): boolean {
+  if (!hasLiveTasks(view, before) || hasHealthCheck(spec)) return true;
+  const canWait = view
+    .nodes()
+    .filter((node) => !isDown(node))
+    .every(({ status }) => nodeHasFeature(status.description?.levelMax ?? 0, 'readiness'));
+  const old = view.tasksOfService(before.id).filter(isLive);
+  const hasPort =
+    spec.route !== undefined || old.every((one) => servedTargets(one, spec).length > 0);
+  return canWait && hasPort;
 }

@@ -271,5 +271,6 @@ function shown(service: ServicePlan, outcome: TrialOutcome | undefined): Planned
     Node: outcome?.node,
     SharesNodeWith: outcome?.sharesNodeWith ?? [],
     Downtime: service.downtime,
+    ...(service.isReadinessUnknown === true && { ReadinessUnknown: true }),
   };
 }

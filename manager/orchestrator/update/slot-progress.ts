@@ -4,6 +4,7 @@ import { isOccupied, isWanted, slotName, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
 import { lastExitOf } from '../../specs/exits.ts';
 import { endedByItself, repeats } from '../../specs/serving.ts';
+import { unreadinessOf } from '../../specs/readiness.ts';
 
 /** The progress of a rolling update in one slot. */
 export interface SlotProgress {
@@ -78,8 +79,8 @@ function hasEndedStale(slot: Slot, freshness: Freshness): boolean {
 export function settledAtMs({ updated }: SlotProgress): number | undefined {
   let firstMs: number | undefined;
   for (const task of updated) {
-    const atMs =
-      task.runningSinceMs || (endedByItself(task) ? task : lastExitOf(task))?.appliedAtMs;
+    const hasFailed = endedByItself(task) || staysUnready(task);
+    const atMs = task.runningSinceMs || (hasFailed ? task : lastExitOf(task))?.appliedAtMs;
     if (atMs !== undefined) firstMs = Math.min(firstMs ?? atMs, atMs);
   }
   return firstMs;
@@ -104,7 +105,7 @@ function shortestRunMs(task: TaskRow): number | undefined {
   const { restart, runningSinceMs, appliedAtMs } = task;
   if (restart !== undefined && restart.exits > 0 && task.desiredState !== TaskState.remove)
     return restart.shortestRunMs;
-  if (!endedByItself(task) && !isUnfit(task)) return undefined;
+  if (!endedByItself(task) && !isUnfit(task) && !staysUnready(task)) return undefined;
   return runningSinceMs === 0 ? 0 : appliedAtMs - runningSinceMs;
 }
 
@@ -114,4 +115,8 @@ function shortestRunMs(task: TaskRow): number | undefined {
  */
 function isUnfit({ reportedState, error, desiredState }: TaskRow): boolean {
   return reportedState === TaskState.running && error !== '' && desiredState <= TaskState.running;
+}
+
+function staysUnready(task: TaskRow): boolean {
+  return task.runningSinceMs === 0 && unreadinessOf(task)?.isLasting === true;
 }

@@ -152,7 +152,10 @@ function misplacedOn(nodeId: NodeId, view: StoreView): readonly string[] {
 function isProgress(event: StoreEvent, task: TaskRow): boolean {
   if (event.kind !== 'update' || event.facets.includes(Facet.desired)) return true;
   return (
-    task.reportedState >= TaskState.running || task.restart !== undefined || task.explanation !== ''
+    task.reportedState >= TaskState.running ||
+    task.restart !== undefined ||
+    task.explanation !== '' ||
+    task.readiness?.isLasting === true
   );
 }
 

@@ -21,6 +21,7 @@ import { nodeNameOf } from '../timeline/names.ts';
 import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
 import { isDown } from '../../volumes/rules/copies.ts';
 import { restartsInPlace } from '../../volumes/rules/in-place.ts';
+import { unreadinessOf } from '../../specs/readiness.ts';
 
 export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
 
@@ -62,7 +63,7 @@ export function waitOf(
   const forVolume = volumeWait(view, task);
   if (forVolume !== undefined) return forVolume;
   if (!isPlaced(task)) return hold && { Cause: 'dependency', Blocked: false, Message: hold.reason };
-  const inPlace = nodeWait(view, task) ?? inPlaceWait(task);
+  const inPlace = nodeWait(view, task) ?? readinessWait(task) ?? inPlaceWait(task);
   if (inPlace !== undefined) return inPlace;
   const earlier = slot.filter((other) => other !== task);
   if (task.desiredState === TaskState.ready) {
@@ -94,6 +95,11 @@ export function nodeWait(view: StoreView, task: TaskRow): Wait | undefined {
   if (!isDown(view.node(task.nodeId)) || !restartsInPlace(view, task)) return undefined;
   const Message = `waits for its node ${nodeNameOf(view, task.nodeId)}, which is down`;
   return { Cause: 'restart', Blocked: true, Message };
+}
+
+function readinessWait(task: TaskRow): Wait | undefined {
+  const why = unreadinessOf(task);
+  return why && { Cause: 'starting', Blocked: why.isLasting, Message: `is not ready: ${why.text}` };
 }
 
 function inPlaceWait(task: TaskRow): Wait | undefined {

@@ -56,6 +56,7 @@ export const tasks: TableDescription<TaskRow, Task> = {
         Math.max(
           portsLevel(value),
           levelNeeded({
+            readiness: value.readiness !== undefined,
             restartsInPlace: value.restart !== undefined,
             statusCodes: value.output !== '' || value.notice !== '' || value.errorCode !== '',
           }),

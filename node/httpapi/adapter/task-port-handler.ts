@@ -1,8 +1,8 @@
 import { once } from 'node:events';
-import { readFile } from 'node:fs/promises';
 import * as net from 'node:net';
 
 import { socketStream } from '../../../common/platform/socket-stream.ts';
+import { taskSockets } from '../../../common/platform/task-sockets.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { NodeControl } from '../../../proto/ports/node-control.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
@@ -12,14 +12,7 @@ import { withDeadline } from '../../../common/run/deadline.ts';
 import { joinStreams } from '../../../proto/streams/join.ts';
 import { decodePortRequest, type PortRequest } from '../../../proto/gen/containers.ts';
 import { requireOwnTask } from '../containers/own-task.ts';
-import {
-  type ContainerRun,
-  type Listener,
-  parseListeners,
-  portStreamName,
-  refusal,
-  runOf,
-} from '../containers/task-port.ts';
+import { type ContainerRun, portStreamName, refusal, runOf } from '../containers/task-port.ts';
 import type { EngineHttp } from '../engine-port.ts';
 
 /** Forwarded connections that one node serves. With its log streams they must leave room for exec and images. */
@@ -69,7 +62,7 @@ async function serve(
   if (run.addresses.length === 0)
     throw new ShoalError('conflict', 'the container has no network address');
   // A check avoids connecting where it can, because a debugger may accept only one connection.
-  const listeners = isCheck ? await listenersOf(run) : [];
+  const listeners = isCheck ? await taskSockets.listeners(run.pid) : [];
   if (listeners.some((one) => one.port === port && one.scope === 'any'))
     return await stream.write(Uint8Array.of(0));
   using socket = await connect(parts.clock, run, port, signal);
@@ -135,11 +128,5 @@ async function connect(
       if (cause !== 'ECONNREFUSED') cause = syscall === undefined ? 'no response' : code;
     }
   }
-  throw refusal(port, await listenersOf(run), cause);
-}
-
-async function listenersOf({ pid }: ContainerRun): Promise<readonly Listener[]> {
-  const read = (name: string): Promise<string> =>
-    readFile(`/proc/${pid}/net/${name}`, 'latin1').catch(() => '');
-  return parseListeners((await read('tcp')) + (await read('tcp6')));
+  throw refusal(port, await taskSockets.listeners(run.pid), cause);
 }

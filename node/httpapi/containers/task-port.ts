@@ -3,6 +3,7 @@ import { ShoalError } from '../../../common/pure/errors.ts';
 import { parseIpv4 } from '../../../common/pure/ipv4.ts';
 import type { JsonObject } from '../../../common/pure/json.ts';
 import { objectAt } from '../shapes/container-networks.ts';
+import type { Listener } from '../../../common/pure/listeners.ts';
 
 /** The name of the stream handler. See `PortRequest` in `proto/containers.proto`. */
 export const portStreamName = 'task-port';
@@ -23,21 +24,6 @@ export function runOf(container: JsonObject): ContainerRun {
     .map((name) => (name === 'host' ? '127.0.0.1' : objectAt(networks, name)['IPAddress']))
     .filter((text): text is string => typeof text === 'string' && parseIpv4(text) !== undefined);
   return { pid: Number(Pid), startedAt: StartedAt, addresses };
-}
-
-/** A listening TCP socket. */
-export interface Listener {
-  readonly port: number;
-  readonly scope: 'any' | 'loopback' | 'address';
-}
-
-/** Parses the text of `/proc/PID/net/tcp` and `tcp6`, as a little-endian machine writes it. */
-export function parseListeners(table: string): readonly Listener[] {
-  return [...table.matchAll(/^ *\d+: (\w+):(\w+) \S+ 0A /gm)].map(([, address = '', port = '']) => {
-    const isLoopback = /^(?:(?:0{16}FFFF0000)?\w{6}7F|0{24}01000000)$/.test(address);
-    const scope = /^0+$/.test(address) ? 'any' : isLoopback ? 'loopback' : 'address';
-    return { port: Number.parseInt(port, 16), scope };
-  });
 }
 
 /** Explains why no address of a container accepted a connection to `port`. @param cause such as `ECONNREFUSED` */

@@ -231,6 +231,12 @@ export class DockerExecutor implements Executor {
     return await this.#parts.engine.runHealthCheck(containerId, signal);
   }
 
+  async missingCheckProgram(taskId: string, signal: AbortSignal): Promise<string> {
+    const containerId = await this.#find(taskId, signal);
+    if (containerId === undefined) return '';
+    return await this.#parts.engine.missingCheckProgram(containerId, signal);
+  }
+
   async endedWithEngine(container: ContainerView, signal: AbortSignal): Promise<boolean> {
     const { engine, clock } = this.#parts;
     const backAtMs = this.#isEngineLost ? clock.wallMs() : this.#engineBackAtMs;

@@ -158,7 +158,7 @@ function overallText(service: ServiceView, running: number, wanted: number): str
   return `overall progress: ${String(running)} out of ${String(wanted)} tasks`;
 }
 
-function isUpdating(service: ServiceView): boolean {
+export function isUpdating(service: ServiceView): boolean {
   return service.updateState === 'updating' || service.updateState === 'rollback_started';
 }
 

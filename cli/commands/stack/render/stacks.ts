@@ -60,12 +60,15 @@ function serviceText(service: PlannedService): string {
   if (Action === 'orphan') return 'not in the project; it stays without --prune';
   if (Action === 'remove')
     return `${['remove', ...Changes].join(' ')}${Downtime === 'none' ? '' : `; ${downtimes[Downtime]}`}; its volumes stay`;
+  const downtime = service.ReadinessUnknown
+    ? 'may be down until the new task is ready'
+    : downtimes[Downtime];
   const restarts = !Job && Action !== 'create' && Action !== 'unchanged';
   return [
     `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(', ')}` : ''}`,
     Node ? `on ${Node}` : '',
     SharesNodeWith.length > 0 ? `shares a node with ${SharesNodeWith.join(', ')}` : '',
-    restarts ? downtimes[Downtime] : '',
+    restarts ? downtime : '',
   ]
     .filter(Boolean)
     .join('; ');

@@ -1,0 +1,62 @@
+// What a node checks before a task counts as running, and what the managers keep of its findings.
+import { limits } from '../../../common/pure/limits.ts';
+import { newReadinessChecks, type ReadinessChecks } from '../../../proto/gen/dispatcher.ts';
+import {
+  newTaskReadiness,
+  newTcpPort,
+  type TaskReadiness,
+  type TcpPort,
+} from '../../../proto/gen/objects.ts';
+import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
+import { isDeployed } from '../../specs/deployed.ts';
+import { publishedTargets, servedTargets } from '../../specs/readiness.ts';
+import { isSameVersion } from '../../specs/same-container.ts';
+import { isJobSpec } from '../../store/job.ts';
+import { hasFeature } from '../../store/levels.ts';
+import type { TaskRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+
+export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChecks | undefined {
+  const { spec } = task.revision;
+  if (isJobSpec(spec)) return undefined;
+  const routed = spec.route === undefined ? [] : [spec.route.port];
+  if (!isDeployed(view, spec))
+    return routed.length === 0 ? undefined : newReadinessChecks({ awaitedPorts: asPorts(routed) });
+  return newReadinessChecks({
+    awaitedPorts: asPorts([...new Set([...routed, ...inheritedPorts(view, task)])]),
+    watchedPorts: asPorts(publishedTargets(spec)),
+    findsCheckProgram: true,
+  });
+}
+
+/** The ports that the slot's task served before the update that has created `task`. */
+function inheritedPorts(view: StoreView, task: TaskRow): readonly number[] {
+  const { spec, version } = task.revision;
+  if (!task.byUpdate || spec.endpoint === undefined) return [];
+  const earlier = slotIn(view, task.serviceId, slotIdOf(task)).tasks.filter(
+    (one) => one.revision.version < version && one.runningSinceMs > 0,
+  );
+  // A rollback cannot expect a port that only the newer version has opened.
+  const old = earlier.findLast((one) => isSameVersion(one.revision.spec, spec)) ?? earlier.at(-1);
+  return old === undefined ? [] : servedTargets(old, spec);
+}
+
+/** Bounds what a node has reported, or drops it if the cluster's level lacks it. */
+export function storedReadiness(
+  view: StoreView,
+  task: TaskRow,
+  reported: TaskReadiness | undefined,
+): TaskReadiness | undefined {
+  if (reported === undefined || !hasFeature(view, 'readiness')) return undefined;
+  const { obstacle, detail, isLasting } = reported;
+  const open = new Set(reported.openPorts.map(({ port }) => port));
+  const isKnown = obstacle === 'port' || obstacle === 'check-program';
+  return newTaskReadiness({
+    ...(isKnown && { obstacle, detail: detail.slice(0, limits.taskTextLength), isLasting }),
+    openPorts: asPorts(publishedTargets(task.revision.spec).filter((port) => open.has(port))),
+  });
+}
+
+function asPorts(numbers: readonly number[]): readonly TcpPort[] {
+  return numbers.map((port) => newTcpPort({ port }));
+}

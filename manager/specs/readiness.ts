@@ -1,0 +1,41 @@
+// Reads what a node has seen of a task's ports and of its health check's program.
+import { PortProtocol, type PortConfig, type ServiceSpec } from '../../proto/gen/specs.ts';
+import type { TaskRow } from '../store/rows.ts';
+
+interface Unreadiness {
+  readonly cause: 'not-listening' | 'no-check-program';
+  /** A clause about the task. */
+  readonly text: string;
+  /** The task fails its update and its release. */
+  readonly isLasting: boolean;
+}
+
+/** Why the task's container runs and is not ready, or was not when it was shut down. */
+export function unreadinessOf({ readiness }: TaskRow): Unreadiness | undefined {
+  if (readiness === undefined || readiness.obstacle === '') return undefined;
+  const cause = readiness.obstacle === 'port' ? 'not-listening' : 'no-check-program';
+  return { cause, text: readiness.detail, isLasting: readiness.isLasting };
+}
+
+/** The container's ports behind the published TCP ports. */
+export function publishedTargets(spec: ServiceSpec): readonly number[] {
+  return targetsOf(tcpPorts(spec));
+}
+
+/** Those of the `publishedTargets` of `spec` that take over a port on which the task `old` has listened. */
+export function servedTargets(old: TaskRow, spec: ServiceSpec): readonly number[] {
+  const open = new Set(old.readiness?.openPorts.map(({ port }) => port));
+  const served = tcpPorts(old.revision.spec).filter(({ targetPort }) => open.has(targetPort));
+  const published = new Set(served.map(({ publishedPort }) => publishedPort).filter(Boolean));
+  return targetsOf(
+    tcpPorts(spec).filter((port) => open.has(port.targetPort) || published.has(port.publishedPort)),
+  );
+}
+
+function tcpPorts({ endpoint }: ServiceSpec): readonly PortConfig[] {
+  return endpoint?.ports.filter(({ protocol }) => protocol === PortProtocol.tcp) ?? [];
+}
+
+function targetsOf(ports: readonly PortConfig[]): readonly number[] {
+  return [...new Set(ports.map(({ targetPort }) => targetPort))];
+}

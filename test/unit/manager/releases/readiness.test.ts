@@ -1,0 +1,228 @@
+/** The wait for a task's ports, with the managers' deciders and one agent's task runners together on virtual time. */
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import { parseListeners } from '../../../../common/pure/listeners.ts';
+import { TaskGroup } from '../../../../common/run/task-group.ts';
+import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
+import { taskFeed } from '../../../../manager/agents/dispatcher/feed.ts';
+import { planReports } from '../../../../manager/agents/dispatcher/status-reports.ts';
+import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
+import { servesTraffic } from '../../../../manager/specs/serving.ts';
+import { newestLevel } from '../../../../manager/store/levels.ts';
+import { UpdateState } from '../../../../proto/gen/objects.ts';
+import { reportOf } from '../../../../worker/agent/task-reports.ts';
+import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
+import { TaskSet } from '../../../../worker/agent/task-set.ts';
+import { closedPortText } from '../../../../worker/task/closed-port.ts';
+import { FakeExecutor } from '../../../lib/fakes/fake-executor.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
+import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
+import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+let rig, clock, executor, group, runners, feed, watcher, assignments, statuses;
+/** What every container that starts from now on does: the seconds after which it opens each port. */
+let program;
+/** By task and run. */
+let runs;
+/** The steps in which no task of `web` served, or an unready one did. */
+let gaps;
+
+function listenersOf(taskId) {
+  const key = `${taskId} ${statuses.get(taskId)?.restart?.exits ?? 0}`;
+  if (!runs.has(key)) runs.set(key, { program, atMs: clock.nowMs() });
+  const run = runs.get(key);
+  return Object.entries(run.program)
+    .filter(([, seconds]) => clock.nowMs() - run.atMs >= seconds * 1000)
+    .map(([port]) => ({ port: Number(port), scope: 'any', isIpv6: false }));
+}
+
+function startAgent(accepts = async () => false) {
+  const log = new KeptLog();
+  group = new TaskGroup();
+  runners = new TaskSet({
+    executor,
+    sockets: { listeners: async (pid) => listenersOf(pid), accepts },
+    secrets: new TaskSecrets(new MemoryFiles(), log, {}),
+    routed: async () => undefined,
+    drained: async () => undefined,
+    clock,
+    log,
+    group,
+    report: (id, status) => statuses.set(id, status),
+    forget: () => undefined,
+  });
+  for (const [id, one] of assignments) runners.adopt(one, statuses.get(id));
+  group.spawn('events', async (signal) => {
+    for await (const event of executor.events(signal)) runners.handle(event);
+  });
+}
+
+beforeEach(() => {
+  rig = new ReleasesRig();
+  rig.playsNodes = false;
+  clock = new VirtualClock();
+  clock.wallMs = () => rig.fixture.wallMs;
+  executor = new FakeExecutor();
+  const inspect = executor.inspect.bind(executor);
+  // The task's id stands for its process.
+  executor.inspect = async (id, signal) => {
+    const view = await inspect(id, signal);
+    const addresses = assignments.get(id).addresses.map(({ address }) => address.split('/')[0]);
+    return view && { ...view, addresses, pid: id };
+  };
+  for (const { id } of rig.view.nodes()) rig.nodeDescription(id, { levelMax: newestLevel });
+  feed = taskFeed('n1', () => rig.view);
+  watcher = rig.fixture.store.watch(undefined, () => undefined);
+  [assignments, statuses, runs, gaps, program] = [new Map(), new Map(), new Map(), 0, { 80: 0 }];
+  startAgent();
+});
+afterEach(() => group[Symbol.asyncDispose]());
+
+const tasks = () => rig.tasks(rig.named('web').id);
+const serving = () => tasks().filter(servesTraffic);
+const cause = async () => (await rig.api.problems.conditions(context, 'shop_web'))[0].Cause;
+
+async function pass(seconds) {
+  for (let step = 0; step < 2 * seconds; step += 1) {
+    await clock.settle();
+    rig.advance(500);
+    await clock.advance(500);
+    const reports = [...statuses].map(([id, status]) => reportOf(id, { ...status, pid: 1 }));
+    const { ops } = planReports(rig.view, 'n1', reports);
+    if (ops.length > 0) rig.fixture.change({ ops });
+    for (let take = watcher.take(); take.kind === 'events'; take = watcher.take())
+      for (const event of take.events) feed.note(event);
+    for (const task of feed.take().flatMap((id) => rig.view.task(id) ?? [])) {
+      assignments.set(task.id, assignmentOf(rig.view, task));
+      runners.assign(assignments.get(task.id), undefined);
+    }
+    rig.run();
+    const works = ({ id }) => listenersOf(id).some(({ port }) => port === 80);
+    if (serving().length === 0 || !serving().every(works)) gaps += 1;
+  }
+}
+
+const placement = { constraints: ['node.id==n1'] };
+const labels = { 'shoal.http.host': 'a.test', 'shoal.http.port': '80' };
+const routed = { deploy: { placement, labels } };
+const published = {
+  deploy: { placement },
+  ports: [80, 81].map((target) => ({ target, published: String(8000 + target) })),
+};
+
+async function deploy(web, version = 1) {
+  const { Plan, Release } = await rig.start({ web: { ...web, image: `web:${version}` } });
+  gaps = 0;
+  for (let seconds = 1; ; seconds += 1) {
+    await pass(1);
+    const status = await rig.status(Release);
+    if (status.EndedAt !== undefined) return { ...status, seconds, planned: Plan.Services[0] };
+  }
+}
+
+test.each([
+  ['route', routed],
+  ['published port that was open', published],
+])('a release waits for the %s, also while another port is open', async (_, web) => {
+  await deploy(web);
+  program = { 9100: 0, 80: 40 };
+  const { State, planned } = await deploy(web, 2);
+  expect([State, gaps, planned.ReadinessUnknown]).toEqual(['succeeded', 0, undefined]);
+});
+
+test.each([
+  ['route', routed],
+  ['published port', published],
+])('a version that misses the %s is rolled back while the old one serves', async (_, web) => {
+  await deploy(web);
+  program = { 9000: 0 };
+  const { State, Failure, seconds } = await deploy(web, 2);
+  expect([State, gaps]).toEqual(['rolled-back', 0]);
+  expect(Failure.Cause).toBe(
+    'web failed: port 80 accepts no connections; the task listens on port 9000',
+  );
+  expect(seconds).toBeLessThan(75);
+});
+
+test('a first release that listens nowhere waits, and one on another port is a problem', async () => {
+  program = { 9000: 100 };
+  const { Release } = await rig.start({ web: routed });
+  await pass(150);
+  expect([(await rig.status(Release)).State, await cause()]).toEqual(['running', 'not-listening']);
+  await pass(20);
+  expect((await rig.status(Release)).State).toBe('failed');
+  const steps = serviceFindings({ view: rig.view, nowMs: rig.fixture.wallMs });
+  let step = steps.next();
+  while (!step.done) step = steps.next();
+  expect(step.value).toMatchObject([{ cause: expect.stringContaining('listens on port 9000') }]);
+});
+
+test('an update outside a release pauses, and keeps the old task', async () => {
+  await deploy(routed);
+  [program, gaps] = [{ 9000: 0 }, 0];
+  const { id, current } = rig.named('web');
+  const spec = { ...current.spec, task: { ...current.spec.task, forceUpdate: 1 } };
+  await rig.api.updateService(context, id, current.version, spec);
+  await pass(70);
+  const { updateState } = rig.named('web').lifecycle;
+  expect([updateState, await cause(), gaps]).toEqual([UpdateState.paused, 'not-listening', 0]);
+});
+
+test('a container that restarts in place gets no traffic until it listens', async () => {
+  await deploy(routed);
+  program = { 80: 20 };
+  executor.change(tasks()[0].id, { state: 'exited', exitCode: 137 });
+  await pass(15);
+  expect([serving(), await cause()]).toEqual([[], 'not-listening']);
+  await pass(15);
+  expect(serving()).toMatchObject([{ localRestarts: 1, readiness: undefined }]);
+});
+
+test('a task that is adopted while it runs keeps its traffic', async () => {
+  await deploy(routed);
+  await group[Symbol.asyncDispose]();
+  program = {};
+  runs.clear();
+  startAgent();
+  await pass(90);
+  expect(serving()).toHaveLength(1);
+});
+
+test('a port that the socket table does not show counts if it takes a connection', async () => {
+  await group[Symbol.asyncDispose]();
+  program = {};
+  startAgent(async (_host, port) => port === 80);
+  expect((await deploy(routed)).State).toBe('succeeded');
+});
+
+test('a missing program of a health check fails the release once the container listens', async () => {
+  executor.startHealth = 'starting';
+  executor.missingCheckProgram = async () => 'curl';
+  program = { 80: 30 };
+  const { Failure, seconds } = await deploy({ ...routed, healthcheck: { test: ['CMD', 'curl'] } });
+  expect(Failure.Cause).toContain('its health check runs curl, which the container does not have');
+  expect(seconds).toBeGreaterThan(30);
+  expect(seconds).toBeLessThan(45);
+});
+
+test('the plan does not count on a service without a port or health check, or on an older node', async () => {
+  await deploy({ deploy: { placement } });
+  const isUnknown = async (web) =>
+    (await rig.plan({ web: { ...web, image: 'web:2' } })).Services[0].ReadinessUnknown;
+  expect(await isUnknown({})).toBe(true);
+  expect(await isUnknown({ healthcheck: { test: ['CMD', 'true'] } })).toBeUndefined();
+  expect(await isUnknown(routed)).toBeUndefined();
+  rig.nodeDescription('n2', { levelMax: 3 });
+  expect(await isUnknown(routed)).toBe(true);
+});
+
+test.each([
+  ['0100007F:0050', 'port 80 listens only on 127.0.0.1; make the program listen on 0.0.0.0'],
+  [`${'0'.repeat(32)}:0050`, 'port 80 listens only on IPv6; make the program listen on 0.0.0.0'],
+  ['0100007F:1388', 'port 80 accepts no connections; the task listens on 127.0.0.1:5000'],
+  ['0B00007F:9C40', 'port 80 accepts no connections; the task listens on no port'],
+])('describes the listener %s', (address, text) => {
+  expect(closedPortText(80, parseListeners(`   0: ${address} 00000000:0000 0A 0\n`))).toBe(text);
+});

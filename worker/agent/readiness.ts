@@ -1,0 +1,191 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import type { TaskSockets } from '../../common/ports/task-sockets.ts';
+import { backoffMs } from '../../common/pure/backoff.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import type { Listener } from '../../common/pure/listeners.ts';
+import type { Assignment } from '../../proto/gen/dispatcher.ts';
+import {
+  newTaskReadiness,
+  TaskState,
+  type TaskReadiness,
+  type TaskStatus,
+  type TcpPort,
+} from '../../proto/gen/objects.ts';
+import type { ContainerView, Executor } from '../executor/contract.ts';
+import { closedPortText, listensElsewhere } from '../task/closed-port.ts';
+
+/** How long a program may listen only on other ports, or take to install that of its health check. */
+const patienceMs = 60_000;
+/** Each report is a Raft write. Most tasks listen before the first one is due. */
+const reportBackoff = { firstMs: 1000, maxMs: 600_000 };
+/** The pause between two looks is a tenth of the time waited, within these bounds. */
+const pauseMsMin = 25;
+const awaitedPauseMsMax = 500;
+const watchedPauseMsMin = 500;
+const watchedPauseMsMax = 60_000;
+/** Each search for a missing program starts processes in the container. */
+const searchPauseMs = 5000;
+
+interface ReadinessParts {
+  /** Without it, every port counts as open. */
+  readonly sockets?: TaskSockets | undefined;
+  readonly executor: Executor;
+  readonly clock: Clock;
+}
+
+type Obstacle = Pick<TaskReadiness, 'obstacle' | 'detail' | 'isLasting'>;
+
+const noObstacle: Obstacle = { obstacle: '', detail: '', isLasting: false };
+
+/** Carries out the `ReadinessChecks` for one run of a task's container. */
+export class Readiness {
+  readonly #parts: ReadinessParts;
+  #obstacle = noObstacle;
+  #openPorts: readonly TcpPort[];
+  #sinceMs: number | undefined;
+  #elsewhereSinceMs: number | undefined;
+  #searchAtMs = 0;
+  #reports = 0;
+  #reportedAtMs: number | undefined;
+  #pauseMs: number | undefined;
+
+  constructor(parts: ReadinessParts, status: TaskStatus) {
+    this.#parts = parts;
+    this.#openPorts = status.readiness?.openPorts ?? [];
+  }
+
+  /** True while an awaited port accepts no connections. */
+  get isUnreachable(): boolean {
+    return this.#obstacle.obstacle === 'port';
+  }
+
+  /** When to look at the ports again; undefined if nothing is left to see. */
+  get pauseMs(): number | undefined {
+    return this.#pauseMs;
+  }
+
+  /** Looks at the container. A run that is RUNNING already, as after an upgrade, is never held back. */
+  async look(
+    assignment: Assignment,
+    run: TaskStatus,
+    container: ContainerView | undefined,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { sockets, clock } = this.#parts;
+    const { readiness: checks, desiredState } = assignment;
+    this.#pauseMs = undefined;
+    if (sockets === undefined || checks === undefined || container?.state !== 'running') return;
+    if (desiredState > TaskState.running || run.state > TaskState.running || run.error !== '')
+      return;
+    this.#sinceMs ??= clock.nowMs();
+    const isStarting = run.state < TaskState.running;
+    const unseen = checks.watchedPorts.filter(
+      ({ port }) => !this.#openPorts.some((open) => open.port === port),
+    );
+    if (!isStarting && unseen.length === 0) return;
+    const listeners = await sockets.listeners(container.pid);
+    const seen = unseen.filter(({ port }) => listeners.some((one) => isPublic(one, port)));
+    if (seen.length > 0) this.#openPorts = [...this.#openPorts, ...seen];
+    if (!isStarting) {
+      if (seen.length < unseen.length) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
+    } else if (container.health === 'none' || container.health === 'healthy') {
+      this.#obstacle = await this.#closedPort(sockets, assignment, container, listeners);
+      if (this.isUnreachable) this.#pause(pauseMsMin, awaitedPauseMsMax);
+      else if (seen.length < unseen.length) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
+    } else if (checks.findsCheckProgram && clock.nowMs() >= this.#searchAtMs) {
+      this.#obstacle = await this.#missingProgram(assignment, listeners, signal);
+    }
+  }
+
+  /** The readiness for a report of `state`. */
+  at(state: TaskState, { readiness }: TaskStatus): TaskReadiness | undefined {
+    return this.#with(state === TaskState.shutdown ? (readiness ?? noObstacle) : noObstacle);
+  }
+
+  /** The readiness of a running container, if it differs from that in `status` and a report is due. */
+  news({ readiness: last = newTaskReadiness() }: TaskStatus): TaskReadiness | undefined {
+    if (this.#sinceMs === undefined) return undefined;
+    const { detail, isLasting } = this.#obstacle;
+    const nowMs = this.#parts.clock.nowMs();
+    const dueMs = (this.#reportedAtMs ?? this.#sinceMs) + backoffMs(reportBackoff, this.#reports);
+    const isUrgent = isLasting !== last.isLasting || this.#openPorts.length > last.openPorts.length;
+    if (!isUrgent && (detail === last.detail || nowMs < dueMs)) return undefined;
+    this.#reports += 1;
+    this.#reportedAtMs = nowMs;
+    return this.#with(this.#obstacle) ?? newTaskReadiness();
+  }
+
+  #with({ obstacle, detail, isLasting }: Obstacle): TaskReadiness | undefined {
+    if (obstacle === '' && this.#openPorts.length === 0) return undefined;
+    return newTaskReadiness({ obstacle, detail, isLasting, openPorts: this.#openPorts });
+  }
+
+  #waitedMs(): number {
+    return this.#parts.clock.nowMs() - (this.#sinceMs ?? 0);
+  }
+
+  #pause(minMs: number, maxMs: number): void {
+    this.#pauseMs = Math.min(maxMs, Math.max(minMs, Math.ceil(this.#waitedMs() / 10)));
+  }
+
+  async #closedPort(
+    sockets: TaskSockets,
+    assignment: Assignment,
+    container: ContainerView,
+    listeners: readonly Listener[],
+  ): Promise<Obstacle> {
+    const host = clientAddress(assignment, container);
+    for (const { port } of assignment.readiness?.awaitedPorts ?? []) {
+      // A connection without a request makes many programs log an error, so it settles only a doubt.
+      const isSure = listeners.some(
+        (one) => one.port === port && one.scope === 'any' && !one.isIpv6,
+      );
+      if (isSure || host === undefined || (await sockets.accepts(host, port))) continue;
+      const nowMs = this.#parts.clock.nowMs();
+      const sinceMs = listensElsewhere(port, listeners)
+        ? (this.#elsewhereSinceMs ?? nowMs)
+        : undefined;
+      this.#elsewhereSinceMs = sinceMs;
+      const isLasting = nowMs - (sinceMs ?? nowMs) >= patienceMs;
+      return { obstacle: 'port', detail: closedPortText(port, listeners), isLasting };
+    }
+    return noObstacle;
+  }
+
+  /** An entrypoint may install the program first. It has finished once the container listens. */
+  async #missingProgram(
+    { taskId, spec }: Assignment,
+    listeners: readonly Listener[],
+    signal: AbortSignal,
+  ): Promise<Obstacle> {
+    const { executor, clock } = this.#parts;
+    const program = await executor.missingCheckProgram(taskId, signal).catch((error: unknown) => {
+      if (!isShoalError(error)) throw error;
+    });
+    this.#searchAtMs = program === '' ? Infinity : clock.nowMs() + searchPauseMs;
+    if (!program) return program === '' ? noObstacle : this.#obstacle;
+    const { command = [], args = [], healthcheck } = spec?.container ?? {};
+    const mayInstall = /\b(?:install|add|sync|ci)\b/.test([...command, ...args].join(' '));
+    const startPeriodMs = (healthcheck?.startPeriodNs ?? 0) / 1e6;
+    const isLate = !mayInstall && this.#waitedMs() >= Math.max(patienceMs, startPeriodMs);
+    return {
+      obstacle: 'check-program',
+      detail: `its health check runs ${program}, which the container does not have`,
+      isLasting: isLate || listeners.some(({ scope }) => scope !== 'loopback'),
+    };
+  }
+}
+
+function isPublic(listener: Listener, port: number): boolean {
+  return listener.port === port && listener.scope !== 'loopback';
+}
+
+/** The address to which routes and published ports lead; undefined in the host's network. */
+function clientAddress(
+  { networks, addresses }: Assignment,
+  container: ContainerView,
+): string | undefined {
+  const ingress = networks.find((network) => network.ingress)?.id;
+  const assigned = addresses.find(({ networkId }) => networkId === ingress)?.address;
+  return assigned?.split('/')[0] ?? container.addresses[0];
+}

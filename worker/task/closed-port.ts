@@ -1,0 +1,26 @@
+import type { Listener } from '../../common/pure/listeners.ts';
+
+const portsNamed = 10;
+
+/** Says where a task listens, whose `port` accepts no connection. */
+export function closedPortText(port: number, listeners: readonly Listener[]): string {
+  const own = listeners.filter((one) => one.port === port);
+  if (own.length > 0) {
+    const place = own.every(({ scope }) => scope === 'loopback')
+      ? '127.0.0.1'
+      : own.some(({ isIpv6 }) => isIpv6)
+        ? 'IPv6'
+        : 'another address';
+    return `port ${port} listens only on ${place}; make the program listen on 0.0.0.0`;
+  }
+  const others = listeners
+    .toSorted((left, right) => left.port - right.port)
+    .map((one) => (one.scope === 'loopback' ? `127.0.0.1:${one.port}` : `port ${one.port}`));
+  const places = [...new Set(others)].slice(0, portsNamed).join(', ') || 'no port';
+  return `port ${port} accepts no connections; the task listens on ${places}`;
+}
+
+/** True if the program seems to have opened its socket in the wrong place. Helpers often listen early on the loopback address. */
+export function listensElsewhere(port: number, listeners: readonly Listener[]): boolean {
+  return listeners.some((one) => one.port === port || one.scope !== 'loopback');
+}
