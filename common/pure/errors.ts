@@ -89,3 +89,8 @@ export function isErrorCode(value: unknown): value is ErrorCodeName {
 export function isShoalError(error: unknown, code?: ErrorCodeName): error is ShoalError {
   return error instanceof ShoalError && (code === undefined || error.code === code);
 }
+
+/** A refusal that another attempt of the same volume operation would meet again. */
+export function lastingRefusal(message: string): ShoalError {
+  return new ShoalError('failedPrecondition', message, { fields: { isLasting: true } });
+}

@@ -1,5 +1,6 @@
 // A task's status message ends with the output of its failed health check. Its error keeps swarm mode's text.
 import { splitStatusMessage } from './older-texts.ts';
+import { healthOpening } from './private-text.ts';
 
 /** Characters kept from the end of the output, where programs print their error. */
 const outputLength = 500;
@@ -8,7 +9,7 @@ const outputLength = 500;
 export function healthNote(exitCode: number, output: string): string {
   const line = output.replaceAll(/[\s\p{Cc}]+/gu, ' ').trim();
   const end = line.length > outputLength ? `…${line.slice(-outputLength).toWellFormed()}` : line;
-  return `health check output (exit code ${exitCode}): ${end || '(none)'}`;
+  return `${healthOpening(exitCode)}: ${end || '(none)'}`;
 }
 
 interface Status {

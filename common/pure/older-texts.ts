@@ -18,16 +18,8 @@ export function unplacedCode(explanation: string): 'no-node' | undefined {
   return explanation.includes('no suitable node') ? 'no-node' : undefined;
 }
 
-const healthNoteStart = String.raw`health check output \(exit code -?\d+\)`;
-const commandStart = String.raw`the (?:backup|load) command (?:exited|reported|did not|ended)[\w -]*(?=:)`;
-const envErrorStart =
-  'expanding env failed|failed to expand templated|invalid environment variable';
-const healthNote = new RegExp(`(?:; )?(${healthNoteStart}.*)`, 's');
-const output = new RegExp(`(?:${healthNoteStart}|${commandStart}).*`, 's');
-const privateInJson = new RegExp(
-  String.raw`(${healthNoteStart}|${commandStart}|${envErrorStart})(?:[^"\\]|\\.)*`,
-  'g',
-);
+
+const healthNote = /(?:; )?(health check output \(exit code -?\d+\).*)/s;
 
 /** Takes apart a task's status message without `StatusTexts`, which is also the form that is stored below level 4. */
 export function splitStatusMessage(text: string): Record<'message' | 'output' | 'notice', string> {
@@ -38,25 +30,10 @@ export function splitStatusMessage(text: string): Record<'message' | 'output' | 
   return { message, output: match?.[1] ?? '', notice };
 }
 
-/** Takes apart the error of a backup or load command as nodes report it. Any other error has no output. */
+/** Takes apart the error of a backup or load command without the field `outputLength`. Any other error has no output. */
 export function splitCommandOutput(text: string): Record<'error' | 'output', string> {
-  const match = new RegExp(`^(.*?${commandStart}): (.+)`, 's').exec(text);
+  const match = /^(.*?the (?:backup|load) command (?:exited|reported|did not|ended)[\w -]*): (.+)/s.exec(text);
   return { error: match?.[1] ?? text, output: match?.[2] ?? '' };
-}
-
-/** The end of a sentence that quotes a task's output, from the words that name the program. */
-export function outputIn(text: string): string | undefined {
-  return output.exec(text)?.[0];
-}
-
-/** Ends each string of a JSON text where it begins to quote a task's output or a variable. Idempotent. */
-export function withoutOutput(json: string): string {
-  return json.replaceAll(privateInJson, '$1 (the details need the read-only role)');
-}
-
-/** Ends an error where it begins to quote a variable. */
-export function withoutEnvDetails(text: string): string {
-  return text.replace(new RegExp(`(${envErrorStart}).*`, 's'), '$1');
 }
 
 /** The paths that `startedMessage` names, as text; undefined for any other message. */
@@ -80,7 +57,7 @@ export function blamedTaskIn(message: string): string | undefined {
   return /failure or early termination of task (\w+)/.exec(message)?.[1];
 }
 
-/** The code of a failed volume operation, from its error. */
+/** The code of a failed volume operation, from an error without the field `isLasting`. */
 export function operationErrorCode(error: string): 'cancelled' | 'damaged' | 'lasting' | 'failed' {
   if (/^(?:it was )?cancelled/.test(error)) return 'cancelled';
   if (/snapshot \w+ is damaged/.test(error)) return 'damaged';

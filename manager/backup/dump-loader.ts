@@ -38,11 +38,11 @@ import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeNameOf } from '../reports/timeline/names.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
-import { failureOf } from '../volumes/backup/content-backup.ts';
+import { errorOf } from '../volumes/backup/content-backup.ts';
 import { NodeJobs, type NodeJobParts } from '../volumes/backup/node-jobs.ts';
 import type { LeaderWriter, Write } from '../leader/leader-writer.ts';
 import { changeRestore, destinationOf } from './restore-steps.ts';
-import { storedError } from '../volumes/rules/command-output.ts';
+import { storedError, type ReportedError } from '../volumes/rules/command-output.ts';
 
 /** How long a database may take to start, with the pull of its image. */
 const startMs = 600_000;
@@ -98,7 +98,7 @@ export class DumpLoader {
     if (failed) {
       const { operation } = failed;
       const isCancelled = operation && failureCode(operation) === 'cancelled';
-      return fail(scope, dump, operation?.error || 'the volume was not emptied', isCancelled);
+      return fail(scope, dump, { message: operation?.error || 'the volume was not emptied' }, isCancelled);
     }
     if (!isOwnCopy) return update('volume emptied for its dump', { isOwnCopy: true });
     if (taskOf(view, dump) !== undefined) {
@@ -124,12 +124,12 @@ export class DumpLoader {
     } = dump;
     const { view } = this.#parts.proposer;
     const task = taskOf(view, dump);
-    let error = 'the task has stopped';
+    let error: ReportedError | undefined = { message: 'the task has stopped' };
     if (task !== undefined) {
       const node = { nodeId: task.nodeId, nodeName: nodeNameOf(view, task.nodeId) };
       const job = { snapshot, command, taskId: task.id, delayMs: delaysMs[load.failures] ?? 0 };
       const jobs = NodeJobs.ofVolume(this.#parts, node, name);
-      error = await failureOf(
+      error = await errorOf(
         jobs.run((client) => client.loadDump(job, signal), signal),
         signal,
       );
@@ -138,7 +138,7 @@ export class DumpLoader {
       const [restore, stored] = [clusterRestore(now), pendingDumpOf(now, name)];
       if (restore === undefined || stored?.load.operationId !== load.operationId) return undefined;
       const scope = { view: now, restore, nowMs: this.#writer.nowMs };
-      return error === ''
+      return error === undefined
         ? change(scope, stored, 'dump loaded', { load: undefined, isLoaded: true })
         : fail(scope, stored, error);
     }, signal);
@@ -215,10 +215,9 @@ function begin(
 }
 
 /** Shoal never empties a host path, so another attempt on one would only hide the error. */
-function fail(scope: RestoreScope, dump: PendingDump, cause: string, isCancelled = false): Write {
+function fail(scope: RestoreScope, dump: PendingDump, error: ReportedError, isCancelled = false): Write {
   const isLasting = isCancelled || dump.entries.some(({ name }) => isHostPath(name));
   const failures = isLasting ? loadAttemptsMax : dump.load.failures + 1;
-  const error = cause.slice(0, limits.taskTextLength).toWellFormed();
   return change(scope, dump, 'dump load failed', {
     load: {
       ...dump.load,

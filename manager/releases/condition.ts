@@ -15,7 +15,7 @@ import { exitsSince } from '../../common/pure/restart-rules.ts';
 import { isDown } from '../volumes/rules/copies.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
 import { isParked } from '../volumes/rules/in-place.ts';
-import { withoutEnvDetails } from '../../common/pure/older-texts.ts';
+import { withoutEnvDetails } from '../../common/pure/private-text.ts';
 import {
   crashesMax,
   endedByItself,

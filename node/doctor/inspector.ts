@@ -21,7 +21,7 @@ import {
   type InspectRequest,
 } from '../../proto/gen/diagnosis.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
-import { probeOverlay } from '../../worker/network/probe.ts';
+import { overlayObstacle } from '../../worker/network/probe.ts';
 import { hasUserChain, jumpsToEngine } from '../../worker/dataplane/kernel/accept-rule.ts';
 import { nftTable } from '../../worker/dataplane/kernel/nft-table.ts';
 import { attempt } from './attempt.ts';
@@ -114,13 +114,18 @@ export class Inspector {
     const host = addressOfPlace(address);
     if (host === undefined) return newDialResult({ address, error: 'not an address of a node' });
     const port = Number(address.slice(address.lastIndexOf(':') + 1));
+    let refused = false;
     const { error = '' } = await attempt({ clock, durationMs: dialMs, signal }, async (inner) => {
-      (await net.dial({ kind: 'tcp', host, port }, inner)).destroy();
+      const socket = await net.dial({ kind: 'tcp', host, port }, inner).catch((cause: unknown) => {
+        refused = isShoalError(cause) && cause.fields['reason'] === 'ECONNREFUSED';
+        throw cause;
+      });
+      socket.destroy();
     });
-    return newDialResult({ address, error, refused: error.includes('refused') });
+    return newDialResult({ address, error, refused });
   }
 
-  async #kernel(signal: AbortSignal): Promise<Pick<HostFacts, 'overlayError' | 'missingPrograms'>> {
+  async #kernel(signal: AbortSignal): Promise<Partial<HostFacts>> {
     const { commands } = this.#parts;
     const missingPrograms: string[] = [];
     for (const program of optionalPrograms) {
@@ -129,7 +134,13 @@ export class Inspector {
         missingPrograms.push(program);
       });
     }
-    return { overlayError: await probeOverlay(commands, signal), missingPrograms };
+    const obstacle = await overlayObstacle(commands, signal);
+    return {
+      overlayError: obstacle?.message ?? '',
+      overlayProgram: String(obstacle?.fields['program'] ?? ''),
+      overlayModule: String(obstacle?.fields['module'] ?? ''),
+      missingPrograms,
+    };
   }
 
   async #conntrack(signal: AbortSignal): Promise<ConntrackFacts | undefined> {

@@ -10,6 +10,11 @@ export const bridgeNetfilterSetting = 'net.bridge.bridge-nf-call-iptables';
 
 /** Why this node cannot run overlay networks, or empty when it can. Changes no network state. */
 export async function probeOverlay(commands: Commands, signal: AbortSignal): Promise<string> {
+  return (await overlayObstacle(commands, signal))?.message ?? '';
+}
+
+/** The error behind `probeOverlay`. Its field `program` or `module` names what is missing. */
+export async function overlayObstacle(commands: Commands, signal: AbortSignal): Promise<ShoalError | undefined> {
   const tools = new KernelTools(commands);
   const results = await Promise.allSettled([
     probeVxlan(commands, signal),
@@ -20,9 +25,9 @@ export async function probeOverlay(commands: Commands, signal: AbortSignal): Pro
   ]);
   signal.throwIfAborted();
   const failure = results.find((result) => result.status === 'rejected');
-  if (failure === undefined) return '';
+  if (failure === undefined) return undefined;
   if (!isShoalError(failure.reason)) throw failure.reason;
-  return failure.reason.message;
+  return failure.reason;
 }
 
 /**
@@ -33,9 +38,9 @@ async function probeVxlan(commands: Commands, signal: AbortSignal): Promise<void
   const args = `link add ${tunnelDevice}probe mtu 1 type vxlan id 1 dstport 4789`.split(' ');
   const { stderr } = await commands.run({ program: 'ip', args }, signal);
   if (/MTU|Invalid argument/i.test(stderr)) return;
-  if (/not permitted/i.test(stderr)) throw missing('the daemon does not run as root');
+  if (/not permitted/i.test(stderr)) throw new ShoalError('failedPrecondition', 'the daemon does not run as root');
   if (/unknown device type|not supported/i.test(stderr))
-    throw missing('the kernel has no vxlan module');
+    throw missingModule('vxlan');
   throw commandError('ip', stderr);
 }
 
@@ -56,10 +61,10 @@ async function probeBridgeNetfilter(tools: KernelTools, signal: AbortSignal): Pr
   try {
     await tools.output('modprobe', ['-n', 'br_netfilter'], signal);
   } catch (error) {
-    throw isShoalError(error) ? missing('the kernel has no br_netfilter module') : error;
+    throw isShoalError(error) ? missingModule('br_netfilter') : error;
   }
 }
 
-function missing(message: string): ShoalError {
-  return new ShoalError('failedPrecondition', message);
+function missingModule(module: string): ShoalError {
+  return new ShoalError('failedPrecondition', `the kernel has no ${module} module`, { fields: { module } });
 }

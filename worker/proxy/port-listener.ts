@@ -1,5 +1,5 @@
 import type { Random } from '../../common/pure/random.ts';
-import { isShoalError } from '../../common/pure/errors.ts';
+import { isShoalError, type ShoalError } from '../../common/pure/errors.ts';
 import { newBalancing, type Balancing } from '../../proto/gen/dispatcher.ts';
 import { Balancer } from '../dataplane/balancer.ts';
 import type { PublishedPort } from '../dataplane/port-plan.ts';
@@ -37,7 +37,7 @@ export class PortListener {
    * The listening sockets by bound address. The key of the wildcard address is the empty string.
    */
   readonly #sockets = new Map<string, BoundSocket>();
-  #error: string | undefined;
+  #error: ShoalError | undefined;
   #isClosed = false;
 
   constructor({ port, protocol, addresses }: PublishedPort, random: Random, listen: Listen) {
@@ -50,7 +50,12 @@ export class PortListener {
 
   /** Why the port is not bound; undefined while it is, and before the first try. */
   get error(): string | undefined {
-    return this.#error;
+    return this.#error?.message;
+  }
+
+  /** See `PortFailure.errno`. */
+  get errno(): string {
+    return String(this.#error?.fields['reason'] ?? '');
   }
 
   /** False while `bind` should be called again: the port is not bound, or it is bound to single addresses, which may change. */
@@ -68,7 +73,7 @@ export class PortListener {
       this.#error = undefined;
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      this.#error = error.message;
+      this.#error = error;
       await this.#closeExcept([]);
     }
     if (this.#isClosed) await this.close();

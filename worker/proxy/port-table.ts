@@ -50,8 +50,8 @@ export class PortTable {
 
   /** The ports that are not served, sorted by port and protocol. */
   get failures(): readonly PortFailure[] {
-    const unbound = [...this.#ports.values()].flatMap(({ port, protocol, error }) =>
-      error === undefined ? [] : [newPortFailure({ port, protocol, error })],
+    const unbound = [...this.#ports.values()].flatMap(({ port, protocol, error, errno }) =>
+      error === undefined ? [] : [newPortFailure({ port, protocol, error, errno })],
     );
     return [...this.#planFailures, ...unbound].toSorted(comparePorts);
   }

@@ -90,7 +90,7 @@ export class LocalCopies {
       return await job({
         signal: group.signal,
         report: (change) => {
-          holder.activity = { ...holder.activity, ...change };
+          holder.activity = { ...holder.activity, isWaiting: false, ...change };
         },
         excludeContainers: () => this.#excludeContainers(name, holder),
       });

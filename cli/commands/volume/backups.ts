@@ -72,7 +72,7 @@ async function waitOf(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { Copies } = await getVolume(context, { name, measure: false }, signal);
-  return Copies.map(({ Activity }) => Activity?.Text).find((text) => text?.startsWith('waiting'));
+  return Copies.find(({ Activity }) => Activity?.Waiting === true)?.Activity?.Text;
 }
 
 /** `volume snapshots` */

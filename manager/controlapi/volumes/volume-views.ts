@@ -180,6 +180,7 @@ function copyView(found: FoundCopy, State: CopyStanding): VolumeCopyInfo {
       Text: activity.text,
       DoneBytes: activity.doneBytes,
       TotalBytes: activity.totalBytes,
+      Waiting: activity.isWaiting || undefined,
     },
   };
 }

@@ -1,6 +1,6 @@
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import type { Sha256 } from '../../../common/pure/hmac.ts';
-import { withoutOutput } from '../../../common/pure/older-texts.ts';
+import { withoutOutput } from '../../../common/pure/private-text.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type {

@@ -15,7 +15,7 @@ import { releaseFindings } from './releases.ts';
 import { repeatsServiceDown, routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
 import { volumeFindings } from './volumes.ts';
-import { outputIn } from '../../../common/pure/older-texts.ts';
+import { outputIn } from '../../../common/pure/private-text.ts';
 
 /** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [

@@ -185,7 +185,8 @@ export class BackupScheduler {
     const { name, volume } = target;
     const served = storedBackups(this.#view, name)?.state.requested ?? 0;
     const location = backupRepository(this.#view)?.spec.location;
-    const result = await this.#take(target, signal);
+    const taken = await this.#take(target, signal);
+    const result = isShoalError(taken) ? taken.message : taken;
     // A snapshot at the former location must not count for the new one.
     if (backupRepository(this.#view)?.spec.location !== location) return;
     const hasFailed = typeof result === 'string';
@@ -196,7 +197,8 @@ export class BackupScheduler {
       if ([state.failedAtMs, state.success?.atMs].includes(attempt.endedAtMs))
         if (state.served >= served) return undefined;
       const ended = afterAttempt(state, attempt, this.#parts.calendar);
-      const next = { ...ended, ...storedError(this.#view, ended.error) };
+      const reported = isShoalError(taken) ? taken : { message: ended.error };
+      const next = { ...ended, ...storedError(this.#view, reported) };
       const row = volumeRow(this.#view, name);
       if (hasFailed || row === undefined) return next;
       return { ...next, keep: formatRetention(retentionInForce(this.#view, row)) };
@@ -205,7 +207,7 @@ export class BackupScheduler {
     await this.#update({ name, action }, change, signal);
   }
 
-  async #take({ name, volume }: Target, signal: AbortSignal): Promise<Attempt['result']> {
+  async #take({ name, volume }: Target, signal: AbortSignal): Promise<Taken | ShoalError> {
     const { clock, log } = this.#parts;
     const error = (): Error => new ShoalError('timeout', 'the backup did not end within a day');
     try {
@@ -215,7 +217,7 @@ export class BackupScheduler {
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;
       log.at('warn', 'a backup failed', { name, error: cause });
-      return cause.message;
+      return cause;
     }
   }
 

@@ -130,11 +130,15 @@ async function storeImage(
 
 /** Resolves to the message of an expected failure, or to no text. */
 export async function failureOf(work: Promise<unknown>, signal: AbortSignal): Promise<string> {
+  return (await errorOf(work, signal))?.message ?? '';
+}
+
+export async function errorOf(work: Promise<unknown>, signal: AbortSignal): Promise<ShoalError | undefined> {
   try {
     await work;
-    return '';
+    return undefined;
   } catch (error) {
     if (signal.aborted || !isShoalError(error)) throw error;
-    return error.message;
+    return error;
   }
 }

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, type ErrorFields, ShoalError } from '../../../common/pure/errors.ts';
 import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { newResticRepository, type ResticRepository } from '../../../proto/gen/backups.ts';
@@ -87,7 +87,7 @@ export class NodeJobs {
         const isTransient = ['unavailable', 'timeout', 'tooBusy'].includes(error.code);
         if (isTransient && clock.nowMs() < untilMs) continue;
         const code = isTransient ? 'unavailable' : error.code;
-        throw new ShoalError(code, `node ${name}: ${error.message}`, { cause: error });
+        throw new ShoalError(code, `node ${name}: ${error.message}`, { cause: error, fields: jobFields(error) });
       }
     }
   }
@@ -104,4 +104,10 @@ export class NodeJobs {
       throw new ShoalError('notImplemented', `node ${name} runs an older release: upgrade it`);
     return name;
   }
+}
+
+/** The fields by which the manager judges a job's error. Others could change the API's response. */
+function jobFields({ fields }: ShoalError): ErrorFields {
+  const kept = Object.entries(fields).filter(([key]) => key === 'isLasting' || key === 'outputLength');
+  return Object.fromEntries(kept);
 }

@@ -115,10 +115,11 @@ export function failureCode({ errorCode, error }: VolumeOperation): FailureCode 
   return errorCode === '' ? operationErrorCode(error) : (errorCode as FailureCode);
 }
 
-/** The failure that `thrown` means for an operation. The text decides only where the error's code has several causes. */
+/** The failure that `thrown` means for an operation. */
 export function failureOf({ kind, snapshot }: VolumeOperation, thrown: ShoalError): Failure {
   const error = thrown.message.slice(0, limits.taskTextLength);
   const readsSnapshot = kind === VolumeOperationKind.operationRestore && snapshot !== '';
   if (thrown.code === 'corrupt' && readsSnapshot) return { code: 'damaged', error };
-  return { code: thrown.code === 'diskFull' ? 'lasting' : operationErrorCode(error), error };
+  const isLasting = thrown.code === 'diskFull' || thrown.fields['isLasting'] === true;
+  return { code: isLasting ? 'lasting' : operationErrorCode(error), error };
 }

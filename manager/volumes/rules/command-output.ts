@@ -1,4 +1,6 @@
 // The standard error of a backup or load command is stored apart from the error that quotes it.
+import type { ErrorFields } from '../../../common/pure/errors.ts';
+import { limits } from '../../../common/pure/limits.ts';
 import { splitCommandOutput } from '../../../common/pure/older-texts.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -8,9 +10,20 @@ interface StoredError {
   readonly output: string;
 }
 
+export interface ReportedError {
+  readonly message: string;
+  readonly fields?: ErrorFields;
+}
+
 /** The stored form of an error that a node has reported. */
-export function storedError(view: StoreView, error: string): StoredError {
-  return hasFeature(view, 'statusCodes') ? splitCommandOutput(error) : { error, output: '' };
+export function storedError(view: StoreView, { message, fields }: ReportedError): StoredError {
+  const error = message.slice(0, limits.taskTextLength).toWellFormed();
+  if (!hasFeature(view, 'statusCodes')) return { error, output: '' };
+  const length = fields?.['outputLength'];
+  if (typeof length !== 'number') return splitCommandOutput(error);
+  if (length === 0) return { error, output: '' };
+  const start = message.length - length;
+  return { error: error.slice(0, start - ': '.length), output: error.slice(start) };
 }
 
 /** The error as the node has reported it. */

@@ -1,7 +1,7 @@
 // The `shoal doctor` checks that concern a single host.
 import { limits } from '../../../common/pure/limits.ts';
 import { isPortTaken, overlayLack } from '../../../common/pure/older-texts.ts';
-import type { DataPlaneFacts, DiskFacts, FirewallFacts } from '../../../proto/gen/diagnosis.ts';
+import type { DataPlaneFacts, DiskFacts, FirewallFacts, HostFacts } from '../../../proto/gen/diagnosis.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import {
   eachNode,
@@ -42,14 +42,15 @@ const restartEngine = 'restart the Docker Engine, for example "systemctl restart
 
 export function judgeKernels(seen: Observation): Finding[] {
   const hasEncrypted = seen.scope.kind === 'cluster' && seen.scope.wireGuardPort !== undefined;
-  return eachNode(seen, ({ kernelError, overlayError, missingPrograms }, { encryptionError }) => {
+  return eachNode(seen, (facts, { encryptionError }) => {
+    const { kernelError, overlayError, missingPrograms } = facts;
     if (kernelError !== '') return [skip(kernelError)];
     const optional = missingPrograms.map((name) =>
       warn(`${name} is not installed, so ${withoutProgram.get(name) ?? ''}`, installText(name)),
     );
     if (overlayError !== '') {
       const message = `the node cannot run overlay networks: ${overlayError}`;
-      return [fail(message, overlayFix(overlayError)), ...optional];
+      return [fail(message, overlayFix(facts)), ...optional];
     }
     if (!hasEncrypted || encryptionError === '') return optional;
     const fix = 'install wireguard-tools, and wireguard-go where the kernel has no WireGuard';
@@ -57,10 +58,10 @@ export function judgeKernels(seen: Observation): Finding[] {
   });
 }
 
-function overlayFix(error: string): string {
-  const { program, module } = overlayLack(error);
-  if (program !== undefined) return installText(program);
-  if (module !== undefined) return `install the kernel's modules, then run "modprobe ${module}"`;
+function overlayFix({ overlayError, overlayProgram, overlayModule }: HostFacts): string {
+  const { program, module } = overlayProgram || overlayModule ? { program: overlayProgram, module: overlayModule } : overlayLack(overlayError);
+  if (program) return installText(program);
+  if (module) return `install the kernel's modules, then run "modprobe ${module}"`;
   return 'run the daemon as root, on Linux 5.6 or newer with vxlan, br_netfilter and nf_tables';
 }
 
@@ -155,7 +156,8 @@ export function judgeProxies(seen: Observation): Finding[] {
       const names = shortList(ports.map(({ port, protocol }) => `${port}/${protocol}`));
       const stop =
         'stop the program that holds the port ("ss -lptun" names it), or publish another';
-      const fix = isPortTaken(error) ? stop : '';
+      const errno = ports[0]?.errno;
+      const fix = (errno ? errno === 'EADDRINUSE' : isPortTaken(error)) ? stop : '';
       return warn(`published port ${names} is not served: ${error}`, fix);
     });
     if (proxy.error === '') return unserved;

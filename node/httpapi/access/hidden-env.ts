@@ -1,7 +1,7 @@
 // Keeps the values of environment variables, and the output of tasks, from the `monitor` role.
 import { type ApiRole, hasRole } from '../../../common/pure/api-roles.ts';
 import type { ServiceView } from '../../../proto/ports/cluster-api.ts';
-import { withoutOutput } from '../../../common/pure/older-texts.ts';
+import { withoutOutput } from '../../../common/pure/private-text.ts';
 import type { ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import type { Response } from '../http.ts';
 import { encodeText } from '../reply.ts';

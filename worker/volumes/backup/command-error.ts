@@ -1,19 +1,14 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { commandOpening, type CommandOutcome } from '../../../common/pure/private-text.ts';
 
-/** An exit code, or how else the command has failed. It is never free text, because `withoutOutput` finds the output by these words. */
-type CommandOutcome = number | 'did not read the whole dump' | 'ended early' | 'reported';
-
-/** The error of a user's command in a task. Its output ends the message. */
+/** The error of a user's command in a task. Its output ends the message. The field has only its length, because fields are logged. */
 export function commandError(
   kind: 'backup' | 'load',
   outcome: CommandOutcome,
   output: string,
 ): ShoalError {
-  const what = typeof outcome === 'number' ? `exited with code ${outcome}` : outcome;
-  return new ShoalError(
-    'failedPrecondition',
-    `the ${kind} command ${what}${output && `: ${output}`}`,
-  );
+  const message = `${commandOpening(kind, outcome)}${output && `: ${output}`}`;
+  return new ShoalError('failedPrecondition', message, { fields: { outputLength: output.length } });
 }
 
 /** Reads the verdict of the script around a load command. The container's shell may have printed more. */

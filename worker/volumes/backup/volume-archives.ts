@@ -1,7 +1,7 @@
 import type { ByteStream } from '../../../common/ports/streams.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { lastingRefusal, isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import { piecesOf } from '../../../proto/streams/join.ts';
@@ -101,7 +101,7 @@ export class VolumeArchives {
   ): Promise<void> {
     const { copies, files } = this.#parts;
     if (isHostPath(name))
-      throw new ShoalError('failedPrecondition', 'Shoal never overwrites a host path');
+      throw lastingRefusal( 'Shoal never overwrites a host path');
     const existing = await copies.host.find(name, signal);
     if (existing !== undefined) await files.discard(existing);
     if (onlyEmpty) await requireEmpty(copies, name, signal);

@@ -62,7 +62,7 @@ export class VolumeBackup {
       return refuseEmpty(containers.output(task.containerId, command, inner));
     };
     const tags = [...factTags('series', series), ...manualTags({ isManual })];
-    const waiting = (text: string): void => hold.report({ text });
+    const waiting = (text: string): void => hold.report({ text, isWaiting: true });
     const snapshot = await storeFile(
       repository,
       { fileName: dumpFileName, content, waiting },

@@ -1,6 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { lastingRefusal, ShoalError } from '../../../common/pure/errors.ts';
 import type { BackupSnapshot, RestoreVolumeJob } from '../../../proto/gen/backups.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { isLiveAt, usedBy, type CopyRepair, type LocalCopies } from '../local-copies.ts';
@@ -183,7 +183,7 @@ export class VolumeRestore {
   async #target(job: RestoreVolumeJob, signal: AbortSignal): Promise<HostVolume | undefined> {
     const { name, lineage, generation } = job;
     if (isHostPath(name))
-      throw refusal(`Shoal never overwrites a host path, so ${name} has no replaced content`);
+      throw lastingRefusal(`Shoal never overwrites a host path, so ${name} has no replaced content`);
     const volume = await this.#parts.copies.host.find(name, signal);
     if (volume?.record === undefined) return volume;
     const isRelated = volume.record.lineage === lineage;
@@ -224,7 +224,7 @@ export class VolumeRestore {
     }
     // `settle` may have brought the content back.
     if ((await copies.host.find(job.name, signal))?.isEmpty === true) return;
-    throw refusal(
+    throw lastingRefusal(
       `the node has a diverged copy of volume ${job.name}, which may hold newer data: keep it with shoal volume adopt, or remove it with shoal volume rm --node`,
     );
   }
@@ -238,7 +238,7 @@ export class VolumeRestore {
       );
     const { idMapping } = await this.#parts.copies.host.storage(signal);
     if (factOf(snapshot, 'ids') !== asTagValue(idMapping))
-      throw refusal(
+      throw lastingRefusal(
         `snapshot ${short} comes from an engine with another userns-remap setting, so its files would have the wrong owners`,
       );
   }

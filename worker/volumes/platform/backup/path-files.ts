@@ -17,7 +17,7 @@ import { dirname, join } from 'node:path';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
 import { runProgram } from '../../../../common/platform/programs.ts';
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
 import type { PathFiles, PathTarget } from '../../backup/port.ts';
 import { explained, unless } from '../file-errors.ts';
 import { exists, failedProgram, removeTree, renameDurably } from './backup-files.ts';
@@ -154,8 +154,7 @@ async function emptyDirectories(path: string, skipped = ''): Promise<readonly st
   const found = [path];
   for (const one of found) {
     if (!(await lstat(one)).isDirectory())
-      throw new ShoalError(
-        'failedPrecondition',
+      throw lastingRefusal(
         `Shoal never overwrites a host path, and ${path} has files: move them away, or use them with "shoal volume adopt"`,
       );
     for (const entry of await readdir(one))

@@ -1,5 +1,5 @@
 // Reads restic's failures. Before 0.17 it exits with 1 for all of them, so its texts decide.
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
 import { s3KeysHelp } from '../../../../common/pure/s3-keys.ts';
 import type { ResticRepository } from '../../../../proto/gen/backups.ts';
 import { plainErrors } from './restic-output.ts';
@@ -54,8 +54,7 @@ export function resticError(exit: ResticExit, access: ResticRepository): ShoalEr
   const { code, stderr } = exit;
   const detail = detailOf(stderr, access);
   if (code === 127 && stderr.startsWith('setpriv:'))
-    return new ShoalError(
-      'failedPrecondition',
+    return lastingRefusal(
       'restic is not installed on the node: install the package restic',
     );
   if (code === 12 || stderr.includes('wrong password or no key found'))
