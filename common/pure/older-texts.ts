@@ -1,5 +1,5 @@
-// Recognises Shoal's sentences, so that no other module has to. It reads what a node sends or stores without a code: releases before 0.4.0,
-// a cluster below level 4, the timeline's reasons, and the fields whose texts swarm mode has fixed.
+// Recognises the sentences that come without a code or a field: from a node or daemon before 0.4.0, or stored below level 4. A caller
+// tries the code first. Only the last two functions, which word timeline entries, also read what a current cluster stores.
 // A pattern describes a released text, so never change one.
 
 /** The code of a task's error that has one of swarm mode's texts. */
@@ -18,7 +18,6 @@ export function unplacedCode(explanation: string): 'no-node' | undefined {
   return explanation.includes('no suitable node') ? 'no-node' : undefined;
 }
 
-
 const healthNote = /(?:; )?(health check output \(exit code -?\d+\).*)/s;
 
 /** Takes apart a task's status message without `StatusTexts`, which is also the form that is stored below level 4. */
@@ -32,7 +31,8 @@ export function splitStatusMessage(text: string): Record<'message' | 'output' | 
 
 /** Takes apart the error of a backup or load command without the field `outputLength`. Any other error has no output. */
 export function splitCommandOutput(text: string): Record<'error' | 'output', string> {
-  const match = /^(.*?the (?:backup|load) command (?:exited|reported|did not|ended)[\w -]*): (.+)/s.exec(text);
+  const match =
+    /^(.*?the (?:backup|load) command (?:exited|reported|did not|ended)[\w -]*): (.+)/s.exec(text);
   return { error: match?.[1] ?? text, output: match?.[2] ?? '' };
 }
 
@@ -97,171 +97,6 @@ export function refusalCode(text: string): string | undefined {
   if (text.includes('update out of sequence')) return 'outOfSequence';
   if (text.startsWith('Swarm is encrypted')) return 'locked';
   return text.startsWith('This node is not a swarm manager. Use') ? 'notInSwarm' : undefined;
-}
-
-/** The form of a reason that the timeline has stored, and its variable parts. */
-export interface Reading<Form extends string> {
-  readonly form: Form;
-  readonly parts: readonly (string | undefined)[];
-}
-
-/** The first match counts. */
-function read<Form extends string>(
-  forms: Readonly<Record<Form, RegExp>>,
-  text: string,
-): Reading<Form> | undefined {
-  for (const form of Object.keys(forms) as Form[]) {
-    const match = forms[form].exec(text);
-    if (match !== null) return { form, parts: match.slice(1) };
-  }
-  return undefined;
-}
-
-export type ReasonForm =
-  | 'sameNodeStatus'
-  | 'nodeStatus'
-  | 'nodeUpdate'
-  | 'sameLabels'
-  | 'riskAccept'
-  | 'riskUnaccept'
-  | 'secretUpdate'
-  | 'configUpdate'
-  | 'secretSaved'
-  | 'configSaved'
-  | 'sameRelease'
-  | 'releaseStart'
-  | 'releaseProgress'
-  | 'stackRemove'
-  | 'stackRequestExpired'
-  | 'stackOrigin'
-  | 'stackPaths'
-  | 'autoscalingStart'
-  | 'sleep'
-  | 'wake'
-  | 'scaleToOne'
-  | 'scale'
-  | 'atMaximum'
-  | 'level'
-  | 'tokenCreate'
-  | 'tokenRemove'
-  | 'registryLogin'
-  | 'registryLogout'
-  | 'notifierMessage'
-  | 'notifier'
-  | 'sameImage'
-  | 'imagePush'
-  | 'imageRemove'
-  | 'seedEnd'
-  | 'seed'
-  | 'acmeAccount'
-  | 'internalCa';
-
-const reasonForms: Readonly<Record<ReasonForm, RegExp>> = {
-  sameNodeStatus: /^node status$/,
-  nodeStatus: /^node status: (.*)/s,
-  nodeUpdate: /^node update(: .*)?$/s,
-  sameLabels: /^(?:secret|config) update: no changes$/,
-  riskAccept: /^risk accept: (.*)/s,
-  riskUnaccept: /^risk unaccept: (.*)/s,
-  secretUpdate: /^secret update: (.*)/s,
-  configUpdate: /^config update: (.*)/s,
-  secretSaved: /^secret update$/,
-  configSaved: /^config update$/,
-  sameRelease: /^(release \d+ of stack \S+ started.*): no changes$/,
-  releaseStart: /^(release \d+ of stack \S+ started.*?): (.*)/s,
-  releaseProgress: /^(release \d+ of stack .*)/s,
-  stackRemove: /^stack (\S+) removed$/,
-  stackRequestExpired: /^an unfinished request to change stack (\S+)/,
-  stackOrigin: /^the origin of stack (\S+)/,
-  stackPaths: /^the classes of the paths of stack (\S+)/,
-  autoscalingStart: /^autoscaling starts at (\d+)/,
-  sleep: /^autoscaling from \d+ to 0 \(asleep (.*)\)$/,
-  wake: /^autoscaling from 0 to 1 \((woken .*)\)$/,
-  scaleToOne: /^autoscaling (from \d+ to 1) \((.*)\)$/,
-  scale: /^autoscaling (from \d+ to \d+) \((.*)\)$/,
-  atMaximum: /^autoscaling is at its maximum of (\d+) \((.*)\)$/,
-  level: /^level (\d+)$/,
-  tokenCreate: /^token create (.*) \((.*)\)$/,
-  tokenRemove: /^token remove (.*)/,
-  registryLogin: /^registry login (.*)/,
-  registryLogout: /^registry logout (.*)/,
-  notifierMessage: /^notifier \S+ (?:is tested|was sent a message)$/,
-  notifier: /^(notifier .*)/s,
-  sameImage: /^image push .*: no changes$/,
-  imagePush: /^image push (.*)/,
-  imageRemove: /^image remove (.*)/,
-  seedEnd: /^volume seed end /,
-  seed: /^volume seed (.*)/,
-  acmeAccount: /^key created: acme-account$/,
-  internalCa: /^key created: internal-ca$/,
-};
-
-export function readReason(text: string): Reading<ReasonForm> | undefined {
-  return read(reasonForms, text);
-}
-
-export type AccessForm = 'exec' | 'copyTo' | 'copyFrom' | 'forward' | 'closeTerminal' | 'kill';
-
-const accessForms: Readonly<Record<AccessForm, RegExp>> = {
-  exec: /^exec in (\S+): (.*)/s,
-  copyTo: /^copy to ([^\s:]+):(.*)/s,
-  copyFrom: /^copy from ([^\s:]+):(.*)/s,
-  forward: /^forward to (\S+): (.*)/s,
-  closeTerminal: /^close the terminal in (\S+)/,
-  kill: /^kill (\S+): (.*)/s,
-};
-
-export function readAccess(text: string): Reading<AccessForm> | undefined {
-  return read(accessForms, text);
-}
-
-export type RolloutForm =
-  | 'requested'
-  | 'promoted'
-  | 'canary'
-  | 'started'
-  | 'waiting'
-  | 'paused'
-  | 'reverted'
-  | 'completed';
-
-const rolloutForms: Readonly<Record<RolloutForm, RegExp>> = {
-  requested: /^manually requested (rollback)$/,
-  promoted: /^(update|rollback) in progress: canary promoted$/,
-  canary: /^(update|rollback) in progress: the canary (.*)/s,
-  started: /^(update|rollback) in progress(.*)/s,
-  waiting: /^(update|rollback) waiting for(.*)/s,
-  paused: /^(update|rollback) paused(.*)/s,
-  reverted: /^(update|rollback) rolled back(.*)/s,
-  completed: /^(update|rollback) completed(.*)/s,
-};
-
-export function readRollout(text: string): Reading<RolloutForm> | undefined {
-  return read(rolloutForms, text);
-}
-
-/** Replaces the words that blame a task for a paused or reverted update. */
-export function withBlame(text: string, blame: (taskId: string) => string): string {
-  return text.replace(/due to failure or early termination of task (\w+)/, (_, id: string) =>
-    blame(id),
-  );
-}
-
-/** Whether a release has changed a service, or the failure of a release has. */
-export function releaseDetailCode(detail: string): 'release' | 'failed-release' | undefined {
-  if (/^release \d+ failed$/.test(detail)) return 'failed-release';
-  return /^release \d+$/.test(detail) ? 'release' : undefined;
-}
-
-/** True for the action of a request that is recorded even if it has had no effect. */
-export function isVoidWithoutRows(action: string): boolean {
-  return /^(?:rebalance$|volume seed )/.test(action);
-}
-
-/** Takes apart a detail such as `data on n1`. */
-export function splitVolumeDetail(detail: string): Record<'names' | 'where', string> {
-  const [, names = '', where = ''] = /^(.*?)(?: ((?:on |to |from |\().*))?$/s.exec(detail) ?? [];
-  return { names, where };
 }
 
 /** What follows `waits` for a reason with which the scheduler holds tasks back; undefined for any other reason. */

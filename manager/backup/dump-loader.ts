@@ -1,4 +1,3 @@
-import { limits } from '../../common/pure/limits.ts';
 import type { TaskGroup } from '../../common/run/task-group.ts';
 import {
   RestoreStage,
@@ -98,7 +97,12 @@ export class DumpLoader {
     if (failed) {
       const { operation } = failed;
       const isCancelled = operation && failureCode(operation) === 'cancelled';
-      return fail(scope, dump, { message: operation?.error || 'the volume was not emptied' }, isCancelled);
+      return fail(
+        scope,
+        dump,
+        { message: operation?.error || 'the volume was not emptied' },
+        isCancelled,
+      );
     }
     if (!isOwnCopy) return update('volume emptied for its dump', { isOwnCopy: true });
     if (taskOf(view, dump) !== undefined) {
@@ -215,7 +219,12 @@ function begin(
 }
 
 /** Shoal never empties a host path, so another attempt on one would only hide the error. */
-function fail(scope: RestoreScope, dump: PendingDump, error: ReportedError, isCancelled = false): Write {
+function fail(
+  scope: RestoreScope,
+  dump: PendingDump,
+  error: ReportedError,
+  isCancelled = false,
+): Write {
   const isLasting = isCancelled || dump.entries.some(({ name }) => isHostPath(name));
   const failures = isLasting ? loadAttemptsMax : dump.load.failures + 1;
   return change(scope, dump, 'dump load failed', {

@@ -1,3 +1,4 @@
+import { reasonAs } from '../../common/pure/reason-formats.ts';
 import type { Claim, Op, Read } from '../../proto/gen/changeset.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
 import { nodesBucket } from '../store/buckets.ts';
@@ -27,7 +28,7 @@ export function planLevel(view: StoreView, newest: number): PlannedWrite | undef
   const facet = { ...homeOf.clusterLifecycle, key: cluster.id };
   const value = { ...cluster.lifecycle, level };
   return {
-    reason: `level ${level}`,
+    reason: reasonAs('level', level),
     // Also depend on the set of nodes, because an older manager may join meanwhile.
     reads: [
       readOf(facet, cluster.lifecycleVersion),

@@ -1,5 +1,6 @@
 // Reads and writes of a stack's rows.
 import { asId } from '../../common/pure/ids.ts';
+import { reasonAs } from '../../common/pure/reason-formats.ts';
 import type { Op, Read } from '../../proto/gen/changeset.ts';
 import {
   newReleaseStep,
@@ -129,7 +130,7 @@ export function putStep({ id }: PartRow, state: StepState, error = ''): Op {
 }
 
 export function releaseTitle(stack: string, { number }: Release): string {
-  return `release ${number} of stack ${stack}`;
+  return reasonAs('releaseProgress', number, stack, '');
 }
 
 function byNumber(left: Release, right: Release): number {

@@ -1,5 +1,6 @@
 // The change sets of file trees and seeds.
 import { ShoalError } from '../../common/pure/errors.ts';
+import { reasonAs } from '../../common/pure/reason-formats.ts';
 import {
   Facet,
   newFileTree,
@@ -101,7 +102,7 @@ export function seedChange(view: StoreView, hash: string, seed: Seed): Change<vo
     throw new ShoalError('notFound', `the file tree ${hash} has not been uploaded`);
   if (row.spec.isFile)
     throw new ShoalError('invalidArgument', `the data for volume ${volume} must be a directory`);
-  const reason = `volume seed ${volume}`;
+  const reason = reasonAs('seed', volume);
   // A repeated request succeeds, also while the first task waits for this tree.
   if (row.spec.seeds.some((one) => one.volume === volume)) return changeOf(reason, []);
   const refusal = seedRefusal(view, volume);
@@ -117,7 +118,7 @@ export function endSeedChange(view: StoreView, volume: string): Change<void> {
   const without = (row: TreeRow): Write =>
     rewrite(row, { seeds: row.spec.seeds.filter((seed) => seed.volume !== volume) });
   return changeOf(
-    `volume seed end ${volume}`,
+    reasonAs('seedEnd', volume),
     view.rowsBy(Table.fileTrees, seedKey(volume)).map(without),
   );
 }

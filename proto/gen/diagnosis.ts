@@ -132,6 +132,9 @@ export interface HostFacts {
   readonly conntrack: ConntrackFacts | undefined;
   /** `classic` or `containerd`; empty when it is not known. */
   readonly imageStore: string;
+  /** The program or the kernel module whose absence `overlay_error` reports. */
+  readonly overlayProgram: string;
+  readonly overlayModule: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -160,6 +163,8 @@ export function newHostFacts(fields: Partial<HostFacts> = {}): HostFacts {
     tracesTraffic: fields.tracesTraffic ?? false,
     conntrack: fields.conntrack,
     imageStore: fields.imageStore ?? '',
+    overlayProgram: fields.overlayProgram ?? '',
+    overlayModule: fields.overlayModule ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -226,10 +231,12 @@ export function writeHostFacts(writer: Writer, value: HostFacts): void {
     writer.finish(mark);
   }
   if (value.imageStore !== '') writer.string(370, value.imageStore);
+  if (value.overlayProgram !== '') writer.string(2242, value.overlayProgram);
+  if (value.overlayModule !== '') writer.string(2250, value.overlayModule);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45, 46];
+const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45, 46, 280, 281];
 
 export function readHostFacts(reader: Reader): HostFacts {
   const value: Draft<HostFacts> = {
@@ -254,6 +261,8 @@ export function readHostFacts(reader: Reader): HostFacts {
     tracesTraffic: false,
     conntrack: undefined,
     imageStore: '',
+    overlayProgram: '',
+    overlayModule: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -342,6 +351,12 @@ export function readHostFacts(reader: Reader): HostFacts {
       }
       case 370:
         value.imageStore = reader.string('imageStore');
+        break;
+      case 2242:
+        value.overlayProgram = reader.string('overlayProgram');
+        break;
+      case 2250:
+        value.overlayModule = reader.string('overlayModule');
         break;
       default:
         unknown = reader.skip(tag, hostFactsFields, unknown);
@@ -946,6 +961,8 @@ export interface UnservedPort {
   readonly port: number;
   readonly protocol: string;
   readonly error: string;
+  /** See `PortFailure`. */
+  readonly errno: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -956,6 +973,7 @@ export function newUnservedPort(fields: Partial<UnservedPort> = {}): UnservedPor
     port: fields.port ?? 0,
     protocol: fields.protocol ?? '',
     error: fields.error ?? '',
+    errno: fields.errno ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -976,16 +994,18 @@ export function writeUnservedPort(writer: Writer, value: UnservedPort): void {
   if (value.port !== 0) writer.uint32(8, value.port, 'UnservedPort.port');
   if (value.protocol !== '') writer.string(18, value.protocol);
   if (value.error !== '') writer.string(26, value.error);
+  if (value.errno !== '') writer.string(2242, value.errno);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const unservedPortFields: readonly number[] = [1, 2, 3];
+const unservedPortFields: readonly number[] = [1, 2, 3, 280];
 
 export function readUnservedPort(reader: Reader): UnservedPort {
   const value: Draft<UnservedPort> = {
     port: 0,
     protocol: '',
     error: '',
+    errno: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -999,6 +1019,9 @@ export function readUnservedPort(reader: Reader): UnservedPort {
         break;
       case 26:
         value.error = reader.string('error');
+        break;
+      case 2242:
+        value.errno = reader.string('errno');
         break;
       default:
         unknown = reader.skip(tag, unservedPortFields, unknown);

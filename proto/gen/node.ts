@@ -1975,6 +1975,8 @@ export interface PortFailure {
   readonly port: number;
   readonly protocol: string;
   readonly error: string;
+  /** The system's code of a failed bind, such as `EADDRINUSE`. */
+  readonly errno: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1985,6 +1987,7 @@ export function newPortFailure(fields: Partial<PortFailure> = {}): PortFailure {
     port: fields.port ?? 0,
     protocol: fields.protocol ?? '',
     error: fields.error ?? '',
+    errno: fields.errno ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2005,16 +2008,18 @@ export function writePortFailure(writer: Writer, value: PortFailure): void {
   if (value.port !== 0) writer.uint32(8, value.port, 'PortFailure.port');
   if (value.protocol !== '') writer.string(18, value.protocol);
   if (value.error !== '') writer.string(26, value.error);
+  if (value.errno !== '') writer.string(2242, value.errno);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const portFailureFields: readonly number[] = [1, 2, 3];
+const portFailureFields: readonly number[] = [1, 2, 3, 280];
 
 export function readPortFailure(reader: Reader): PortFailure {
   const value: Draft<PortFailure> = {
     port: 0,
     protocol: '',
     error: '',
+    errno: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2028,6 +2033,9 @@ export function readPortFailure(reader: Reader): PortFailure {
         break;
       case 26:
         value.error = reader.string('error');
+        break;
+      case 2242:
+        value.errno = reader.string('errno');
         break;
       default:
         unknown = reader.skip(tag, portFailureFields, unknown);

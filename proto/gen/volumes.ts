@@ -681,6 +681,8 @@ export interface CopyActivity {
   readonly doneBytes: number;
   /** 0 if unknown. */
   readonly totalBytes: number;
+  /** A backup waits for another restic's lock. */
+  readonly isWaiting: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -691,6 +693,7 @@ export function newCopyActivity(fields: Partial<CopyActivity> = {}): CopyActivit
     text: fields.text ?? '',
     doneBytes: fields.doneBytes ?? 0,
     totalBytes: fields.totalBytes ?? 0,
+    isWaiting: fields.isWaiting ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -711,16 +714,18 @@ export function writeCopyActivity(writer: Writer, value: CopyActivity): void {
   if (value.text !== '') writer.string(10, value.text);
   if (value.doneBytes !== 0) writer.uint64(16, value.doneBytes, 'CopyActivity.doneBytes');
   if (value.totalBytes !== 0) writer.uint64(24, value.totalBytes, 'CopyActivity.totalBytes');
+  if (value.isWaiting) writer.bool(2240, value.isWaiting);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const copyActivityFields: readonly number[] = [1, 2, 3];
+const copyActivityFields: readonly number[] = [1, 2, 3, 280];
 
 export function readCopyActivity(reader: Reader): CopyActivity {
   const value: Draft<CopyActivity> = {
     text: '',
     doneBytes: 0,
     totalBytes: 0,
+    isWaiting: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -734,6 +739,9 @@ export function readCopyActivity(reader: Reader): CopyActivity {
         break;
       case 24:
         value.totalBytes = reader.uint64('totalBytes');
+        break;
+      case 2240:
+        value.isWaiting = reader.bool('isWaiting');
         break;
       default:
         unknown = reader.skip(tag, copyActivityFields, unknown);

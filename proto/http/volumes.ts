@@ -63,7 +63,12 @@ export interface VolumeCopyInfo {
   readonly Replaced?: readonly ReplacedContentInfo[] | undefined;
   /** The work that holds the copy at the moment. `TotalBytes` is 0 if unknown. */
   readonly Activity?:
-    | { readonly Text: string; readonly DoneBytes: number; readonly TotalBytes: number; readonly Waiting?: boolean | undefined }
+    | {
+        readonly Text: string;
+        readonly DoneBytes: number;
+        readonly TotalBytes: number;
+        readonly Waiting?: boolean | undefined;
+      }
     | undefined;
 }
 

@@ -14,7 +14,10 @@ export async function probeOverlay(commands: Commands, signal: AbortSignal): Pro
 }
 
 /** The error behind `probeOverlay`. Its field `program` or `module` names what is missing. */
-export async function overlayObstacle(commands: Commands, signal: AbortSignal): Promise<ShoalError | undefined> {
+export async function overlayObstacle(
+  commands: Commands,
+  signal: AbortSignal,
+): Promise<ShoalError | undefined> {
   const tools = new KernelTools(commands);
   const results = await Promise.allSettled([
     probeVxlan(commands, signal),
@@ -38,9 +41,9 @@ async function probeVxlan(commands: Commands, signal: AbortSignal): Promise<void
   const args = `link add ${tunnelDevice}probe mtu 1 type vxlan id 1 dstport 4789`.split(' ');
   const { stderr } = await commands.run({ program: 'ip', args }, signal);
   if (/MTU|Invalid argument/i.test(stderr)) return;
-  if (/not permitted/i.test(stderr)) throw new ShoalError('failedPrecondition', 'the daemon does not run as root');
-  if (/unknown device type|not supported/i.test(stderr))
-    throw missingModule('vxlan');
+  if (/not permitted/i.test(stderr))
+    throw new ShoalError('failedPrecondition', 'the daemon does not run as root');
+  if (/unknown device type|not supported/i.test(stderr)) throw missingModule('vxlan');
   throw commandError('ip', stderr);
 }
 
@@ -66,5 +69,7 @@ async function probeBridgeNetfilter(tools: KernelTools, signal: AbortSignal): Pr
 }
 
 function missingModule(module: string): ShoalError {
-  return new ShoalError('failedPrecondition', `the kernel has no ${module} module`, { fields: { module } });
+  return new ShoalError('failedPrecondition', `the kernel has no ${module} module`, {
+    fields: { module },
+  });
 }

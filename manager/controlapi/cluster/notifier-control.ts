@@ -3,6 +3,7 @@ import type { NotifierApi } from '../../../proto/ports/notifier-api.ts';
 import { encodeBase64 } from '../../../common/pure/base64.ts';
 import { parseDuration } from '../../../common/pure/duration.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
   Facet,
   newNotifier,
@@ -66,7 +67,7 @@ export class NotifierControl implements NotifierApi {
       }
       const state = newNotifierState({ releasesAfterMs: view.clusterMs });
       return {
-        reason: `notifier ${id} was added`,
+        reason: reasonAs('notifier', id, 'was added'),
         reads: [readOf({ table: Table.notifiers, key: id, facet: Facet.row }, 0)],
         claims: [],
         ops: [createOp({ kind: 'notifier', value: newNotifier({ id, spec, state }) })],
@@ -98,7 +99,7 @@ export class NotifierControl implements NotifierApi {
     return submitAnyway(this.#parts, context, (view) => {
       const { id, rowVersion } = findNotifier(view, name);
       return {
-        reason: `notifier ${id} was removed`,
+        reason: reasonAs('notifier', id, 'was removed'),
         reads: [readOf({ table: Table.notifiers, key: id, facet: Facet.row }, rowVersion)],
         claims: [],
         ops: [deleteOp(Table.notifiers, id)],
@@ -119,7 +120,7 @@ export class NotifierControl implements NotifierApi {
           'this cluster is a rehearsal, so it calls no notifier',
         );
       return {
-        ...stateWrite(row, `notifier ${name} is tested`, { test }),
+        ...stateWrite(row, reasonAs('notifierTest', name), { test }),
         claims: [],
         result: row,
       };

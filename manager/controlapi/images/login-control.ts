@@ -9,6 +9,7 @@ import {
   loginRegistryOf,
 } from '../../../common/pure/registry-auth.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
   Facet,
   newRegistryLogin,
@@ -71,7 +72,7 @@ export class LoginControl implements LoginApi {
         throw new ShoalError('notFound', `the cluster has no login for ${registry}`);
       const facet = { table: Table.registryLogins, key: row.id, facet: Facet.row };
       return {
-        reason: `registry logout ${registry}`,
+        reason: reasonAs('registryLogout', registry),
         reads: [readOf(facet, row.rowVersion)],
         claims: [giveBack(claimSpace, registry, row.id)],
         ops: [deleteOp(Table.registryLogins, row.id)],
@@ -116,7 +117,12 @@ function loginSpec({ registry: given, username, password }: Login): RegistryLogi
 
 function loginChange(view: StoreView, id: string, spec: RegistryLoginSpec): Change<string> {
   const { registry } = spec;
-  const change = { reason: `registry login ${registry}`, reads: [], claims: [], result: registry };
+  const change = {
+    reason: reasonAs('registryLogin', registry),
+    reads: [],
+    claims: [],
+    result: registry,
+  };
   const [row] = view.named(Table.registryLogins, registry);
   if (row !== undefined) {
     const facet = { table: Table.registryLogins, key: row.id, facet: Facet.spec };

@@ -1,5 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { newImageHolder, type ImageHolder } from '../../../proto/gen/images.ts';
 import {
   Facet,
@@ -13,7 +14,6 @@ import { createOp, deleteOp, giveBack, putOp, readOf, take } from '../../store/o
 import type { NodeRow } from '../../store/rows.ts';
 import { imageIdKey, tagKey, type PushedImageRow } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
-import { reasonWith, unchanged } from '../../reports/timeline/reasons.ts';
 import { imageUsers } from '../../releases/image-users.ts';
 import { versionsWithId } from '../../releases/contents.ts';
 import type { Change } from '../../proposer/submit.ts';
@@ -41,7 +41,7 @@ export function pushChange(view: StoreView, pushed: NewVersion): Change<readonly
   const version = { ...pushed.version, holders };
   const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
   const isSame = row?.spec.versions[0]?.imageId === imageId;
-  const reason = reasonWith(`image push ${tag}`, isSame ? unchanged : '');
+  const reason = reasonAs(isSame ? 'sameImage' : 'imagePush', tag);
   const change = { reason, reads: [], claims: [], needsFreshView: true };
   if (row === undefined) {
     if (view.claimCount(claimSpace) >= maxPushedTags) {
@@ -77,7 +77,7 @@ export function removeImageChange(view: StoreView, tag: string): Change<readonly
     );
   }
   return {
-    reason: `image remove ${tag}`,
+    reason: reasonAs('imageRemove', tag),
     reads: [readOf({ table: Table.pushedImages, key: row.id, facet: Facet.row }, row.rowVersion)],
     claims: [giveBack(claimSpace, tag, row.id)],
     ops: [deleteOp(Table.pushedImages, row.id)],

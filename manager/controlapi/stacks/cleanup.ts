@@ -2,6 +2,7 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { fileKinds, fileReferences } from '../../../common/pure/file-references.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { NetworkSpec } from '../../../proto/gen/specs.ts';
 import { imageVolumesOfStack } from '../../volumes/rules/slots.ts';
@@ -84,7 +85,7 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
   if (isRemovedByDocker(view, stack, nowMs))
     return {
       ...draft,
-      reason: `stack ${stack.id} removed`,
+      reason: reasonAs('stackRemove', stack.id),
       ops: [putReleases(stack, { history: [] })],
     };
   const remembered = releases.history.length + memory.pathClasses.size + memory.volumes.length;

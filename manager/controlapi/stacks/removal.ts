@@ -2,6 +2,7 @@ import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import type { VolumeApi } from '../../../proto/ports/volume-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
@@ -99,7 +100,7 @@ export async function removeStack(
       };
       const memory = putOp({ ...homeOf.stackMemory, key: stack }, { kind: 'stackMemory', value });
       const change = stagingChange([memory, putReleases(row, { lock: undefined })]);
-      return { ...change, reason: `stack ${stack} removed` };
+      return { ...change, reason: reasonAs('stackRemove', stack) };
     });
     const Services = services.map(({ current }) => shortName(stack, current.spec)).toSorted();
     return { Services, RemovedVolumes, KeptVolumes, Warnings };

@@ -10,6 +10,7 @@ import type {
 } from '../../../proto/ports/stack-api.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
 import type * as http from '../../../proto/http/stacks.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
@@ -322,7 +323,7 @@ export class StackControl implements StackApi {
     await submitChange(this.#parts, context, (view) => {
       const stack = view.row(Table.stacks, name);
       if (stack === undefined) throw stalePlan(name);
-      const reason = `the ${hasClasses ? 'origin' : 'classes of the paths'} of stack ${name} changed`;
+      const reason = reasonAs(hasClasses ? 'stackOrigin' : 'stackPaths', name);
       const ops = [putMemory(stack, { pathClasses, origin })];
       return { reason, reads: [readReleases(stack)], claims: [], ops, result: undefined };
     });

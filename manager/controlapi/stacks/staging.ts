@@ -2,6 +2,7 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { actorName } from '../../../common/ports/identity.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
   newPartDependency,
@@ -279,7 +280,7 @@ function startChange(
   const history = [...stack.releases.history, release];
   const back = rollbackTo === 0 ? '' : ` as a rollback to release ${rollbackTo}`;
   return {
-    reason: `${releaseTitle(stack.id, release)} started${back}: ${release.summary}`,
+    reason: reasonAs('releaseStart', release.number, stack.id, back, release.summary),
     reads: present.map((row) => readServiceSpec(row.id, row)),
     claims: [],
     ops: [

@@ -1,5 +1,6 @@
 import { apiRoles, isApiRole } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { TokenView } from '../../../proto/ports/token-api.ts';
 import { Facet, newApiToken, Table } from '../../../proto/gen/objects.ts';
 import type { ApiTokenSpec } from '../../../proto/gen/specs.ts';
@@ -33,7 +34,7 @@ export function createTokenChange(view: StoreView, id: string, spec: ApiTokenSpe
     );
   }
   return {
-    reason: `token create ${spec.name} (${spec.role})`,
+    reason: reasonAs('tokenCreate', spec.name, spec.role),
     reads: [],
     claims: [take('token-name', name, id)],
     ops: [createOp({ kind: 'apiToken', value: newApiToken({ id, spec }) })],
@@ -54,7 +55,7 @@ export function removeTokenChange(view: StoreView, ref: string): Change<void> {
     ref,
   );
   return {
-    reason: `token remove ${spec.name}`,
+    reason: reasonAs('tokenRemove', spec.name),
     reads: [readOf({ table: Table.apiTokens, key: id, facet: Facet.row }, rowVersion)],
     claims: view.claimsOf(id).map(({ space, key }) => giveBack(space, key, id)),
     ops: [deleteOp(Table.apiTokens, id)],

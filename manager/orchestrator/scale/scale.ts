@@ -1,3 +1,4 @@
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { Facet, newServiceScale, Table, type ServiceScale } from '../../../proto/gen/objects.ts';
 import type { ScaleSettings } from '../../../proto/gen/specs.ts';
 import {
@@ -130,9 +131,10 @@ function countWrite(
   const why = isByLoad
     ? `${replicas < memory.replicas ? 'at most ' : ''}${describeNeed(need)}`
     : boundsCause(from);
-  const change =
-    from === undefined ? `starts at ${replicas}` : `from ${from} to ${replicas} (${why})`;
-  const reason = `autoscaling ${change}`;
+  const reason =
+    from === undefined
+      ? reasonAs('autoscalingStart', replicas)
+      : reasonAs('scale', from, replicas, why);
   const lastNodeId = scale?.lastNodeId ?? '';
   return {
     reason,
@@ -150,16 +152,15 @@ function sleepWrite(
   lastNodeId: string,
 ): ScaleWrite {
   const idle = idleMs % 60_000 === 0 ? `${idleMs / 60_000} min` : `${idleMs / 1_000} s`;
-  const reason = `autoscaling from ${from} to 0 (asleep after ${idle} without requests)`;
+  const reason = reasonAs('sleep', from, `after ${idle} without requests`);
   const sleptVersion = service.current.version;
   const scale = newServiceScale({ changedAtMs: clusterMs, reason, sleptVersion, lastNodeId });
   return { reason, scale };
 }
 
 function wakeWrite(scope: SleepScope): ScaleWrite | undefined {
-  const cause = wakeCause(scope);
-  if (cause === undefined) return undefined;
-  const reason = `autoscaling from 0 to 1 (${cause})`;
+  const reason = wakeCause(scope);
+  if (reason === undefined) return undefined;
   const lastNodeId = scope.service.scale?.lastNodeId ?? '';
   const scale = newServiceScale({ replicas: 1, changedAtMs: scope.clusterMs, reason, lastNodeId });
   return { reason, scale };
@@ -177,7 +178,7 @@ function limitWrite(
     if (need === undefined) return undefined;
     const limitedBy = describeNeed(need);
     return {
-      reason: `autoscaling is at its maximum of ${max} (${limitedBy})`,
+      reason: reasonAs('atMaximum', max, limitedBy),
       scale: { ...scale, limitedSinceMs: clusterMs, limitedBy },
     };
   }

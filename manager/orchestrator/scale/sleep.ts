@@ -1,4 +1,5 @@
 /** When a service with `shoal.scale.min=0` stops, and when it starts again. */
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
 import { NodeState, TaskState } from '../../../proto/gen/objects.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
@@ -28,14 +29,16 @@ export function cannotHold({ status }: NodeRow): boolean {
   );
 }
 
-/** Why a sleeping service must start, if it must. A request that a guard refuses is never in flight. */
+/** The timeline's reason if a sleeping service must start. A request that a guard refuses is never in flight. */
 export function wakeCause(scope: SleepScope): string | undefined {
   const { traffic, view, service, idleMs, nowMs } = scope;
   const query = { serviceId: service.id, nowMs, windowMs: burstWindowMs };
   const { sum, lastActiveMs = -Infinity } = traffic.read(view, query);
   if (sum.inFlight + sum.webSockets + sum.meanInFlight > 0 && nowMs - lastActiveMs < idleMs)
-    return 'woken by a request';
-  return view.nodes().some(cannotHold) ? 'a node of an older release cannot wake it' : undefined;
+    return reasonAs('wake', 'by a request');
+  return view.nodes().some(cannotHold)
+    ? reasonAs('scale', 0, 1, 'a node of an older release cannot wake it')
+    : undefined;
 }
 
 /**

@@ -1,4 +1,5 @@
 // The first phase of an update with a canary: its share of the slots runs a new task beside the old one, and nothing else is replaced.
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Canary, ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { UpdateOrder } from '../../../proto/gen/specs.ts';
 import { canaryShareOf } from '../../specs/open-canary.ts';
@@ -75,7 +76,7 @@ function slotsToTake(usable: readonly SlotProgress[], count: number): readonly S
 }
 
 export function promoted(status: ServiceLifecycle, clusterMs: number): ServiceLifecycle {
-  const message = 'update in progress: canary promoted';
+  const message = reasonAs('promoted', 'update');
   return withCanary({ ...status, message, isHeld: false }, { endedAtMs: Math.max(1, clusterMs) });
 }
 
@@ -99,7 +100,7 @@ function withRunning(status: ServiceLifecycle, canary: Canary, share: number): S
   const { durationMs, takesAll } = canary;
   const time = durationMs === 0 ? 'until "shoal service promote"' : `for ${durationMs / 1000} s`;
   const end = takesAll ? 'until it has served one' : time;
-  const message = `update in progress: the canary gets ${percentText(share)} of the requests ${end}`;
+  const message = reasonAs('canary', 'update', `gets ${percentText(share)} of the requests ${end}`);
   if (status.traffic?.canary?.sinceMs === canary.sinceMs && message === status.message)
     return status;
   return withCanary({ ...status, message, isHeld: false }, canary);

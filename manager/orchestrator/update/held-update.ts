@@ -1,6 +1,7 @@
 import { UpdateState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import type { Hold } from '../../specs/dependencies.ts';
 import { isHeldMessage } from '../../../common/pure/older-texts.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 
@@ -15,7 +16,7 @@ export function withHold(
 ): ServiceLifecycle {
   if (hold === undefined && heldMessage(status) === undefined) return status;
   const word = status.updateState === UpdateState.updating ? 'update' : 'rollback';
-  const message = `${word} ${hold?.reason ?? 'in progress'}`;
+  const message = hold === undefined ? reasonAs('started', word, '') : `${word} ${hold.reason}`;
   const isHeld = hold !== undefined && hasFeature(view, 'statusCodes');
   return message === status.message ? status : { ...status, message, isHeld };
 }

@@ -1,3 +1,4 @@
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
   newServiceLifecycle,
   UpdateState,
@@ -48,14 +49,14 @@ export function startedStatus(
     return newServiceLifecycle({
       ...common,
       updateState: UpdateState.rollbackStarted,
-      message: 'rollback in progress',
+      message: reasonAs('started', 'rollback', ''),
       failedVersion: lifecycle?.failedVersion ?? 0,
     });
   }
   return newServiceLifecycle({
     ...common,
     updateState: UpdateState.updating,
-    message: 'update in progress',
+    message: reasonAs('started', 'update', ''),
     rollbackVersion,
   });
 }
@@ -67,7 +68,7 @@ export function startedStatus(
 export function requestedRollback(service: ServiceRow): ServiceLifecycle {
   return newServiceLifecycle({
     updateState: UpdateState.rollbackStarted,
-    message: 'manually requested rollback',
+    message: reasonAs('requested', 'rollback'),
     specVersion: service.current.version + 1,
   });
 }
@@ -94,7 +95,7 @@ export function automaticRollback(
 ): ServiceLifecycle {
   return newServiceLifecycle({
     updateState: UpdateState.rollbackStarted,
-    message: withTally(`update rolled back ${cause}`, status),
+    message: withTally(reasonAs('reverted', 'update', ` ${cause}`), status),
     traffic: status.traffic,
     failedTaskId: status.failedTaskId,
     startedAtMs: clusterMs,
@@ -110,7 +111,7 @@ export function pausedStatus(status: ServiceLifecycle, cause: string): ServiceLi
     ...status,
     isHeld: false,
     updateState: isRollback(status) ? UpdateState.rollbackPaused : UpdateState.paused,
-    message: withTally(`${word} paused ${cause}`, status),
+    message: withTally(reasonAs('paused', word, ` ${cause}`), status),
   };
 }
 
@@ -122,7 +123,9 @@ export function completedStatus(status: ServiceLifecycle, clusterMs: number): Se
     isHeld: false,
     updateState: isRollback(status) ? UpdateState.rollbackCompleted : UpdateState.completed,
     message: withTally(
-      isRollback(status) ? `rollback completed${why}` : 'update completed',
+      isRollback(status)
+        ? reasonAs('completed', 'rollback', why)
+        : reasonAs('completed', 'update', ''),
       status,
     ),
     startedAtMs: status.startedAtMs || clusterMs,
@@ -147,7 +150,7 @@ export function newsCode({
 }
 
 export function dueToTask(taskId: string): string {
-  return `due to failure or early termination of task ${taskId}`;
+  return reasonAs('dueToTask', '', taskId, '');
 }
 
 function withTally(message: string, { traffic }: ServiceLifecycle): string {

@@ -1,4 +1,5 @@
 import { isShoalError, type ShoalError } from '../../../common/pure/errors.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import {
   PartAction,
   ReleaseState,
@@ -114,7 +115,7 @@ export class ReleaseDecider implements Decider {
 }
 
 function unlock(stack: StackRow): Draft {
-  const reason = `an unfinished request to change stack ${stack.id} was given up`;
+  const reason = reasonAs('stackRequestExpired', stack.id);
   const ops = [putReleases(stack, { lock: undefined })];
   return { reason, reads: [readReleases(stack)], claims: [], ops };
 }

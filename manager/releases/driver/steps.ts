@@ -3,6 +3,7 @@ import { isApiRole } from '../../../common/pure/api-roles.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { invariant } from '../../../common/pure/invariant.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { newServiceJob, PartAction, StepState, type Release } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -58,7 +59,7 @@ export function forwardStep(scope: Scope, part: PartRow): Draft {
   const declaresPolicy = spec.volumes?.isDeclared === true;
   const change = admitService(view, request, { ...admissionOf(scope), declaresPolicy });
   const ops = release.rollbackTo === 0 ? change.ops : withoutRun(change.ops, spec, present);
-  const reason = reasonWith(`service ${request.kind}`, `release ${release.number}`);
+  const reason = reasonWith(`service ${request.kind}`, reasonAs('byRelease', release.number));
   return stepOf(scope, part, { ...change, reason, ops }, StepState.stepWritten);
 }
 
@@ -84,7 +85,7 @@ export function restoringStep(scope: Scope, part: PartRow): Draft {
   const change = admitService(view, { kind: 'restore', id, spec: before }, admissionOf(scope));
   const reason = reasonWith(
     row ? 'service rollback' : 'service create',
-    `release ${release.number} failed`,
+    reasonAs('byFailedRelease', release.number),
   );
   const ops = withoutRun(change.ops, before, row);
   return stepOf(scope, part, { ...change, reason, ops }, StepState.stepRestored);

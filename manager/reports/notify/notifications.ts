@@ -1,5 +1,6 @@
 import type { Log } from '../../../common/ports/log.ts';
 import { utf8Length } from '../../../common/pure/utf8.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import { newQueuedNotification, Table } from '../../../proto/gen/objects.ts';
@@ -135,7 +136,11 @@ export class Notifications {
         queue: [...state.queue, queued],
         lost: state.lost - lost,
       };
-      return stateWrite(row, `notifier ${row.id} has a new message: ${message.data.Title}`, next);
+      return stateWrite(
+        row,
+        reasonAs('notifier', row.id, `has a new message: ${message.data.Title}`),
+        next,
+      );
     };
     await this.#writer.write(compute, signal);
     tracker.forget(due);

@@ -1,6 +1,7 @@
 import { backoffMs } from '../../../common/pure/backoff.ts';
 import type { Sha256 } from '../../../common/pure/hmac.ts';
 import { withoutOutput } from '../../../common/pure/private-text.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type {
@@ -172,7 +173,7 @@ export class Sender {
     await this.#writer.write(() => {
       const row = this.#row;
       const fields = row && change(row.state);
-      return row && fields && stateWrite(row, `notifier ${row.id} ${predicate}`, fields);
+      return row && fields && stateWrite(row, reasonAs('notifier', row.id, predicate), fields);
     }, signal);
   }
 }

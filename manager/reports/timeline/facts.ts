@@ -1,6 +1,6 @@
+import { readReason } from '../../../common/pure/reason-formats.ts';
 import { slotsUsing } from '../../volumes/rules/users.ts';
 import type { History } from './history.ts';
-import { parseAccess } from './reasons.ts';
 import type { TimelineRecord } from './records.ts';
 import { accessSentence, sentenceOf } from './sentences.ts';
 import { serviceSentence } from './service-sentences.ts';
@@ -53,10 +53,11 @@ const blank = { kind: 'cluster', serviceId: '', nodeId: '' };
 export function factsOf(history: History, record: TimelineRecord): readonly Fact[] {
   const { line, action, rows } = record;
   if (noise.has(action) || line.actor === 'controller:reaper') return [];
-  const access = rows.length === 0 ? parseAccess(line.reason) : undefined;
+  const access = rows.length === 0 ? readReason('access', line.reason) : undefined;
   if (access !== undefined) {
-    const text = accessSentence(line.actor, access.text);
-    return [{ ...blank, kind: 'access', code: 'task-access', serviceId: access.serviceId, text }];
+    const [serviceId = '', request = ''] = access.parts;
+    const text = accessSentence(line.actor, request);
+    return [{ ...blank, kind: 'access', code: 'task-access', serviceId, text }];
   }
   const topic = topicOf(history, record);
   if (action === 'status report' || topic.kind === 'task') {

@@ -1,3 +1,4 @@
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { NodeState, type NodeStatus, UpdateState } from '../../../proto/gen/objects.ts';
 import type { NodeSpec, ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -13,7 +14,11 @@ import { isSameSpec, keyChanges, nodeChanges } from './spec-changes.ts';
 const detailLengthMax = 200;
 
 export function reasonWith(action: string, detail: string): string {
-  return detail === '' ? action : `${action}: ${detail.slice(0, detailLengthMax).toWellFormed()}`;
+  return detail === '' ? action : `${action}: ${clipped(detail)}`;
+}
+
+function clipped(detail: string): string {
+  return detail.slice(0, detailLengthMax).toWellFormed();
 }
 
 export function parseReason(reason: string): { readonly action: string; readonly detail: string } {
@@ -42,15 +47,18 @@ export function serviceUpdateReason(
 
 /** The reason for updating a secret or config, of which only the labels can change. */
 export function labelsUpdateReason(
-  kind: string,
+  kind: 'secret' | 'config',
   before: ReadonlyMap<string, string>,
   after: ReadonlyMap<string, string>,
 ): string {
-  return reasonWith(`${kind} update`, keyChanges('labels', before, after)[0] ?? unchanged);
+  const [change] = keyChanges('labels', before, after);
+  if (change === undefined) return reasonAs('sameLabels', kind);
+  return reasonAs(kind === 'secret' ? 'secretUpdate' : 'configUpdate', clipped(change));
 }
 
 export function nodeUpdateReason(before: NodeSpec, after: NodeSpec): string {
-  return reasonWith('node update', nodeChanges(before, after).join('; '));
+  const changes = clipped(nodeChanges(before, after).join('; '));
+  return changes === '' ? reasonAs('nodeSaved') : reasonAs('nodeUpdate', changes);
 }
 
 /** The reason for writing a node's status. It has a detail only if the node or its engine went down or came up, or it has `lost` volumes. */
@@ -60,16 +68,21 @@ export function nodeStatusReason(
   lost: readonly string[] = [],
 ): string {
   const written = op?.kind === 'put' ? op.value.value : undefined;
-  if (written?.kind !== 'nodeStatus') return 'node status';
+  if (written?.kind !== 'nodeStatus') return reasonAs('sameNodeStatus');
   const after = written.value;
   const health = healthOf(after);
   if (lost.length > 0)
-    return reasonWith(
-      'node status',
-      `${health}, but its per-node data in ${lost.join(', ')} is gone, so tasks there start empty`,
+    return reasonAs(
+      'nodeStatus',
+      clipped(
+        `${health}, but its per-node data in ${lost.join(', ')} is gone, so tasks there start empty`,
+      ),
     );
-  if (before !== undefined && healthOf(before) === health) return 'node status';
-  return reasonWith('node status', after.message === '' ? health : `${health} (${after.message})`);
+  if (before !== undefined && healthOf(before) === health) return reasonAs('sameNodeStatus');
+  return reasonAs(
+    'nodeStatus',
+    clipped(after.message === '' ? health : `${health} (${after.message})`),
+  );
 }
 
 function healthOf({ state, description }: NodeStatus): string {
@@ -80,13 +93,11 @@ function healthOf({ state, description }: NodeStatus): string {
 
 /** The reason of the empty change set that records an exec, a copy or a kill in a task of a service. */
 export function accessReason(serviceId: string, text: string): string {
-  return `task access ${serviceId} ${text.toWellFormed()}`;
+  return reasonAs('taskAccess', serviceId, text.toWellFormed());
 }
 
-/** The inverse of `accessReason`; undefined for any other reason. */
-export function parseAccess(
-  reason: string,
-): { readonly serviceId: string; readonly text: string } | undefined {
-  const [, serviceId, text = ''] = /^task access (\w+) (.*)$/s.exec(reason) ?? [];
-  return serviceId === undefined ? undefined : { serviceId, text };
+/** Takes apart the detail of a volume's action: the names, then a place that starts with `on`, `to`, `from` or a bracket. */
+export function splitVolumeDetail(detail: string): Record<'names' | 'where', string> {
+  const [, names = '', where = ''] = /^(.*?)(?: ((?:on |to |from |\().*))?$/s.exec(detail) ?? [];
+  return { names, where };
 }

@@ -1,17 +1,10 @@
 // The sentence for each reason that concerns neither a service's spec, nor its update, nor its tasks.
-import {
-  isVoidWithoutRows,
-  readAccess,
-  readReason,
-  splitVolumeDetail,
-  type AccessForm,
-  type Reading,
-  type ReasonForm,
-} from '../../../common/pure/older-texts.ts';
+import { readReason, type FormOf, type Reading } from '../../../common/pure/reason-formats.ts';
 import { describeVolume } from '../../volumes/rules/policy.ts';
 import { leftOut, type Sentence } from './codes.ts';
 import type { History } from './history.ts';
 import { listed } from './names.ts';
+import { splitVolumeDetail } from './reasons.ts';
 import type { TimelineRecord } from './records.ts';
 
 /**
@@ -27,6 +20,9 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'cluster recovered from a lost quorum': 'the cluster was recovered from a lost quorum',
     'root rotation completed': "the rotation of the cluster's root CA completed",
     'route settings update': 'the settings of HTTP routes were updated',
+
+    'risk accept': 'the risk {detail} was accepted',
+    'risk unaccept': 'the risk {detail} is no longer accepted',
 
     'node joined': 'node {nodes} joined the cluster',
     'node promoted': 'node {nodes} became a manager',
@@ -113,21 +109,23 @@ const byAction: ReadonlyMap<string, string> = new Map(
 type Template = readonly [sentence: string, code?: string];
 
 /** Sentences for reasons with variable parts, which `{1}` and `{2}` stand for. An empty sentence is left out. */
-const byForm: Readonly<Record<ReasonForm, Template>> = {
+const byForm: Readonly<Record<FormOf<'change'>, Template>> = {
   sameNodeStatus: [''],
   nodeStatus: ['node {nodes} is {1}', 'node-status'],
-  nodeUpdate: ['node {nodes} was updated{1}', 'node-update'],
+  nodeUpdate: ['node {nodes} was updated: {1}', 'node-update'],
+  nodeSaved: ['node {nodes} was updated', 'node-update'],
   sameLabels: [''],
-  riskAccept: ['the risk {1} was accepted', 'risk-accept'],
-  riskUnaccept: ['the risk {1} is no longer accepted', 'risk-unaccept'],
   secretUpdate: ['secret {secrets} was updated: {1}', 'secret-update'],
   configUpdate: ['config {configs} was updated: {1}', 'config-update'],
   // Older releases do not record whether the labels changed.
   secretSaved: ['secret {secrets} was saved again', 'secret-update'],
   configSaved: ['config {configs} was saved again', 'config-update'],
-  sameRelease: ['{1} with every service unchanged', 'release-start'],
-  releaseStart: ['{1} for {2}', 'release-start'],
-  releaseProgress: ['{1}', 'release-progress'],
+  sameRelease: [
+    'release {1} of stack {2} started{3} with every service unchanged',
+    'release-start',
+  ],
+  releaseStart: ['release {1} of stack {2} started{3} for {4}', 'release-start'],
+  releaseProgress: ['release {1} of stack {2}{3}', 'release-progress'],
   stackRemove: ['stack {1} was removed', 'stack-remove'],
   stackRequestExpired: [
     'an unfinished request to change stack {1} expired',
@@ -139,10 +137,10 @@ const byForm: Readonly<Record<ReasonForm, Template>> = {
     'autoscaling of service {services} started with a count of {1}',
     'autoscaling-start',
   ],
-  sleep: ['service {services} went to sleep {1}', 'autoscaling-sleep'],
-  wake: ['service {services} was {1}', 'autoscaling-wake'],
-  scaleToOne: ['service {services} was scaled {1} replica: {2}', 'autoscaling-scale'],
-  scale: ['service {services} was scaled {1} replicas: {2}', 'autoscaling-scale'],
+  sleep: ['service {services} went to sleep {2}', 'autoscaling-sleep'],
+  wake: ['service {services} was woken {1}', 'autoscaling-wake'],
+  scaleToOne: ['service {services} was scaled from {1} to 1 replica: {2}', 'autoscaling-scale'],
+  scale: ['service {services} was scaled from {1} to {2} replicas: {3}', 'autoscaling-scale'],
   atMaximum: [
     'service {services} needs more replicas than its maximum of {1}: {2}',
     'autoscaling-at-maximum',
@@ -152,8 +150,9 @@ const byForm: Readonly<Record<ReasonForm, Template>> = {
   tokenRemove: ['token {1} was removed', 'token-remove'],
   registryLogin: ['the login for registry {1} was stored', 'registry-login'],
   registryLogout: ['the login for registry {1} was removed', 'registry-logout'],
-  notifierMessage: [''],
-  notifier: ['{1}', 'notifier'],
+  notifierTest: [''],
+  notifierSent: [''],
+  notifier: ['notifier {1} {2}', 'notifier'],
   sameImage: [''],
   imagePush: ['image {1} was pushed', 'image-push'],
   imageRemove: ['image {1} was removed', 'image-remove'],
@@ -164,7 +163,7 @@ const byForm: Readonly<Record<ReasonForm, Template>> = {
 };
 
 /** Sentences for the texts of `accessReason`. A request is recorded before its outcome is known. */
-const byAccess: Readonly<Record<AccessForm, Template>> = {
+const byAccess: Readonly<Record<FormOf<'request'>, Template>> = {
   exec: ['asked to run {2} in task {1}'],
   copyTo: ['asked to copy files to {2} in task {1}'],
   copyFrom: ['asked to copy {2} from task {1}'],
@@ -176,7 +175,9 @@ const byAccess: Readonly<Record<AccessForm, Template>> = {
 /** The sentence of a record, also for a reason that this release does not know. It is empty if the record is left out. */
 export function sentenceOf(history: History, record: TimelineRecord): Sentence<string> {
   const { line, action, detail, rows } = record;
-  if (rows.length === 0 && isVoidWithoutRows(action)) return leftOut;
+  const reading = readReason('change', line.reason);
+  // These requests are recorded even if they have had no effect.
+  if (rows.length === 0 && (action === 'rebalance' || reading?.form === 'seed')) return leftOut;
   const { names, where } = splitVolumeDetail(detail);
   const valueOf = (key: string): string => {
     if (key === 'detail') return detail;
@@ -189,7 +190,7 @@ export function sentenceOf(history: History, record: TimelineRecord): Sentence<s
   const known = byAction.get(action);
   if (known !== undefined) return { code: codeOf(action), text: fill(known, valueOf) };
   return (
-    sentenceFor(byForm, readReason(line.reason), valueOf) ?? {
+    sentenceFor(byForm, reading, valueOf) ?? {
       code: 'other',
       text: unknownSentence(history, record),
     }
@@ -213,7 +214,7 @@ function codeOf(action: string): string {
 /** The sentence for an access to a task, such as an exec. */
 export function accessSentence(actor: string, text: string): string {
   const predicate =
-    sentenceFor(byAccess, readAccess(text), String)?.text ?? `accessed a task: ${text}`;
+    sentenceFor(byAccess, readReason('request', text), String)?.text ?? `accessed a task: ${text}`;
   return `${actor.replace(':', ' ')} ${predicate}`;
 }
 

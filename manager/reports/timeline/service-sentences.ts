@@ -1,11 +1,6 @@
 // The sentences about a service's spec, its rolling update and what it waits for.
-import {
-  readRollout,
-  releaseDetailCode,
-  waitPredicate,
-  withBlame,
-  type RolloutForm,
-} from '../../../common/pure/older-texts.ts';
+import { waitPredicate } from '../../../common/pure/older-texts.ts';
+import { readReason, type FormOf } from '../../../common/pure/reason-formats.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
@@ -23,7 +18,7 @@ const specVerbs: ReadonlyMap<string, Sentence> = new Map([
 ]);
 
 /** The start of the predicate for each message of an update's status. The rest of the message follows it. */
-const rolloutVerbs: Readonly<Record<RolloutForm, Sentence>> = {
+const rolloutVerbs: Readonly<Record<FormOf<'rollout'>, Sentence>> = {
   requested: { code: 'rollout-start', text: 'started' },
   promoted: { code: 'canary-promote', text: 'was promoted' },
   canary: { code: 'canary-progress', text: '' },
@@ -66,7 +61,7 @@ function specSentence(
   const { code, text: verb } = specVerbs.get(action) ?? leftOut;
   const clause = `${subject} was ${verb}`;
   if (row.verb === 'create') {
-    const comma = releaseDetailCode(detail) === 'failed-release' ? ',' : '';
+    const comma = readReason('cause', detail)?.form === 'byFailedRelease' ? ',' : '';
     const what = after ? `${comma} with ${outline(after)}` : '';
     return { code, text: clause + cause + what };
   }
@@ -94,9 +89,9 @@ function replicasIn(spec: ServiceSpec | undefined): number | undefined {
 }
 
 function causeOf(detail: string): string {
-  const code = releaseDetailCode(detail);
-  if (code === 'failed-release') return ` because ${detail}`;
-  if (code === 'release') return ` by ${detail}`;
+  const form = readReason('cause', detail)?.form;
+  if (form === 'byFailedRelease') return ` because ${detail}`;
+  if (form === 'byRelease') return ` by ${detail}`;
   return detail === '' ? '' : ` (${detail})`;
 }
 
@@ -123,17 +118,21 @@ function withDetails(sentence: string, details: readonly string[]): string {
 }
 
 function updateSentence(history: History, reason: string, subject: string): Sentence | undefined {
-  const reading = readRollout(reason);
+  const reading = readReason('rollout', reason);
   if (reading === undefined) return undefined;
   const { form, parts } = reading;
   const [word = '', rest = ''] = parts;
+  if (word !== 'update' && word !== 'rollback') return undefined;
   const { code, text: verb } = rolloutVerbs[form];
   const noun = form === 'promoted' || form === 'canary' ? 'canary' : word;
-  const end = withBlame(rest, (id) => {
-    const name = history.originOf(id)?.name ?? '';
-    return `because ${name === '' ? 'a task' : `task ${name}`} failed or ended early`;
-  });
-  return { code, text: `the ${noun} of ${subject} ${verb}${end}` };
+  return { code, text: `the ${noun} of ${subject} ${verb}${withTaskName(history, rest)}` };
+}
+
+function withTaskName(history: History, text: string): string {
+  const [before, id, after] = readReason('blame', text)?.parts ?? [];
+  if (id === undefined) return text;
+  const name = history.originOf(id)?.name ?? '';
+  return `${before}because ${name === '' ? 'a task' : `task ${name}`} failed or ended early${after}`;
 }
 
 /** A user's request writes the plans of services, and each step of a plan also writes tasks. */

@@ -133,7 +133,10 @@ export async function failureOf(work: Promise<unknown>, signal: AbortSignal): Pr
   return (await errorOf(work, signal))?.message ?? '';
 }
 
-export async function errorOf(work: Promise<unknown>, signal: AbortSignal): Promise<ShoalError | undefined> {
+export async function errorOf(
+  work: Promise<unknown>,
+  signal: AbortSignal,
+): Promise<ShoalError | undefined> {
   try {
     await work;
     return undefined;

@@ -87,7 +87,10 @@ export class NodeJobs {
         const isTransient = ['unavailable', 'timeout', 'tooBusy'].includes(error.code);
         if (isTransient && clock.nowMs() < untilMs) continue;
         const code = isTransient ? 'unavailable' : error.code;
-        throw new ShoalError(code, `node ${name}: ${error.message}`, { cause: error, fields: jobFields(error) });
+        throw new ShoalError(code, `node ${name}: ${error.message}`, {
+          cause: error,
+          fields: jobFields(error),
+        });
       }
     }
   }
@@ -108,6 +111,8 @@ export class NodeJobs {
 
 /** The fields by which the manager judges a job's error. Others could change the API's response. */
 function jobFields({ fields }: ShoalError): ErrorFields {
-  const kept = Object.entries(fields).filter(([key]) => key === 'isLasting' || key === 'outputLength');
+  const kept = Object.entries(fields).filter(
+    ([key]) => key === 'isLasting' || key === 'outputLength',
+  );
   return Object.fromEntries(kept);
 }

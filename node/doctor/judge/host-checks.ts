@@ -1,7 +1,12 @@
 // The `shoal doctor` checks that concern a single host.
 import { limits } from '../../../common/pure/limits.ts';
 import { isPortTaken, overlayLack } from '../../../common/pure/older-texts.ts';
-import type { DataPlaneFacts, DiskFacts, FirewallFacts, HostFacts } from '../../../proto/gen/diagnosis.ts';
+import type {
+  DataPlaneFacts,
+  DiskFacts,
+  FirewallFacts,
+  HostFacts,
+} from '../../../proto/gen/diagnosis.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import {
   eachNode,
@@ -59,7 +64,10 @@ export function judgeKernels(seen: Observation): Finding[] {
 }
 
 function overlayFix({ overlayError, overlayProgram, overlayModule }: HostFacts): string {
-  const { program, module } = overlayProgram || overlayModule ? { program: overlayProgram, module: overlayModule } : overlayLack(overlayError);
+  const { program, module } =
+    overlayProgram || overlayModule
+      ? { program: overlayProgram, module: overlayModule }
+      : overlayLack(overlayError);
   if (program) return installText(program);
   if (module) return `install the kernel's modules, then run "modprobe ${module}"`;
   return 'run the daemon as root, on Linux 5.6 or newer with vxlan, br_netfilter and nf_tables';

@@ -1,3 +1,4 @@
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { awaitWithin } from '../../../common/run/deadline.ts';
 import type { Call } from '../call.ts';
@@ -20,7 +21,7 @@ export interface Access {
  */
 export async function recordAccess(parts: ApiParts, call: Call, access: Access): Promise<void> {
   const text = call.caller.isHangUp
-    ? `close the terminal in ${access.container.name}`
+    ? reasonAs('closeTerminal', access.container.name)
     : accessText(access, call.request.query);
   if (text !== undefined) await recordAccessText(parts, call, access.container.serviceId, text);
 }
@@ -49,11 +50,11 @@ function accessText(
   query: URLSearchParams,
 ): string | undefined {
   const { name } = container;
-  if (operation === 'execCreate') return `exec in ${name}: ${programOf(body)}`;
-  if (operation === 'copyIn') return `copy to ${name}:${shown(query.get('path') ?? '')}`;
-  if (operation === 'copyOut') return `copy from ${name}:${shown(query.get('path') ?? '')}`;
+  if (operation === 'execCreate') return reasonAs('exec', name, programOf(body));
+  if (operation === 'copyIn') return reasonAs('copyTo', name, shown(query.get('path') ?? ''));
+  if (operation === 'copyOut') return reasonAs('copyFrom', name, shown(query.get('path') ?? ''));
   if (operation === 'kill')
-    return `kill ${name}: signal ${shown(query.get('signal') ?? '') || 'KILL'}`;
+    return reasonAs('kill', name, `signal ${shown(query.get('signal') ?? '') || 'KILL'}`);
   return undefined;
 }
 

@@ -2,6 +2,7 @@ import type { ByteStream, NodeConnection } from '../../../common/ports/streams.t
 import type { TaskContainer } from '../../../proto/ports/task-container-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { Channels } from '../../../proto/streams/channels.ts';
 import { FramedStream } from '../../../proto/streams/framed-stream.ts';
 import { closeFrame } from '../../../proto/streams/frames.ts';
@@ -116,7 +117,7 @@ class PortForward {
 
   #recordOnce({ taskId, serviceId, name }: TaskContainer): Promise<void> {
     if (this.#record?.taskId !== taskId) {
-      const text = `forward to ${name}: port ${this.#port}`;
+      const text = reasonAs('forward', name, `port ${this.#port}`);
       this.#record = { taskId, done: recordAccessText(this.#parts, this.#call, serviceId, text) };
     }
     return this.#record.done;

@@ -144,12 +144,18 @@ test.each([3, 4])(
   (level) => {
     const { view } = new HomesRig(level);
     for (const text of commandErrors.map((one) => `node n1: ${one}`)) {
-      const stored = storedError(view, text);
+      const stored = storedError(view, { message: text });
       expect(stored.output).toBe(level === 4 ? output : '');
       expect(errorWithOutput(stored)).toBe(text);
     }
   },
 );
+
+test("a command's output is found by its length, whatever precedes it", () => {
+  const { fields } = commandError('backup', 1, output);
+  const stored = storedError(new HomesRig(4).view, { message: `other: words: ${output}`, fields });
+  expect(stored).toEqual({ error: 'other: words', output });
+});
 
 test('no output escapes from a sentence that is truncated, wrapped or quoted', () => {
   const truncated = texts.flatMap((text) => Array.from(text, (_, at) => text.slice(0, at + 1)));

@@ -227,7 +227,7 @@ describe('published port', () => {
     const sets = [endpointSetOf(served.port, served.group), endpointSetOf(taken, served.group)];
     const { failures } = await served.daemon.client.apply(2, sets, never);
     expect(failures).toEqual([
-      { port: taken, protocol: 'tcp', error: 'address is already in use' },
+      { port: taken, protocol: 'tcp', error: 'address is already in use', errno: 'EADDRINUSE' },
     ]);
     expect(await exchange(served.port, '')).toBe('task0');
     rival.close();

@@ -69,7 +69,7 @@ test.each(['127.0.0.1', '::1'])(
     const rival = await bind(host);
     const { port } = rival.address();
     expect(await publish(udpSet(port, await startEcho('127.0.0.2')))).toEqual([
-      { port, protocol: 'udp', error: 'address is already in use' },
+      { port, protocol: 'udp', error: 'address is already in use', errno: 'EADDRINUSE' },
     ]);
     rival.close();
     await expect.poll(() => daemon.client.status().failures, { timeout: 15_000 }).toEqual([]);

@@ -62,7 +62,10 @@ export class ProcessCommands implements Commands {
 function failure({ program }: Command, cause: unknown): ShoalError {
   const error: Partial<ProgramFailure> = cause instanceof Error ? cause : {};
   if (error.code === 'ENOENT')
-    return new ShoalError('notFound', `the ${program} command is not installed`, { cause, fields: { program } });
+    return new ShoalError('notFound', `the ${program} command is not installed`, {
+      cause,
+      fields: { program },
+    });
   const reason = error.killed === true ? 'it took too long' : (error.signal ?? error.code);
   return new ShoalError('unavailable', `the ${program} command failed: ${String(reason)}`, {
     cause,

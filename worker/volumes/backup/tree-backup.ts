@@ -243,7 +243,9 @@ export class TreeBackup {
     const text = `backing up, ${step}`;
     // Paused or stopped tasks must not wait for another restic's lock.
     const waiting =
-      step === 'pass 2' ? undefined : (why: string): void => hold.report({ text: why, isWaiting: true });
+      step === 'pass 2'
+        ? undefined
+        : (why: string): void => hold.report({ text: why, isWaiting: true });
     const progress = (doneBytes: number, totalBytes: number): void => {
       hold.report({ text, doneBytes, totalBytes });
     };

@@ -100,8 +100,7 @@ export class VolumeArchives {
     signal: AbortSignal,
   ): Promise<void> {
     const { copies, files } = this.#parts;
-    if (isHostPath(name))
-      throw lastingRefusal( 'Shoal never overwrites a host path');
+    if (isHostPath(name)) throw lastingRefusal('Shoal never overwrites a host path');
     const existing = await copies.host.find(name, signal);
     if (existing !== undefined) await files.discard(existing);
     if (onlyEmpty) await requireEmpty(copies, name, signal);

@@ -183,7 +183,9 @@ export class VolumeRestore {
   async #target(job: RestoreVolumeJob, signal: AbortSignal): Promise<HostVolume | undefined> {
     const { name, lineage, generation } = job;
     if (isHostPath(name))
-      throw lastingRefusal(`Shoal never overwrites a host path, so ${name} has no replaced content`);
+      throw lastingRefusal(
+        `Shoal never overwrites a host path, so ${name} has no replaced content`,
+      );
     const volume = await this.#parts.copies.host.find(name, signal);
     if (volume?.record === undefined) return volume;
     const isRelated = volume.record.lineage === lineage;

@@ -165,7 +165,7 @@ test('a slow backup says for which lock it waits, and why nothing was pruned', a
     [
       { Requested: 1 },
       { Served: 0 },
-      { Copies: [{}, { Activity: { Text: 'waiting for the lock' } }] },
+      { Copies: [{}, { Activity: { Text: 'waiting for the lock', Waiting: true } }] },
       { Served: 1, Error: '', NotPruned: 'locked', Last: { Snapshot: snapshot.ID, Size: 1 } },
     ],
   );

@@ -219,3 +219,11 @@ test('an outage does not count as time in which the tasks were stable', async ()
   const looks = [{ tasks: running }, ...outage, { tasks: running }, { tasks: failing }];
   expect((await wait({ looks })).message).toContain('cannot converge');
 });
+
+test("the condition says which of an update's messages is news, whatever its words", async () => {
+  const Update = { Message: 'other words', Code: 'traffic' };
+  const looks = [
+    { tasks: running, condition: { State: 'ready', UpToDate: running.length, Update } },
+  ];
+  expect((await wait({ looks })).err).toContain('other words\n');
+});

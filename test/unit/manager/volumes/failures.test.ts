@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { ShoalError } from '../../../../common/pure/errors.ts';
+import { lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
 import { failureOf } from '../../../../manager/volumes/rules/changes.ts';
 import { newVolumeOperation, VolumeOperationKind } from '../../../../proto/gen/objects.ts';
 
@@ -12,4 +12,9 @@ test.each([
 ] as const)('%s in a restore of "%s" with "%s" is %s', (thrown, snapshot, error, code) => {
   const operation = newVolumeOperation({ kind: VolumeOperationKind.operationRestore, snapshot });
   expect(failureOf(operation, new ShoalError(thrown, error))).toEqual({ code, error });
+});
+
+test('a lasting refusal needs no particular words', () => {
+  const operation = newVolumeOperation({ kind: VolumeOperationKind.operationRestore });
+  expect(failureOf(operation, lastingRefusal('other words')).code).toBe('lasting');
 });

@@ -343,7 +343,9 @@ describe('Proxy', () => {
     const sets = [webSet([1]), webSet([1], 9090)];
     const { version, failures } = await stage.proxy.apply(5, sets, never);
     expect(version).toBe(5);
-    expect(failures).toEqual([{ port: 9090, protocol: 'tcp', error: 'address is already in use' }]);
+    expect(failures).toEqual([
+      { port: 9090, protocol: 'tcp', error: 'address is already in use', errno: 'EADDRINUSE' },
+    ]);
     await stage.open();
     await other.close();
     await stage.clock.advance(30_000);

@@ -54,9 +54,7 @@ export function resticError(exit: ResticExit, access: ResticRepository): ShoalEr
   const { code, stderr } = exit;
   const detail = detailOf(stderr, access);
   if (code === 127 && stderr.startsWith('setpriv:'))
-    return lastingRefusal(
-      'restic is not installed on the node: install the package restic',
-    );
+    return lastingRefusal('restic is not installed on the node: install the package restic');
   if (code === 12 || stderr.includes('wrong password or no key found'))
     return new ShoalError(
       'permissionDenied',
