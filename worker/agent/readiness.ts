@@ -168,10 +168,13 @@ export class Readiness {
     const mayInstall = /\b(?:install|add|sync|ci)\b/.test([...command, ...args].join(' '));
     const startPeriodMs = (healthcheck?.startPeriodNs ?? 0) / 1e6;
     const isLate = !mayInstall && this.#waitedMs() >= Math.max(patienceMs, startPeriodMs);
+    // A process may also fail to start once for another reason.
+    const isConfirmed = this.#obstacle.obstacle === 'check-program';
+    const isUp = listeners.some(({ scope }) => scope !== 'loopback');
     return {
       obstacle: 'check-program',
       detail: `its health check runs ${program}, which the container does not have`,
-      isLasting: isLate || listeners.some(({ scope }) => scope !== 'loopback'),
+      isLasting: isConfirmed && (isUp || isLate),
     };
   }
 }
