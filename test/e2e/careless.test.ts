@@ -12,6 +12,7 @@ import { fetchSteps } from './careless/fetch-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
 import { readySteps } from './careless/ready-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
+import { verdictSteps } from './careless/verdict-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
@@ -34,4 +35,8 @@ describe('limits of the proxy', () => {
 
 describe('faults and status', () => {
   faultSteps(cluster);
+});
+
+describe('verdicts by what clients see', () => {
+  verdictSteps(cluster);
 });

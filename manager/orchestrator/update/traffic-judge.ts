@@ -130,11 +130,13 @@ export class TrafficJudge {
     const { traffic } = status;
     if (traffic === undefined) return status;
     const tally = this.#tally(traffic);
-    // Requests that still hang after a failure are lost, unless they are long polls.
-    const { hanging, newlyStalled } = this.#read(Infinity).sum;
+    // The requests that are still in flight on a version that has failed by stalling are lost too.
+    const lost = [...this.#read(Infinity).byVersion.values()].reduce(
+      (sum, { inFlight, newlyStalled }) => sum + Math.min(inFlight, Math.round(newlyStalled)),
+      0,
+    );
     const isCounted = traffic.fault !== '' && hasFeature(this.#view, 'clientVerdicts');
-    const unanswered =
-      tally.unanswered + (isCounted ? Math.min(hanging, Math.round(newlyStalled)) : 0);
+    const unanswered = tally.unanswered + (isCounted ? lost : 0);
     return { ...status, traffic: { ...traffic, tally: { ...tally, unanswered } } };
   }
 

@@ -8,7 +8,7 @@ DATA      a folder in which each request writes a file
 
 The file start.py, if there is one, runs at the start.
 A request for /signal/worker/NAME or /signal/master/NAME sends that process a signal.
-A request for /sleep/N takes N seconds.
+A request for /sleep/N takes N seconds. Under /assets/, only VERSION.js exists.
 """
 import os
 import signal
@@ -36,6 +36,8 @@ def app(environ, start_response):
         time.sleep(3600)
     if path.startswith("/sleep/"):
         time.sleep(float(path[len("/sleep/"):]))
+    if path.startswith("/assets/") and path != f"/assets/{os.environ.get('VERSION', '1')}.js":
+        status = "404"
     body = f"{os.environ.get('VERSION', '1')} {socket.gethostname()}\n".encode()
     start_response(f"{status} Status", [("Content-Length", str(len(body)))])
     return [body]
