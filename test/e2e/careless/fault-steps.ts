@@ -138,7 +138,7 @@ async function follow(fault: Fault, copy: Copy, status: StatusWatch): Promise<vo
 
 async function succeeds(deployed: Promise<{ code: number; stdout: string }>): Promise<void> {
   const { code, stdout } = await deployed;
-  expect(code, stdout).toBe(0);
+  expect(code, `the deploy said: ${stdout}`).toBe(0);
 }
 
 /** The warnings of earlier faults take a while to end. */

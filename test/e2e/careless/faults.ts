@@ -6,7 +6,7 @@ import { expect, onTestFinished } from 'vitest';
 import { selfSignedPem } from '../../lib/worker/route-certificates.ts';
 import { outputOf } from '../lib/clients.ts';
 import { patience, type Cluster } from '../lib/project-cluster.ts';
-import { web } from './site.ts';
+import type { web } from './site.ts';
 import { visit } from './visitor.ts';
 
 /** One copy of the site, which is the service `STACK_NAME` and the host `NAME.test`. */
@@ -119,13 +119,15 @@ export const faults: readonly Fault[] = [
   {
     name: 'looping',
     what: 'it crashes at each start',
+    // On another node it would get a new container, which is not spoiled.
+    keys: onN3,
     inflict: (copy) => spoil(copy, 'os._exit(3)'),
     cause: /service SERVICE runs 0 of 1 task: .*crash loop.*non-zero exit \(3\)/,
   },
   {
     name: 'greedy',
     what: 'it runs out of memory at each start',
-    keys: { mem_limit: '64m', memswap_limit: '64m' },
+    keys: { ...onN3, mem_limit: '64m', memswap_limit: '64m' },
     inflict: (copy) => spoil(copy, 'kept = b"x" * 2**28'),
     cause: /service SERVICE runs 0 of 1 task: .*ran out of memory/,
   },
@@ -308,7 +310,7 @@ export const faults: readonly Fault[] = [
       const host = cluster.bed.host(3);
       await host.node.abandon();
       const server = `require('net').createServer((one) => one.destroy()).on('error', function () { this.listen(80) }).listen(80)`;
-      const [program = '', ...args] = [...host.engine.inside, process.execPath, '-e', server];
+      const [program, ...args] = [...host.engine.inside, process.execPath, '-e', server];
       const squatter = spawn(program, args, { stdio: 'ignore' });
       onTestFinished(() => void squatter.kill());
       const listeners = async () =>
