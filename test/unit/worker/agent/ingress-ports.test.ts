@@ -120,8 +120,13 @@ describe('the two paths of published ports', () => {
     expect(proxy.sets[0]?.ports).toHaveLength(2);
     expect(kernel.bound).toEqual([['17 . 2378', '6 . 4790']]);
     expect(ports.failures).toEqual([
-      { port: 2378, protocol: 'tcp', error: 'Shoal uses this port for cluster management' },
-      { port: 4790, protocol: 'udp', error: 'Shoal uses this port for overlay traffic' },
+      {
+        port: 2378,
+        protocol: 'tcp',
+        error: 'Shoal uses this port for cluster management',
+        errno: '',
+      },
+      { port: 4790, protocol: 'udp', error: 'Shoal uses this port for overlay traffic', errno: '' },
     ]);
   });
 });
@@ -145,7 +150,12 @@ describe('HTTP routes', () => {
     await send(2377, []);
     expect(proxy).toMatchObject({ http: { httpPort: 80, httpsPort: 0, routes } });
     expect(ports.failures).toEqual([
-      { port: 2377, protocol: 'https', error: 'Shoal uses this port for cluster management' },
+      {
+        port: 2377,
+        protocol: 'https',
+        error: 'Shoal uses this port for cluster management',
+        errno: '',
+      },
     ]);
   });
 });

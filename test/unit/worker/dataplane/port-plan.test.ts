@@ -63,6 +63,7 @@ describe('planProxyPorts', () => {
         port: 53,
         protocol: 'sctp',
         error: 'sctp is not supported in ingress mode: publish the port with mode=host',
+        errno: '',
       },
     ]);
   });
@@ -87,7 +88,7 @@ describe('planProxyPorts', () => {
       const plan = planProxyPorts(sets);
       expect(plan.ports.map(({ serviceId }) => serviceId)).toEqual(['api']);
       expect(plan.failures).toEqual([
-        { port: 8080, protocol: 'tcp', error: 'port is published by another service' },
+        { port: 8080, protocol: 'tcp', error: 'port is published by another service', errno: '' },
       ]);
     }
   });

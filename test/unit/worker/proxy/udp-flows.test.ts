@@ -117,7 +117,7 @@ test('ports beyond the limit of open files are named, and bound in one step when
   proxy.onFailuresChanged(({ failures }) => changes.push(failures));
   const { failures } = await publish([1], { ports: [1, 2, 3, 4, 5, 6, 7, 8] });
   const error = expect.stringContaining('LimitNOFILE');
-  expect(failures).toEqual([7, 8].map((port) => ({ port, protocol: 'udp', error })));
+  expect(failures).toEqual([7, 8].map((port) => ({ port, protocol: 'udp', error, errno: '' })));
   await publish([1], { ports: [3, 4, 5, 6, 7, 8] });
   await clock.advance(30_000);
   expect(changes).toEqual([[]]);
