@@ -22,7 +22,9 @@ import { ControlApi } from './controlapi/control-api.ts';
 import { keepImagesArchived } from './controlapi/images/archive-job.ts';
 import { ImageFetcher } from './releases/driver/image-fetcher.ts';
 import { ReleaseDecider } from './releases/driver/release-decider.ts';
+import { CallerWatch } from './agents/usage/caller-watch.ts';
 import { CpuWatch } from './agents/usage/cpu-watch.ts';
+import type { ServicePollParts } from './agents/usage/service-poll.ts';
 import { standardDeciders } from './deciders.ts';
 import { Dispatcher } from './agents/dispatcher/dispatcher.ts';
 import { TrafficExchange } from './agents/dispatcher/traffic-exchange.ts';
@@ -87,6 +89,7 @@ export class Components {
   readonly #traffic: TrafficExchange;
   readonly cpu: CpuWatch;
   readonly #images: ImageFetcher;
+  readonly callers: CallerWatch;
   readonly logs: LogBroker;
   readonly #ids: Random;
   readonly others: PeerManagers;
@@ -122,8 +125,9 @@ export class Components {
     this.membership = this.#newMembership();
     const calls = this.#newCallBroker();
     this.#calls = calls;
-    this.cpu = this.#newCpuWatch(calls);
     this.#images = this.#newImageFetcher(calls);
+    this.cpu = new CpuWatch({ ...this.#pollParts(calls), traffic: this.#traffic.figures });
+    this.callers = new CallerWatch(this.#pollParts(calls));
     this.trees = this.#newTreeKeeper();
     const handlers = new Map(this.trees && [[treeStream, this.trees]]);
     const streams = new StreamBroker({ ...parts, view: () => this.view, calls, handlers });
@@ -285,13 +289,13 @@ export class Components {
     });
   }
 
-  #newCpuWatch(calls: CallBroker): CpuWatch {
-    return new CpuWatch({
+  #pollParts(calls: CallBroker): ServicePollParts {
+    return {
       view: () => this.view,
       subscribe: (handler) => this.subscribe(handler),
       channelTo: (nodeId) => calls.channelTo(nodeId),
       clock: this.#parts.clock,
-    });
+    };
   }
 
   #newImageFetcher(calls: CallBroker): ImageFetcher {
@@ -452,7 +456,8 @@ export class Components {
       { calendar, secrets: this.#certificates?.secrets },
       this.#images,
     );
-    const scale = new ScaleDecider({ traffic: this.#traffic.figures, cpu: this.cpu });
+    const { cpu, callers } = this;
+    const scale = new ScaleDecider({ traffic: this.#traffic.figures, cpu, callers });
     const traffic = {
       figures: this.#traffic.figures,
       term: `${this.#parts.nodeId}/${clock.wallMs()}`,

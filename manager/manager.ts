@@ -262,6 +262,7 @@ export class Manager implements AsyncDisposable {
     this.#leading = leading;
     leading.spawn('controllers', (inner) => this.#components.controlLoop().lead(term, inner));
     leading.spawn('cpu use', (inner) => this.#components.cpu.run(inner));
+    leading.spawn('callers', (inner) => this.#components.callers.run(inner));
     leading.spawn('jobs', async (inner) => {
       // This manager may win an election before the log replay has completed its store.
       await awaitSignal(this.#begun.promise, inner);

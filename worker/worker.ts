@@ -17,12 +17,16 @@ import { Capability } from '../common/pure/capabilities.ts';
 import type { ShoalError } from '../common/pure/errors.ts';
 import type { NodeId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';
-import type { SessionMessage, Topology } from '../proto/gen/dispatcher.ts';
+import type { EndpointSet, SessionMessage, Topology } from '../proto/gen/dispatcher.ts';
 import { newJournalRecord } from '../proto/gen/node.ts';
 import type { NodeDescription } from '../proto/gen/objects.ts';
 import { challengeChecksHandlers } from '../proto/rpc/certificates.ts';
 import { routeReportsHandlers } from '../proto/rpc/routes.ts';
-import { historyReportsHandlers, usageReportsHandlers } from '../proto/rpc/usage.ts';
+import {
+  callerReportsHandlers,
+  historyReportsHandlers,
+  usageReportsHandlers,
+} from '../proto/rpc/usage.ts';
 import { Agent, type AgentParts } from './agent/agent.ts';
 import { CallServer } from './agent/call-server.ts';
 import { CertificateFollower } from './agent/certificate-follower.ts';
@@ -43,6 +47,7 @@ import { imageServer, type ImageServer } from './executor/pushed/image-server.ts
 import { Journal } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
 import { auditDataPlane } from './network/audit.ts';
+import { CallerReports } from './network/caller-reports.ts';
 import { connectionActivity } from './network/connection-activity.ts';
 import { NodeNetworks, type NodeNetworksParts } from './network/node-networks.ts';
 import { type HostNetworks, SubnetGuard } from './network/subnet-guard.ts';
@@ -178,7 +183,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     secrets: new TaskSecrets(parts.files, log, executor),
     sockets: parts.taskSockets,
     endpointServer: ports,
-    connectionActivity: (pid, signal) => connectionActivity(parts.commands, pid, signal),
+    connectionActivity: (...args) => connectionActivity(parts.commands, ...args),
     journal,
     clock,
     random: random.fork('agent'),
@@ -192,7 +197,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    ...newSessionServers(parts, ports, servers, newHistory(parts, journal, executor)),
+    ...newSessionServers(parts, journal, { ...servers, ports, executor }),
     connect: parts.connect,
     replaceManager: parts.replaceManager,
     describe: (description) => {
@@ -259,15 +264,23 @@ function newServers(
 
 function newSessionServers(
   parts: WorkerParts,
-  ports: IngressPorts,
-  { streams, pushed, volumes, fetches }: Servers,
-  history: HistoryRecorder | undefined,
+  journal: Journal,
+  {
+    streams,
+    pushed,
+    volumes,
+    fetches,
+    ports,
+    executor,
+  }: Servers & { readonly ports: IngressPorts; readonly executor: DockerExecutor },
 ): Pick<AgentParts, 'calls' | 'certificates' | 'heldImages' | 'history' | 'traffic'> {
   const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
+  const history = newHistory(parts, journal, executor);
   const traffic = trafficReporter(publishedPorts, clock, history);
   if (callHandlers === undefined) return { history, traffic };
   const servesHost = (host: string): boolean => ports.servesHost(host);
   const certificates = proxy && new CertificateFollower({ proxy, servesHost, clock, log });
+  const setOf = (id: string): EndpointSet | undefined => journal.content.endpoints.get(id);
   const handlers = [
     ...callHandlers,
     ...(pushed?.calls ?? []),
@@ -275,6 +288,7 @@ function newSessionServers(
     ...(volumes?.calls ?? []),
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
     ...usageReportsHandlers(new UsageSampler(parts)),
+    ...callerReportsHandlers(new CallerReports({ ...parts, setOf })),
     ...(history === undefined ? [] : historyReportsHandlers(history)),
     ...(certificates === undefined ? [] : challengeChecksHandlers(certificates)),
   ];

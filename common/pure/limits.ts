@@ -243,6 +243,8 @@ export const limits = {
   httpHeadBytes: 32_768,
   /** Header fields in one message. */
   httpHeaderFields: 200,
+  /** Timeout for a task's response headers, counted from the last byte of the request. */
+  httpResponseMs: 120_000,
   /** The default for the connections, and for the requests in flight, of one client on a node's HTTP ports. */
   httpClientConnections: 512,
 

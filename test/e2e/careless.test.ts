@@ -11,6 +11,7 @@ import { imageSteps } from './careless/image-steps.ts';
 import { fetchSteps } from './careless/fetch-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
 import { readySteps } from './careless/ready-steps.ts';
+import { scalingSteps } from './careless/scaling-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
 import { verdictSteps } from './careless/verdict-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
@@ -39,4 +40,8 @@ describe('faults and status', () => {
 
 describe('verdicts by what clients see', () => {
   verdictSteps(cluster);
+});
+
+describe('scaling', () => {
+  scalingSteps(cluster);
 });

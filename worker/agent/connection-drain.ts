@@ -4,6 +4,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { Wakeup } from '../../common/run/wakeup.ts';
+import type { RequestDrain } from '../../proto/gen/dispatcher.ts';
 import type { ConnectionActivity } from '../network/connection-activity.ts';
 
 /**
@@ -11,6 +12,9 @@ import type { ConnectionActivity } from '../network/connection-activity.ts';
  * request from before the drain has either been answered or shows as `inFlight`.
  */
 const exchangeMs = limits.connectionQuietMs + limits.connectionPollMs;
+
+/** Interval at which a task's requests are inspected after its grace period. */
+const requestPollMs = 1_000;
 
 /** What a drain needs to know about the tasks of this node. */
 export interface DrainProbes {
@@ -22,13 +26,18 @@ export interface DrainProbes {
   /** True while another replica of the service takes new connections. */
   readonly isServed: (serviceId: string) => boolean;
   /** Inspects the connections of a container's process. @throws ShoalError when that fails */
-  readonly activity: (pid: number, signal: AbortSignal) => Promise<ConnectionActivity>;
+  readonly activity: (
+    pid: number,
+    signal: AbortSignal,
+    route?: RequestDrain,
+  ) => Promise<ConnectionActivity>;
 }
 
 export interface DrainedTask {
   readonly taskId: string;
   readonly serviceId: string;
   readonly pid: number;
+  readonly requestDrain: RequestDrain | undefined;
 }
 
 export interface ConnectionDrainParts extends DrainProbes {
@@ -41,7 +50,7 @@ export interface ConnectionDrainParts extends DrainProbes {
 /**
  * Lets the open connections of one task finish before the task is stopped. While no other replica
  * takes new connections, every moment of the drain is an outage, so it waits only for requests in
- * flight.
+ * flight. With a `requestDrain`, the requests of the task's route may outlast the grace period.
  */
 export class ConnectionDrain {
   readonly #parts: ConnectionDrainParts;
@@ -53,14 +62,14 @@ export class ConnectionDrain {
   }
 
   /**
-   * Waits until the task is drained, for at most `graceMs` counted from the first call.
+   * Waits until the task is drained, for at most `graceMs` counted from the first call, or for the time limit of its route's requests.
    *
    * @returns true when the task may be stopped; false when the task changed or `signal` aborted
    *   first, and the caller must re-evaluate
    */
   async wait(task: DrainedTask, graceMs: number, signal: AbortSignal): Promise<boolean> {
     if (this.#isOver) return true;
-    const { clock, kicked } = this.#parts;
+    const { clock, kicked, log } = this.#parts;
     const beganAtMs = (this.#beganAtMs ??= clock.nowMs());
     const remainingMs = Math.max(0, beganAtMs + graceMs - clock.nowMs());
     await using group = new TaskGroup(signal);
@@ -71,8 +80,17 @@ export class ConnectionDrain {
       });
     };
     whenFirst('connections', (inner) => this.#untilDrained(task, inner));
-    whenFirst('requests', (inner) => this.#untilLastReplicaIdles(task, beganAtMs, inner));
-    whenFirst('grace', (inner) => this.#untilGraceEnds(task, remainingMs, inner));
+    whenFirst('requests', async (inner) => {
+      await this.#untilLastReplicaIdles(task, beganAtMs, inner);
+      await this.#untilAnswered(task, beganAtMs, inner);
+    });
+    whenFirst('grace', async (inner) => {
+      await clock.sleep(remainingMs, inner);
+      await this.#untilAnswered(task, beganAtMs, inner);
+      log.at('info', 'task still has open connections after its grace period', {
+        taskId: task.taskId,
+      });
+    });
     whenFirst('kick', (inner) => kicked.wait(inner));
     await group.settle();
     return this.#isOver;
@@ -107,31 +125,35 @@ export class ConnectionDrain {
       if (isServed(serviceId)) continue;
       const isLate = clock.nowMs() - beganAtMs >= exchangeMs;
       const activity = await this.#activity(pid, signal);
-      if (activity === 'idle' || (activity === 'exchanging' && isLate)) break;
+      if (activity === 'idle' || (activity === 'exchanging' && isLate)) return;
     }
+  }
+
+  /** Ends the drain once the route has no request in flight on the task, whichever node's proxy has sent it. */
+  async #untilAnswered(
+    { pid, requestDrain }: DrainedTask,
+    beganAtMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock } = this.#parts;
+    const endMs = requestDrain === undefined ? beganAtMs : beganAtMs + limits.httpResponseMs;
+    while (clock.nowMs() < endMs && (await this.#activity(pid, signal, requestDrain)) !== 'idle')
+      await clock.sleep(requestPollMs, signal);
     this.#isOver = true;
   }
 
   /** Connections that cannot be inspected count as requests in flight. */
-  async #activity(pid: number, signal: AbortSignal): Promise<ConnectionActivity> {
+  async #activity(
+    pid: number,
+    signal: AbortSignal,
+    route?: RequestDrain,
+  ): Promise<ConnectionActivity> {
     try {
-      return await this.#parts.activity(pid, signal);
+      return await this.#parts.activity(pid, signal, route);
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
       this.#parts.log.at('debug', 'cannot inspect the connections of a task', { pid, error });
       return 'inFlight';
     }
-  }
-
-  async #untilGraceEnds(
-    { taskId }: DrainedTask,
-    remainingMs: number,
-    signal: AbortSignal,
-  ): Promise<void> {
-    await this.#parts.clock.sleep(remainingMs, signal);
-    this.#parts.log.at('info', 'task still has open connections after its grace period', {
-      taskId,
-    });
-    this.#isOver = true;
   }
 }

@@ -309,10 +309,10 @@ export class TaskRunner {
    * task.
    */
   async #mayStop(signal: AbortSignal): Promise<boolean> {
-    const { taskId, serviceId } = this.#assignment;
+    const { taskId, serviceId, requestDrain } = this.#assignment;
     const isReady = this.#isServing()
       ? await this.#drain.wait(
-          { taskId, serviceId, pid: this.#status.pid },
+          { taskId, serviceId, pid: this.#status.pid, requestDrain },
           stopGraceMs(this.#assignment),
           signal,
         )

@@ -1,5 +1,6 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import { limits } from '../../common/pure/limits.ts';
+import type { RequestDrain } from '../../proto/gen/dispatcher.ts';
 import { commandError } from './kernel-tools.ts';
 
 /**
@@ -13,6 +14,7 @@ export type ConnectionActivity = 'inFlight' | 'exchanging' | 'idle';
 
 interface Socket {
   readonly state: string;
+  readonly localAddress: string;
   readonly localPort: string;
   readonly unacknowledgedBytes: number;
   readonly hasSent: boolean;
@@ -27,23 +29,37 @@ const openStates: ReadonlySet<string> = new Set(['ESTAB', 'CLOSE-WAIT']);
 /**
  * Returns the activity of the busiest inbound connection in the network namespace of process `pid`.
  * A container without a visible listener, as under gVisor, counts as `inFlight`.
+ * @param route limits the result to the connections of a route's proxies, which are either `inFlight` or `idle`
  * @throws ShoalError when `ss` fails
  */
 export async function connectionActivity(
   commands: Commands,
   pid: number,
   signal: AbortSignal,
+  route?: RequestDrain,
 ): Promise<ConnectionActivity> {
   const args = [`--net=/proc/${pid}/ns/net`, 'ss', '-HOtani', 'exclude', 'time-wait'];
   const { exitCode, stdout, stderr } = await commands.run({ program: 'nsenter', args }, signal);
   if (exitCode !== 0) throw commandError('nsenter', stderr);
   const sockets = stdout.split('\n').map(parseSocket);
+  if (route !== undefined && sockets.some(({ state }) => state !== ''))
+    return sockets.some((one) => carriesRequest(one, route)) ? 'inFlight' : 'idle';
   const listeners = sockets.filter(({ state }) => state === 'LISTEN');
   const ports = new Set(listeners.map(({ localPort }) => localPort));
   const inbound = sockets.filter((one) => openStates.has(one.state) && ports.has(one.localPort));
   const activities = new Set(inbound.map(activityOf));
   if (ports.size === 0 || activities.has('inFlight')) return 'inFlight';
   return activities.has('exchanging') ? 'exchanging' : 'idle';
+}
+
+function carriesRequest(socket: Socket, { address, port, includesStreams }: RequestDrain): boolean {
+  const isOfRoute = socket.localAddress === address && socket.localPort === String(port);
+  // A proxy closes its end only when it wants no response any more.
+  if (!isOfRoute || socket.state !== 'ESTAB') return false;
+  // On a reused connection, a request may follow the previous response within one tick of the kernel's clock.
+  return (
+    includesStreams || socket.receivedAgoMs <= socket.sentAgoMs || activityOf(socket) !== 'idle'
+  );
 }
 
 function activityOf(socket: Socket): ConnectionActivity {
@@ -64,6 +80,7 @@ function parseSocket(line: string): Socket {
     Number(fields.find((field) => field.startsWith(`${name}:`))?.slice(name.length + 1) ?? 0);
   return {
     state,
+    localAddress: /[\d.]+(?=]?:\d+$)/.exec(local)?.[0] ?? '',
     localPort: local.slice(local.lastIndexOf(':') + 1),
     unacknowledgedBytes: Number(sendQueue),
     hasSent: counter('data_segs_out') > 0,

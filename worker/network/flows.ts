@@ -18,6 +18,13 @@ export interface OutboundFlow {
   readonly nodePort: string;
 }
 
+/** A TCP connection or UDP flow, open or recently ended, as its receiver sees it. */
+export interface InboundFlow {
+  /** The protocol, the client's address and its port. */
+  readonly client: string;
+  readonly isOpen: boolean;
+}
+
 /** Which flows to list or delete. Addresses and ports must be validated. */
 export interface FlowFilter extends Partial<Flow> {
   readonly protocol: 'tcp' | 'udp';
@@ -38,6 +45,8 @@ const openStates: ReadonlySet<string> = new Set([
 
 const flowLine =
   /^\w+ +\d+ \d+ (?:([A-Z_2]+) )?src=\S+ dst=([\d.]+) sport=\d+ dport=(\d+) .*?src=([\d.]+) dst=\S+ sport=(\d+)/gm;
+
+const inboundLine = /^(\w+) +\d+ \d+ (?:([A-Z_2]+) )?src=(\S+) dst=\S+ sport=(\d+) /gm;
 
 const outboundLine = /^udp .*?src=([\d.]+) dst=\S+ sport=(\d+) .* dport=(\d+)/gm;
 
@@ -78,6 +87,14 @@ export class Flows {
       flows.set(fields.join(), { state, destination, destinationPort, backend, backendPort });
     }
     return [...flows.values()];
+  }
+
+  async listInbound(address: string, signal: AbortSignal): Promise<InboundFlow[]> {
+    const listing = await this.#listing(['--reply-src', address], signal);
+    return Array.from(listing.matchAll(inboundLine), ([, protocol, state = '', source, port]) => ({
+      client: `${protocol} ${source}:${port}`,
+      isOpen: protocol === 'udp' || openStates.has(state),
+    }));
   }
 
   async listOutbound(signal: AbortSignal): Promise<OutboundFlow[]> {

@@ -9,9 +9,11 @@ import { RecentResults } from '../../common/run/recent-results.ts';
 import {
   newNodeUsageReport,
   newServiceUsageReport,
+  newTaskCpu,
   type NodeUsageReport,
   type ReportUsageRequest,
   type ServiceUsageReport,
+  type TaskCpu,
 } from '../../proto/gen/usage.ts';
 import type { UsageReportsServer } from '../../proto/rpc/usage.ts';
 
@@ -82,7 +84,7 @@ export class UsageSampler implements UsageReportsServer {
         await this.#sample(id, signal);
       }),
     );
-    return newNodeUsageReport({ services: this.#sumByService(containers) });
+    return newNodeUsageReport({ services: this.#sumByService(containers, serviceIds.length > 0) });
   }
 
   async #runningContainers(signal: AbortSignal): Promise<readonly ContainerSummary[]> {
@@ -118,19 +120,24 @@ export class UsageSampler implements UsageReportsServer {
     return sample !== undefined && sample.atMs >= oldestMs ? sample : undefined;
   }
 
-  #sumByService(containers: readonly ContainerSummary[]): ServiceUsageReport[] {
+  #sumByService(
+    containers: readonly ContainerSummary[],
+    listsTasks: boolean,
+  ): ServiceUsageReport[] {
     const groups = Map.groupBy(containers, ({ Labels }) => Labels[taskLabels.serviceId] ?? '');
     return [...groups].map(([serviceId, group]) => {
       const sum = { serviceId, tasks: group.length, unmeasured: 0, cpuPercent: 0, memoryBytes: 0 };
-      for (const { Id } of group) {
+      const taskCpu: TaskCpu[] = [];
+      for (const { Id, Labels } of group) {
         const { stats, cpuPercent } = this.#recent(Id) ?? {};
         if (stats === undefined || cpuPercent === undefined) sum.unmeasured += 1;
         else {
           sum.cpuPercent += cpuPercent;
           sum.memoryBytes += stats.memoryBytes;
+          taskCpu.push(newTaskCpu({ taskId: Labels[taskLabels.taskId] ?? '', cpuPercent }));
         }
       }
-      return newServiceUsageReport(sum);
+      return newServiceUsageReport({ ...sum, taskCpu: listsTasks ? taskCpu : [] });
     });
   }
 }

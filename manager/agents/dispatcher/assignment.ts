@@ -16,6 +16,7 @@ import { withLogin } from './task-login.ts';
 import { volumesToSeed } from '../../volumes/rules/file-trees.ts';
 import { withIdentity } from './slot-identity.ts';
 import { inPlaceOf } from './in-place.ts';
+import { requestDrainOf } from './request-drain.ts';
 import { isDeployed } from '../../specs/deployed.ts';
 import { readinessChecksOf } from './readiness.ts';
 
@@ -48,6 +49,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
     checksEarly: spec.scaling?.min === 0,
     readiness: readinessChecksOf(view, task),
+    requestDrain: requestDrainOf(view, task),
     inPlace: inPlaceOf(view, task),
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],

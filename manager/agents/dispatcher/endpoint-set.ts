@@ -102,12 +102,12 @@ function endpointsOf(view: StoreView, service: ServiceRow, ingress: NetworkId): 
   return endpoints;
 }
 
-function addressOn(task: TaskRow, network: NetworkId): string | undefined {
+export function addressOn(task: TaskRow, network: NetworkId): string | undefined {
   const found = task.addresses.find((address) => address.networkId === network);
   return found?.address.split('/')[0];
 }
 
 /** Returns the id of the cluster's ingress network, if it has one. */
-function ingressId(view: StoreView): NetworkId | undefined {
+export function ingressId(view: StoreView): NetworkId | undefined {
   return view.networks().find((network) => network.spec.ingress)?.id;
 }

@@ -1,48 +1,47 @@
-import type { Clock } from '../../../common/ports/clock.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import type { NodeId, ServiceId } from '../../../common/pure/ids.ts';
-import { Wakeup } from '../../../common/run/wakeup.ts';
-import { NodeState, Table } from '../../../proto/gen/objects.ts';
+import type { ServiceId } from '../../../common/pure/ids.ts';
 import { newReportUsageRequest, type ServiceUsageReport } from '../../../proto/gen/usage.ts';
 import { usageReportsClient } from '../../../proto/rpc/usage.ts';
 import type { CpuReading } from '../../orchestrator/scale/loads.ts';
 import { steadyWindowMs } from '../../orchestrator/scale/policy.ts';
-import type { StoreEvent } from '../../store/events.ts';
-import type { ServiceRow } from '../../store/rows.ts';
-import type { StoreView } from '../../store/view.ts';
+import { StartUps } from '../../orchestrator/scale/start-up.ts';
+import { upSinceMs } from '../../specs/exits.ts';
 import { isUp } from '../../store/task-state.ts';
-
-/** Time that `shoal top` waits for each node's report. */
-export const usageReportMs = 5_000;
+import { noTaskVersion, type TrafficView } from '../../traffic/traffic-view.ts';
+import { pollServices, usageReportMs, type ServicePollParts } from './service-poll.ts';
 
 /** Pause between two rounds. An engine takes up to a second for a reading. */
 const pauseMs = 1_000;
 
-interface CpuWatchParts {
-  readonly view: () => StoreView;
-  readonly subscribe: (handler: (events: readonly StoreEvent[]) => void) => () => void;
-  readonly channelTo: (nodeId: NodeId) => RpcChannel;
-  readonly clock: Clock;
+interface CpuWatchParts extends ServicePollParts {
+  readonly traffic: TrafficView;
 }
 
 interface Sample {
   readonly atMs: number;
   readonly percent: number;
+  /** The most CPU use that the route's answered requests explain: one core for each while it lasts. */
+  readonly explained: number;
   readonly isComplete: boolean;
 }
 
-/** Measures on the leader the CPU use of the services that scale by it. It asks only their nodes, and sleeps while there is none. */
+interface Watched {
+  readonly samples: readonly Sample[];
+  readonly startUps: StartUps;
+}
+
+/** Measures on the leader the CPU use of the services that scale by it, without that of starting tasks. */
 export class CpuWatch {
   readonly #parts: CpuWatchParts;
-  #samples = new Map<ServiceId, readonly Sample[]>();
+  #services = new Map<ServiceId, Watched>();
 
   constructor(parts: CpuWatchParts) {
     this.#parts = parts;
   }
 
-  read(serviceId: ServiceId, nowMs: number): CpuReading {
-    const samples = this.#recent(serviceId, nowMs);
+  read(serviceId: ServiceId, nowMs: number, fromMs: number): CpuReading {
+    const samples = this.#recent(serviceId, nowMs).filter(({ atMs }) => atMs > fromMs + pauseMs);
     const sum = samples.reduce((total, { percent }) => total + percent, 0);
     return {
       burst: samples.at(-1)?.percent ?? 0,
@@ -52,82 +51,96 @@ export class CpuWatch {
   }
 
   /** Measures until `signal` aborts. */
-  async run(signal: AbortSignal): Promise<void> {
-    const { view, subscribe, clock } = this.#parts;
-    const ids = new Set([...view().eachService()].filter(scalesByCpu).map(({ id }) => id));
-    const added = new Wakeup();
-    const unsubscribe = subscribe((events) => {
-      for (const event of events) {
-        if (event.table !== Table.services || !event.after || !scalesByCpu(event.after)) continue;
-        ids.add(event.after.id);
-        added.notify();
-      }
-    });
-    try {
-      while (!signal.aborted) {
-        for (const id of ids) if (!scalesByCpu(view().service(id))) ids.delete(id);
-        await this.#round([...ids], signal);
-        if (ids.size === 0) await added.wait(signal);
-        else await clock.sleep(pauseMs, signal).catch(() => undefined);
-      }
-    } finally {
-      unsubscribe();
-    }
+  run(signal: AbortSignal): Promise<void> {
+    return pollServices(
+      this.#parts,
+      {
+        selects: ({ current }) => (current.spec.scaling?.cpu ?? 0) > 0,
+        pauseMs,
+        ask: (node, ids) => usageOn(node, ids, signal),
+        take: (answers) => {
+          this.#services = new Map([...answers].map(([id, nodes]) => [id, this.#next(id, nodes)]));
+        },
+      },
+      signal,
+    );
   }
 
-  async #round(ids: readonly ServiceId[], signal: AbortSignal): Promise<void> {
-    const places = ids.map((id) => ({ id, nodeIds: nodesOf(this.#parts.view(), id) }));
-    const asked = [...new Set(places.flatMap(({ nodeIds }) => nodeIds))];
-    const answers = new Map(
-      await Promise.all(asked.map(async (id) => [id, await this.#ask(id, ids, signal)] as const)),
-    );
+  #next(id: ServiceId, nodes: readonly (readonly ServiceUsageReport[])[]): Watched {
     const atMs = this.#parts.clock.nowMs();
-    this.#samples = new Map(
-      places.map(({ id, nodeIds }) => {
-        const reports = nodeIds.map((node) =>
-          answers.get(node)?.find((one) => one.serviceId === id),
-        );
-        const percent = reports.reduce((total, one) => total + percentOf(one), 0);
-        const isComplete = reports.length > 0 && reports.every((one) => one?.unmeasured === 0);
-        return [id, [...this.#recent(id, atMs), { atMs, percent, isComplete }]];
-      }),
-    );
+    const earlier = this.#recent(id, atMs);
+    const startUps = this.#services.get(id)?.startUps ?? new StartUps();
+    const reports = nodes.map((services) => services.find(({ serviceId }) => serviceId === id));
+    const { running, starting } = this.#split(id, reports, startUps);
+    const explained = this.#explained(id, atMs);
+    // The first answers of a task come at the end of its start, and explain none of it.
+    const ignored = Math.max(0, starting - Math.min(explained, earlier.at(-1)?.explained ?? 0));
+    const isMeasured = reports.length > 0 && reports.every((one) => one?.unmeasured === 0);
+    const percent = Math.max(0, running - ignored);
+    const sample = { atMs, percent, explained, isComplete: isMeasured && ignored === 0 };
+    return { samples: [...earlier, sample], startUps };
   }
 
-  async #ask(
-    nodeId: NodeId,
-    serviceIds: readonly ServiceId[],
-    signal: AbortSignal,
-  ): Promise<readonly ServiceUsageReport[]> {
-    try {
-      const client = usageReportsClient(this.#parts.channelTo(nodeId));
-      const options = { signal, deadlineMs: usageReportMs };
-      return (await client.reportUsage(newReportUsageRequest({ serviceIds }), options)).services;
-    } catch (error) {
-      if (isShoalError(error) || signal.aborted) return [];
-      throw error;
-    }
+  /** The CPU use of the tasks that are up, and the part of it that may be their start. All use on an older node counts. */
+  #split(
+    id: ServiceId,
+    reports: readonly (ServiceUsageReport | undefined)[],
+    startUps: StartUps,
+  ): { readonly running: number; readonly starting: number } {
+    const [view, wallMs] = [this.#parts.view(), this.#parts.clock.wallMs()];
+    const percents = new Map(
+      reports.flatMap((one) => one?.taskCpu ?? []).map((one) => [one.taskId, percentOf(one)]),
+    );
+    const tasks = view
+      .tasksOfService(id)
+      .filter((task) => isUp(task) && percents.has(task.id))
+      .map((task) => ({
+        run: `${task.id}/${task.restart?.exits ?? 0}`,
+        specVersion: task.revision.version,
+        ageMs: wallMs - upSinceMs(task),
+        percent: percents.get(task.id) ?? 0,
+      }));
+    const older = reports.filter((one) => one?.taskCpu.length === 0).map(percentOf);
+    return {
+      running: [...older, ...tasks.map(({ percent }) => percent)].reduce(
+        (sum, one) => sum + one,
+        0,
+      ),
+      starting: startUps.note(tasks, view.service(id)?.current.spec.scaling?.cpu ?? 0),
+    };
+  }
+
+  #explained(serviceId: ServiceId, nowMs: number): number {
+    const { view, traffic } = this.#parts;
+    const versions = (version: number): boolean => version !== noTaskVersion;
+    const { sum } = traffic.read(view(), { serviceId, nowMs, windowMs: pauseMs, versions });
+    const isAnswering = sum.requests > 2 * sum.abandoned;
+    return isAnswering ? 100 * Math.min(sum.meanInFlight, sum.latencySumMs / pauseMs) : 0;
   }
 
   #recent(serviceId: ServiceId, nowMs: number): readonly Sample[] {
-    return this.#samples.get(serviceId)?.filter(({ atMs }) => atMs > nowMs - steadyWindowMs) ?? [];
+    const samples = this.#services.get(serviceId)?.samples ?? [];
+    return samples.filter(({ atMs }) => atMs > nowMs - steadyWindowMs);
   }
 }
 
-function scalesByCpu(service: ServiceRow | undefined): boolean {
-  return (service?.current.spec.scaling?.cpu ?? 0) > 0;
-}
-
-/** The nodes that are not down and run a task of the service. */
-function nodesOf(view: StoreView, serviceId: ServiceId): readonly NodeId[] {
-  const running = view.tasksOfService(serviceId).filter(isUp);
-  return [...new Set(running.map(({ nodeId }) => nodeId))].filter(
-    (id) => (view.node(id)?.status.state ?? NodeState.nodeDown) !== NodeState.nodeDown,
-  );
+async function usageOn(
+  node: RpcChannel,
+  serviceIds: readonly ServiceId[],
+  signal: AbortSignal,
+): Promise<readonly ServiceUsageReport[]> {
+  try {
+    const request = newReportUsageRequest({ serviceIds });
+    const options = { signal, deadlineMs: usageReportMs };
+    return (await usageReportsClient(node).reportUsage(request, options)).services;
+  } catch (error) {
+    if (isShoalError(error) || signal.aborted) return [];
+    throw error;
+  }
 }
 
 /** A figure that cannot be true counts as 0. */
-function percentOf(report: ServiceUsageReport | undefined): number {
+function percentOf(report: { readonly cpuPercent: number } | undefined): number {
   const percent = report?.cpuPercent ?? 0;
   return percent > 0 && percent < 1e6 ? percent : 0;
 }

@@ -39,6 +39,7 @@ import {
 import { checkPlannedWriters } from './plan-writers.ts';
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 import { askAboutNames } from './plan-names.ts';
+import { warnOfSleepers } from './plan-sleep.ts';
 import { emptyVolumes } from './plan-empty-volumes.ts';
 
 /** The change set of a release's verdict also prunes. */
@@ -145,6 +146,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   askEmptyStarts(draft, stored, members, context.losses);
   checkImageVolumes(draft, stored, members);
   askAboutNames(draft, stored, services);
+  warnOfSleepers(draft, members);
   const changed = members.filter(({ action }) => action !== 'unchanged');
   const outcomes = trySchedule(
     draft.view,

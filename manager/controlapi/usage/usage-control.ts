@@ -1,4 +1,4 @@
-import { usageReportMs } from '../../agents/usage/cpu-watch.ts';
+import { usageReportMs } from '../../agents/usage/service-poll.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { UsageApi, UsageScope } from '../../../proto/ports/usage-api.ts';
@@ -105,8 +105,9 @@ function nodesToAsk(
 }
 
 function sumOf(reports: readonly ServiceUsageReport[]): Usage {
-  const sum = (field: Exclude<keyof ServiceUsageReport, 'serviceId' | 'unknown'>): number =>
-    reports.reduce((total, report) => total + report[field], 0);
+  const sum = (
+    field: Exclude<keyof ServiceUsageReport, 'serviceId' | 'taskCpu' | 'unknown'>,
+  ): number => reports.reduce((total, report) => total + report[field], 0);
   return {
     Tasks: sum('tasks'),
     Unmeasured: sum('unmeasured'),

@@ -18,7 +18,8 @@ import type { StoreView } from '../../store/view.ts';
 import { readScale, readServiceSpec } from '../slot/drafts.ts';
 import { parseKey, serviceKey } from '../slot/keys.ts';
 import { isInProgress } from '../slot/update-state.ts';
-import { describeNeed, loadsOf, type LoadSources } from './loads.ts';
+import { followCatchUp, type CatchUp } from './catch-up.ts';
+import { backlogOf, describeNeed, loadsOf, type LoadSources } from './loads.ts';
 import { judge, type Memory, type Verdict } from './policy.ts';
 import { cannotHold, timeAwake, wakeCause, type SleepScope } from './sleep.ts';
 
@@ -41,6 +42,7 @@ export class ScaleDecider implements Decider {
   readonly #sources: LoadSources;
   /** Observed state, like the figures that it summarizes. By work-queue key. */
   readonly #memories = new Map<string, Memory>();
+  readonly #catchUps = new Map<string, CatchUp>();
 
   constructor(sources: LoadSources) {
     this.#sources = sources;
@@ -71,16 +73,17 @@ export class ScaleDecider implements Decider {
     const [settings, replicas] = [service?.current.spec.scaling, service && replicasOf(service)];
     if (service === undefined || settings === undefined || replicas === undefined) {
       this.#memories.delete(key);
+      this.#catchUps.delete(key);
       if (service?.scale === undefined) return noDecision;
       const off = { reason: 'autoscaling is off', scale: undefined };
       return { ...noDecision, sets: [draftOf(service, off)] };
     }
     budget.spend(1);
-    const { traffic } = this.#sources;
-    const sleep = { ...time, traffic, view, service, idleMs: settings.idleMs };
+    const sleep = { ...time, ...this.#sources, view, service, idleMs: settings.idleMs };
     const awake = settings.min === 0 && replicas > 0 ? timeAwake(sleep) : undefined;
     if (replicas === 0 || (awake !== undefined && awake.restMs <= 0)) {
       this.#memories.delete(key);
+      this.#catchUps.delete(key);
       const write = awake ? sleepWrite(sleep, replicas, awake.nodeId) : wakeWrite(sleep);
       return write ? { ...noDecision, sets: [draftOf(service, write)] } : noDecision;
     }
@@ -96,7 +99,8 @@ export class ScaleDecider implements Decider {
     { nowMs, clusterMs }: DecideTime,
   ): Decision {
     const key = serviceKey(service.id);
-    const loads = loadsOf(this.#sources, view, service, nowMs);
+    const fromMs = this.#countsFromMs(view, service, nowMs);
+    const loads = loadsOf(this.#sources, view, service, { nowMs, fromMs });
     const isHeld = isInProgress(service.lifecycle);
     const verdict = judge(this.#memories.get(key), { settings, replicas, loads, isHeld, nowMs });
     this.#memories.set(key, verdict.memory);
@@ -104,6 +108,7 @@ export class ScaleDecider implements Decider {
       countWrite(service, verdict, clusterMs) ??
       limitWrite(service, settings, verdict, { nowMs, clusterMs });
     const isIdle =
+      fromMs < nowMs &&
       replicas === settings.min &&
       !service.scale?.limitedSinceMs &&
       loads.every(({ kind, steady }) => kind !== 'cpu' && steady === 0);
@@ -112,6 +117,15 @@ export class ScaleDecider implements Decider {
       wakeAtMs: isIdle ? undefined : nowMs + judgeEveryMs,
       more: false,
     };
+  }
+
+  /** From when the figures are load. Only a service that scales to zero holds requests while it starts. */
+  #countsFromMs(view: StoreView, { id, current }: ServiceRow, nowMs: number): number {
+    if (current.spec.scaling?.min !== 0) return -Infinity;
+    const backlog = backlogOf(this.#sources.traffic, view, id, nowMs);
+    const catchUp = followCatchUp(this.#catchUps.get(serviceKey(id)), backlog);
+    this.#catchUps.set(serviceKey(id), catchUp);
+    return catchUp.kind === 'done' ? catchUp.countsFromMs : Infinity;
   }
 }
 

@@ -6,14 +6,16 @@ import { isSameVersion } from '../../specs/same-container.ts';
 import type { DecideTime } from '../../store/decider.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import type { TrafficView } from '../../traffic/traffic-view.ts';
 import { isInProgress } from '../slot/update-state.ts';
+import type { LoadSources } from './loads.ts';
 import { burstWindowMs } from './policy.ts';
 import { isUp } from '../../store/task-state.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 
-export interface SleepScope extends DecideTime {
-  readonly traffic: TrafficView;
+/** The shortest wait for a newer report on a service's callers. */
+const callersWaitMs = 1_000;
+
+export interface SleepScope extends DecideTime, Pick<LoadSources, 'traffic' | 'callers'> {
   readonly view: StoreView;
   readonly service: ServiceRow;
   readonly idleMs: number;
@@ -27,6 +29,11 @@ export function cannotHold({ status }: NodeRow): boolean {
     capabilities.includes(Capability.labels) &&
     !capabilities.includes(Capability.heldRequests)
   );
+}
+
+/** True for a service that scales to zero, and that other containers may call by its name. */
+export function maySleepOnCallers({ current: { spec } }: ServiceRow): boolean {
+  return spec.scaling?.min === 0 && (spec.task?.networks.length ?? 0) > 0;
 }
 
 /** The timeline's reason if a sleeping service must start. A request that a guard refuses is never in flight. */
@@ -46,7 +53,7 @@ export function wakeCause(scope: SleepScope): string | undefined {
  * every node reported, so a service that cannot start stays awake, and remains a problem.
  */
 export function timeAwake(scope: SleepScope): { readonly restMs: number; readonly nodeId: string } {
-  const { traffic, view, service, idleMs, nowMs, clusterMs } = scope;
+  const { traffic, callers, view, service, idleMs, nowMs, clusterMs } = scope;
   const query = { serviceId: service.id, nowMs, windowMs: burstWindowMs };
   const { completeSinceMs = nowMs, lastActiveMs = -Infinity } = traffic.read(view, query);
   const running = view
@@ -64,5 +71,8 @@ export function timeAwake(scope: SleepScope): { readonly restMs: number; readonl
     nowMs - Math.max(completeSinceMs, lastActiveMs),
     clusterMs - Math.max(upSinceMs(oldest), service.current.writtenAtMs),
   );
-  return { restMs: idleMs - quietMs, nodeId: oldest.nodeId };
+  const uncalledMs = maySleepOnCallers(service) ? callers.quietMs(service.id) : Infinity;
+  // `uncalledMs` grows only when the nodes have answered again.
+  const callersRestMs = uncalledMs < idleMs ? Math.max(idleMs - uncalledMs, callersWaitMs) : 0;
+  return { restMs: Math.max(idleMs - quietMs, callersRestMs), nodeId: oldest.nodeId };
 }

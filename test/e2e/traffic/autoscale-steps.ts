@@ -1,3 +1,4 @@
+import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 
 import type { Host } from '../../integration/testbed/host.ts';
@@ -58,6 +59,8 @@ export function autoscaleSteps(cluster: TrafficCluster): void {
     const labels = ['max=2', 'cpu=1%', 'down-after=3s'];
     await create(cluster, host, 'busy', labels, '--publish=8090:80');
     await expect.poll(() => host.curl('http://127.0.0.1:8090/'), patiently).toBeDefined();
+    // CPU use counts once the task has been calm.
+    await sleep(8000);
     expect(await count(host, 'busy')).toBe(1);
     {
       await using _load = new Wrk(host.engine, { port: 8090, connections: 8, closes: true });

@@ -2,6 +2,8 @@
 
 VERSION   the first word of every response; the host name follows
 DELAY     seconds before it listens, with gunicorn's --preload
+BURN      seconds of CPU use at its start
+CALL      a HOST:PORT that it requests every second
 STATUS    the status of every response, or `hang` for none
 DATABASE  a host to whose port 8000 each request connects
 DATA      a folder in which each request writes a file
@@ -13,11 +15,31 @@ A request for /sleep/N takes N seconds. Under /assets/, only VERSION.js exists.
 import os
 import signal
 import socket
+import threading
 import time
 
 time.sleep(float(os.environ.get("DELAY", "0")))
 if os.path.exists("start.py"):
     exec(open("start.py").read())
+
+burn_until = time.time() + float(os.environ.get("BURN", "0"))
+while time.time() < burn_until:
+    pass
+
+
+def call(address):
+    while True:
+        try:
+            with socket.create_connection(address.split(":"), 2) as connection:
+                connection.sendall(b"GET / HTTP/1.0\r\n\r\n")
+                connection.recv(1000)
+        except OSError:
+            pass
+        time.sleep(1)
+
+
+if "CALL" in os.environ:
+    threading.Thread(target=call, args=[os.environ["CALL"]], daemon=True).start()
 
 
 def app(environ, start_response):

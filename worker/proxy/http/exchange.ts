@@ -1,4 +1,5 @@
 import type { Connecting } from '../../../common/ports/net.ts';
+import { limits } from '../../../common/pure/limits.ts';
 import { otherVersion, pickBackend, type Backend } from '../../dataplane/http/backend.ts';
 import { unknownLength } from '../../dataplane/http/header-fields.ts';
 import { LocalResponse, refusal } from '../../dataplane/http/local-response.ts';
@@ -31,8 +32,6 @@ const maxHttpRequests = 50_000;
 export const maxHttpInterimResponses = 8;
 /** Times that the proxy repeats a request that it has already sent. */
 export const maxHttpResends = 2;
-/** Timeout for a task's response headers, counted from the last byte of the request. */
-export const httpResponseMs = 120_000;
 /** A request counts as hanging when a task has had all of it for this long without sending response headers. */
 const httpHangingMs = 5_000;
 /** A client that leaves sooner has not given up waiting. */
@@ -151,16 +150,21 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     return !this.#isOver;
   }
 
-  resume(): boolean {
+  get isDialing(): boolean {
+    return this.#connecting !== undefined;
+  }
+
+  resume(): void {
     const { router, clock } = this.#context;
     const route = router.currentRoute(this.#forward);
-    if (route?.backends.length === 0 && route.config.holdsRequests) return true;
+    if (route?.backends.length === 0 && route.config.holdsRequests) return;
     this.#endHold();
+    this.#idle.reset();
     this.#tried = noBackends;
     if (route && !hasSameGuards(route.config, this.#forward.route.config)) this.fail(guardsChanged);
-    else if (!this.#tryOneOf(route?.backends ?? noBackends, clock.nowMs(), false))
-      this.fail(noTask);
-    return !this.#isOver;
+    else if (this.#tryOneOf(route?.backends ?? noBackends, clock.nowMs(), true))
+      this.flushRequest();
+    else this.fail(noTask);
   }
 
   // ---- Calls from the client's side ----
@@ -239,7 +243,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (!isStream && !awaitsBody) this.#setHanging(true);
     if (idleMs < httpStallMs) return;
     if (this.#isClientBlocked || awaitsBody) this.fail(refusal(408, 'the client stalled'));
-    else if (idleMs >= (isStream ? httpStreamIdleMs : httpResponseMs)) {
+    else if (idleMs >= (isStream ? httpStreamIdleMs : limits.httpResponseMs)) {
       if (!isStream) this.#backend?.failed(nowMs);
       this.fail(refusal(504, 'the task did not respond in time'));
     }
@@ -251,9 +255,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     this.#endDial();
     this.#send(attempt);
     this.flushRequest();
-    if (this.#heldSinceMs === undefined) return;
-    this.#idle.reset();
-    this.#context.held.release(this.#forward.route.config.serviceId);
+    this.#releaseNext('accepted');
   }
 
   connectFailed(): void {
@@ -317,6 +319,7 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     }
     this.#end();
     this.#client.finish(trailers);
+    this.#releaseNext('answered');
   }
 
   backendDrained(): void {
@@ -377,6 +380,11 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (this.#tried.length > 0) this.#counter?.retried();
     this.#countFor(0, this.#context.clock.nowMs());
     this.fail(response);
+  }
+
+  #releaseNext(cause: 'accepted' | 'answered'): void {
+    if (this.#heldSinceMs !== undefined)
+      this.#context.held.release(this.#forward.route.config.serviceId, cause);
   }
 
   #endHold(): void {

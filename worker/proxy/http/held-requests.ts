@@ -42,19 +42,24 @@ export function hasSameGuards(one: ProxyRoute, other: ProxyRoute): boolean {
 }
 
 export interface HeldRequest {
-  /** Tries the service's tasks, if it has any. Returns false if the request has failed instead. */
-  resume(): boolean;
+  /** True while the request waits for a task to accept its connection. */
+  readonly isDialing: boolean;
+  /** Leaves the queue and tries the service's tasks, if it has any. */
+  resume(): void;
 }
 
 interface Queue {
   /** The bytes that each request is charged, oldest first. */
   readonly requests: Map<HeldRequest, number>;
   bytes: number;
+  /** Requests that have left the queue, and may still be connecting. */
+  dialing: HeldRequest[];
 }
 
 /**
- * The requests that wait for a service that scales to zero. One of them at a time tries to connect, so that a starting task is not flooded with
- * attempts, and its success releases the others. The timer runs only while a request waits.
+ * The requests that wait for a service that scales to zero. One of them at a time tries to connect, and its success releases the next, so that they
+ * do not overflow the task's listen backlog. A full backlog stalls that attempt for a second; meanwhile each response releases one request.
+ * The timer runs only while a request waits.
  */
 export class HeldRequests {
   readonly #clock: Clock;
@@ -75,7 +80,7 @@ export class HeldRequests {
 
   /** Returns false if there is no room for the request. */
   add(serviceId: string, held: HeldRequest, request: RequestHead): boolean {
-    const queue = this.#queues.get(serviceId) ?? { requests: new Map(), bytes: 0 };
+    const queue = this.#queues.get(serviceId) ?? { requests: new Map(), bytes: 0, dialing: [] };
     const bytes = bytesOf(request);
     const fits = (count: number, used: number, factor: number): boolean =>
       count < factor * maxHeldRequests && used + bytes <= factor * maxHeldBytes;
@@ -104,16 +109,15 @@ export class HeldRequests {
     if (queue.requests.size === 0) this.#queues.delete(serviceId);
   }
 
-  /** Resumes all requests of a service, because one of its tasks has accepted a connection. */
-  release(serviceId: string): void {
+  /** Continues with a service's requests after a task has accepted or answered one that had waited. */
+  release(serviceId: string, cause: 'accepted' | 'answered'): void {
     const queue = this.#queues.get(serviceId);
-    if (queue !== undefined) for (const held of Array.from(queue.requests.keys())) held.resume();
+    if (queue !== undefined) resumeNext(queue, cause === 'answered');
   }
 
   /** Resumes the first request of each service. */
   probe(): void {
-    for (const { requests } of this.#queues.values())
-      for (const held of requests.keys()) if (held.resume()) break;
+    for (const queue of this.#queues.values()) resumeNext(queue, false);
   }
 
   async #run(signal: AbortSignal): Promise<void> {
@@ -122,6 +126,17 @@ export class HeldRequests {
       this.probe();
     }
     this.#isRunning = false;
+  }
+}
+
+/** Resumes requests until one has to connect. @param hasRoom lets it connect although others still do */
+function resumeNext(queue: Queue, hasRoom: boolean): void {
+  queue.dialing = queue.dialing.filter(({ isDialing }) => isDialing);
+  if (queue.dialing.length > 0 && !hasRoom) return;
+  for (const held of queue.requests.keys()) {
+    held.resume();
+    if (held.isDialing) queue.dialing.push(held);
+    if (held.isDialing || queue.requests.has(held)) return;
   }
 }
 

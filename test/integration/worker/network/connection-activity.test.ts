@@ -18,9 +18,13 @@ function program(script: string): string {
       console.log('connected');
     });
     let client;
-    listener.listen(0, () => (client = net.connect(listener.address().port, '127.0.0.1')));
+    listener.listen(8000, () => (client = net.connect(listener.address().port, '127.0.0.1')));
     process.stdin.resume().on('end', () => process.exit());`;
 }
+
+const route = { address: '127.0.0.1', port: 8000, includesStreams: false };
+const streams = { ...route, includesStreams: true };
+const paused = `server.on('data', () => setTimeout(() => server.write('part'), 30)); client.write('request')`;
 
 test.each([
   ['an unused connection', 'idle', ''],
@@ -41,7 +45,11 @@ test.each([
   ['a stalled download', 'inFlight', `server.write(Buffer.alloc(50e6))`],
   ['an upload', 'inFlight', `server.resume(); every(() => client.write('part'))`],
   ['a namespace without a listener', 'inFlight', 'listener.close()'],
-] as const)('%s is %s', { concurrent: true }, async (_, expected, script) => {
+  ['a request of a route', 'inFlight', `client.write('request')`, route],
+  ['a silent stream of a route', 'idle', paused, route],
+  ['a silent stream that is waited for', 'inFlight', paused, streams],
+  ['a connection to another address', 'idle', paused, { ...streams, address: '10.0.0.7' }],
+] as const)('%s is %s', { concurrent: true }, async (_, expected, script, ...only) => {
   const inside = ['--net', 'sh', '-c', 'ip link set lo up; exec "$@"', 'sh', process.execPath];
   const child = spawn('unshare', [...inside, '-e', program(script)], {
     stdio: ['pipe', 'pipe', 'inherit'],
@@ -50,9 +58,9 @@ test.each([
     await once(child.stdout, 'data');
     await sleep(limits.connectionQuietMs + 500);
     const commands = new ProcessCommands(process.env['PATH']);
-    expect(await connectionActivity(commands, child.pid ?? 0, AbortSignal.timeout(30_000))).toBe(
-      expected,
-    );
+    expect(
+      await connectionActivity(commands, child.pid ?? 0, AbortSignal.timeout(30_000), only[0]),
+    ).toBe(expected);
   } finally {
     child.stdin.end();
   }

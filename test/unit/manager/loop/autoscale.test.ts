@@ -6,6 +6,7 @@ import { FailingRoutes } from '../../../../manager/traffic/failing-routes.ts';
 import { describe, expect, onTestFinished, test } from 'vitest';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { ScaleDecider } from '../../../../manager/orchestrator/scale/scale.ts';
+import { timeAwake } from '../../../../manager/orchestrator/scale/sleep.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { parseScaleLabels } from '../../../../manager/specs/scale-labels.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
@@ -20,7 +21,12 @@ import {
   TaskState,
   UpdateState,
 } from '../../../../proto/gen/objects.ts';
-import { newClusterSpec, newHttpRoute, newNetworkSpec } from '../../../../proto/gen/specs.ts';
+import {
+  newClusterSpec,
+  newHttpRoute,
+  newNetworkAttachmentConfig,
+  newNetworkSpec,
+} from '../../../../proto/gen/specs.ts';
 import { newTrafficReport, newVersionTraffic } from '../../../../proto/gen/traffic.ts';
 import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
 import { allDeciders, LoopBench } from '../../../lib/manager/loop-bench.ts';
@@ -36,6 +42,8 @@ class Rig extends LoopBench {
   /** Each count that the service has had, and since which second. */
   history = [];
   seconds = 0;
+  /** While false, no task starts and no request is answered. */
+  isStarted = true;
 
   static async start(settings, words = {}) {
     const bench = new Rig();
@@ -94,7 +102,11 @@ class Rig extends LoopBench {
       const value = typeof load === 'number' ? load : load(this.seconds);
       await this.clock.advance(stepMs - 50);
       this.cpu = { ...this.cpu, burst: value, steady: value };
-      const counts = { requests: (value * stepMs) / 1000, busyMs: value * stepMs, inFlight: value };
+      const counts = {
+        requests: this.isStarted ? (value * stepMs) / 1000 : 0,
+        busyMs: value * stepMs,
+        inFlight: value,
+      };
       const one = newVersionTraffic({ serviceId: 'web', specVersion: 1, ...counts });
       for (const [index, nodeId] of this.reporters.entries()) {
         const report = newTrafficReport({
@@ -107,7 +119,8 @@ class Rig extends LoopBench {
       await this.clock.advance(50);
       for (const task of this.rig.tasks('web').filter(isPlaced)) {
         const state = isLive(task) ? TaskState.running : TaskState.shutdown;
-        if (task.reportedState < state && !isTerminal(task)) this.rig.report(task, state);
+        if (this.isStarted && task.reportedState < state && !isTerminal(task))
+          this.rig.report(task, state);
       }
       const replicas = replicasOf(this.row);
       if (replicas !== this.counts.at(-1)) this.history.push({ replicas, at: this.seconds });
@@ -318,6 +331,50 @@ describe('scale to zero', () => {
     expect([Math.max(...bench.counts), Math.min(...bench.counts)]).toEqual([4, 1]);
     await bench.load(15, 0);
     expect(bench.counts.at(-1)).toBe(0);
+  });
+
+  test.each([{ requests: 10 }, { rate: 10 }, { cpu: '10%' }])(
+    'with %o, the backlog of a wake is not load, and what follows it is',
+    async (target) => {
+      const bench = await Rig.start({ ...nap, max: 6, ...target });
+      await bench.load(40, 0);
+      const wokenAt = bench.seconds;
+      bench.isStarted = false;
+      await bench.load(10, (second) => 10 * (second - wokenAt) + 1);
+      bench.isStarted = true;
+      await bench.load(25, (second) => Math.max(1, 100 - 20 * (second - wokenAt - 10)));
+      expect(bench.counts).toEqual([1, 0, 1]);
+      await bench.load(2, 60);
+      expect(bench.counts.at(-1)).toBe(6);
+    },
+  );
+
+  test('load that outlasts the wake scales up within 6 s', async () => {
+    const bench = await Rig.start({ ...nap, max: 6, requests: 10 });
+    await bench.load(40, 0);
+    await bench.load(6, 60);
+    expect(bench.counts.at(-1)).toBe(6);
+  });
+
+  test('stays awake while another container calls it', async () => {
+    const bench = await Rig.start(nap);
+    const { current } = bench.row;
+    const networks = [newNetworkAttachmentConfig({ target: 'back' })];
+    const revision = {
+      ...current,
+      spec: { ...current.spec, task: { ...current.spec.task, networks } },
+    };
+    const service = { ...bench.row, current: revision };
+    const view = {
+      nodes: () => bench.rig.view.nodes(),
+      tasksOfService: () => [{ ...live(bench)[0], revision }],
+    };
+    const restMs = (quietMs) => {
+      const time = { nowMs: bench.clock.nowMs(), clusterMs: bench.clock.wallMs() };
+      const sources = { traffic: bench.traffic, callers: { quietMs: () => quietMs } };
+      return timeAwake({ ...time, ...sources, view, service, idleMs: 5000 }).restMs;
+    };
+    expect([restMs(0), restMs(5000)]).toEqual([5000, 0]);
   });
 
   test('stays awake while one node has requests and the other claims none, or one is silent', async () => {

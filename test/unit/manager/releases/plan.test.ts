@@ -212,3 +212,12 @@ describe('a plan', () => {
     expect(rig.names('secrets')).not.toContain(first);
   });
 });
+
+it('warns that a connection by name does not wake a service', async () => {
+  const route = { 'shoal.http.host': 'a.example', 'shoal.http.port': '80' };
+  const labels = { ...route, 'shoal.scale.min': '0', 'shoal.scale.max': '1' };
+  const services = { db: {}, api: { labels, depends_on: { db: started } }, worker: {} };
+  expect(lines((await new ReleasesRig().plan(services)).Warnings)).toContainEqual(
+    expect.stringMatching(/^api: only its route wakes it: .* from worker fail/),
+  );
+});

@@ -550,6 +550,19 @@ describe('a task with open connections', () => {
     expect(rig.executor.calls.at(-1)).toBe('stop a 10000');
   });
 
+  test.each([
+    ['until they are answered', 69_500, 70_000],
+    ['up to their time limit', Infinity, 120_000],
+  ])('waits for the requests of its route %s', async (_, answeredMs, stoppedMs) => {
+    const requestDrain = { address: '10.0.0.7', port: 80, includesStreams: true };
+    rig.connections.inspect = async () => (rig.clock.nowMs() < answeredMs ? 'inFlight' : 'idle');
+    await rig.assign('a', TaskState.remove, { ...served, requestDrain });
+    await rig.clock.advance(stoppedMs - 1);
+    expect(rig.executor.calls).toEqual(['prepare a', 'start a']);
+    await rig.clock.advance(1);
+    expect(rig.executor.calls).toContain('stop a 10000');
+  });
+
   test('that ends by itself meanwhile says so at once', async () => {
     await rig.assign('a', TaskState.shutdown, served);
     rig.executor.change('a', { state: 'exited', exitCode: 1 });

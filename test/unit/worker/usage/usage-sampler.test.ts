@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { usageReportMs } from '../../../../manager/agents/usage/cpu-watch.ts';
+import { usageReportMs } from '../../../../manager/agents/usage/service-poll.ts';
 import { readContainerStats } from '../../../../common/platform/engine/stats.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';

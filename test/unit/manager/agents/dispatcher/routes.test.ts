@@ -100,3 +100,24 @@ test('the settings reach the nodes with the topology', async () => {
   await change(putValue('c', { kind: 'clusterSpec', value: specs.newClusterSpec({ routes }) }));
   expect(endpoints.last.topology.routes).toEqual({ ...routes, httpsPort: 443 });
 });
+
+const autoscaled = { scaling: specs.newScaleSettings({ min: 1, max: 2 }) };
+const container = specs.newContainerSpec({ stopGracePeriodNs: 1e9 });
+const withGrace = { task: specs.newTaskSpec({ container }) };
+const rebalanced = { state: TaskState.shutdown, move: objects.newTaskMove({ byRebalance: true }) };
+
+test.each([
+  ['a step down', { ...autoscaled, ...withGrace }, { state: TaskState.remove }, false, true],
+  ['a rebalance', withGrace, rebalanced, true, true],
+  ['a start-first update', {}, { state: TaskState.shutdown }, true, false],
+  ['an update with a grace period', withGrace, { state: TaskState.shutdown }, true, undefined],
+  ['a stop-first update', {}, { state: TaskState.shutdown }, false, undefined],
+])('the wait for requests in %s', async (_, fields, desired, isReplaced, includesStreams) => {
+  await change(putValue('shop', { kind: 'serviceSpec', value: { ...shop(), ...fields } }));
+  rig.task('old', { slot: 2, status, desired: objects.newTaskDesired(desired) }, 'shop');
+  if (isReplaced) rig.task('new', { slot: 2, status }, 'shop');
+  const { assignments } = await connect('one');
+  const { requestDrain } = assignments.last.assign.find(({ taskId }) => taskId === 'old');
+  const route = { address: '10.0.0.7', port: 80, includesStreams };
+  expect(requestDrain).toEqual(includesStreams === undefined ? undefined : route);
+});

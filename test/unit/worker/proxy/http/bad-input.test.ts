@@ -7,10 +7,7 @@ import {
   newProxyChallenge,
 } from '../../../../../proto/gen/node.ts';
 import { head, ok, route, Stage, statuses } from './stage.ts';
-import {
-  httpResponseMs,
-  maxHttpInterimResponses,
-} from '../../../../../worker/proxy/http/exchange.ts';
+import { maxHttpInterimResponses } from '../../../../../worker/proxy/http/exchange.ts';
 import { httpHeadMs, httpStallMs } from '../../../../../worker/proxy/limits.ts';
 import { httpSweepMs } from '../../../../../worker/proxy/http/sweeper.ts';
 
@@ -316,7 +313,7 @@ describe('a task (N75)', () => {
     await using stage = await Stage.start(1);
     stage.answer = () => undefined;
     const client = await stage.send(head());
-    await stage.clock.advance(httpResponseMs - 1);
+    await stage.clock.advance(limits.httpResponseMs - 1);
     expect(statuses(client)).toEqual([]);
     await stage.clock.advance(late);
     expect([statuses(client), stage.task.isClosed]).toEqual([[504], true]);

@@ -33,6 +33,19 @@ it('reports waiting requests, and serves them with their bodies once a task list
   expect(await versions(stage)).toMatchObject([{ errors: 0, retried: 0, inFlight: 0 }]);
 });
 
+it('releases no further request while the task has not accepted the previous one', async () => {
+  await using stage = await start();
+  for (let count = 0; count < 20; count += 1) await stage.send(head());
+  stage.answer = () => stage.arrivals.length === 5 && stage.network.cut('node', 'task1');
+  await stage.route(holding([1]));
+  await stage.clock.advance(500);
+  expect(stage.arrivals.length).toBeLessThanOrEqual(6);
+  expect((await stage.proxy.stats(never)).heldRequests).toBe(20 - stage.arrivals.length - 1);
+  stage.network.heal('node', 'task1');
+  await stage.clock.advance(3_000);
+  expect(stage.arrivals).toHaveLength(20);
+});
+
 it('holds a request whose task has just stopped', async () => {
   await using stage = await start([2]);
   const client = await stage.send(post);

@@ -1,5 +1,6 @@
 // HTTP/1.1 through the proxy on a virtual network: routing, streaming, balancing, retries, draining and statistics.
 import { describe, expect, it } from 'vitest';
+import { limits } from '../../../../../common/pure/limits.ts';
 import { httpLatencyBoundsMs } from '../../../../../worker/dataplane/http/latency-bounds.ts';
 import type { StreamPeer } from '../../../../lib/peers/stream-peer.ts';
 import { head, never, ok, route, Stage, statuses } from './stage.ts';
@@ -7,7 +8,6 @@ import { proxyDialMs } from '../../../../../worker/proxy/dial-deadlines.ts';
 import { maxHttpRetryBodyBytes } from '../../../../../worker/proxy/http/request-body.ts';
 import {
   httpHalfClosedMs,
-  httpResponseMs,
   httpStreamIdleMs,
   maxHttpResends,
 } from '../../../../../worker/proxy/http/exchange.ts';
@@ -111,7 +111,7 @@ describe('a response', () => {
       peer.say('HTTP/1.1 200 OK\r\nContent-Type: text/event-stream\r\n\r\n');
     const client = await stage.send(head());
     expect(statuses(client)).toEqual([200]);
-    await stage.clock.advance(httpResponseMs * 2);
+    await stage.clock.advance(limits.httpResponseMs * 2);
     await stage.say(stage.task, 'data: 1\n\n');
     expect(client.text).toContain('data: 1\n\n');
     client.stream.end();
