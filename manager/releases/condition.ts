@@ -143,7 +143,7 @@ function paused(
   crashes: readonly TaskRow[],
   fresh: readonly TaskRow[],
 ): Condition {
-  const fault = service.lifecycle?.traffic?.fault ?? '';
+  const fault = service.lifecycle?.imageFault || (service.lifecycle?.traffic?.fault ?? '');
   const why = crashes.length > 0 ? `a new task ${endingOf(crashes)}` : 'its update is paused';
   return failed('update-paused', fault || why, fault === '' ? crashes : fresh);
 }

@@ -7577,6 +7577,8 @@ export interface ServiceLifecycle {
   readonly isHeld: boolean;
   /** The task whose failure has paused the update or rolled it back. Never set below level 4. */
   readonly failedTaskId: string;
+  /** Why a node could not fetch the update's image. An automatic rollback keeps it. Never set below level 4. */
+  readonly imageFault: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -7596,6 +7598,7 @@ export function newServiceLifecycle(fields: Partial<ServiceLifecycle> = {}): Ser
     traffic: fields.traffic,
     isHeld: fields.isHeld ?? false,
     failedTaskId: fields.failedTaskId ?? '',
+    imageFault: fields.imageFault ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -7629,10 +7632,11 @@ export function writeServiceLifecycle(writer: Writer, value: ServiceLifecycle): 
   }
   if (value.isHeld) writer.bool(2240, value.isHeld);
   if (value.failedTaskId !== '') writer.string(2250, value.failedTaskId);
+  if (value.imageFault !== '') writer.string(2482, value.imageFault);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 90, 280, 281];
+const serviceLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 90, 280, 281, 310];
 
 export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
   const value: Draft<ServiceLifecycle> = {
@@ -7648,6 +7652,7 @@ export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
     traffic: undefined,
     isHeld: false,
     failedTaskId: '',
+    imageFault: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -7691,6 +7696,9 @@ export function readServiceLifecycle(reader: Reader): ServiceLifecycle {
         break;
       case 2250:
         value.failedTaskId = reader.string('failedTaskId');
+        break;
+      case 2482:
+        value.imageFault = reader.string('imageFault');
         break;
       default:
         unknown = reader.skip(tag, serviceLifecycleFields, unknown);

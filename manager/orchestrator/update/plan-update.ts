@@ -96,7 +96,8 @@ export function planUpdate(input: UpdateInput, now: DecideTime): UpdatePlan {
   const image = isDue ? input.images?.ofUpdate(view, service) : undefined;
   if (image?.hasFailed === true) {
     const settings = settingsOf(view, service.current.spec, status);
-    const work = { ...input, before, status, slots, hold: undefined };
+    const imageFault = hasFeature(view, 'statusCodes') ? image.text : '';
+    const work = { ...input, before, status: { ...status, imageFault }, slots, hold: undefined };
     return giveUp(work, { settings, cause: `because ${image.text}` }, now);
   }
   const fetching = image && { reason: `waiting for ${image.text}`, restMs: fetchPollMs };

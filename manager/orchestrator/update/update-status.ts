@@ -97,6 +97,7 @@ export function automaticRollback(
     updateState: UpdateState.rollbackStarted,
     message: withTally(reasonAs('reverted', 'update', ` ${cause}`), status),
     traffic: status.traffic,
+    imageFault: status.imageFault,
     failedTaskId: status.failedTaskId,
     startedAtMs: clusterMs,
     specVersion: service.current.version + 1,

@@ -183,7 +183,8 @@ function troubledUpdate(scope: StuckScope): ServiceFinding | undefined {
   const { name } = current.spec;
   const { updateState, startedAtMs, failedVersion } = lifecycle;
   const what = `the ${isRollback(lifecycle) ? 'rollback' : 'update'} of service ${name}`;
-  const fault = lifecycle.traffic?.fault ? `: ${lifecycle.traffic.fault}` : '';
+  const stored = lifecycle.imageFault || lifecycle.traffic?.fault;
+  const fault = stored ? `: ${stored}` : '';
   if (isPaused(lifecycle)) {
     const { text, atMs } = lastFailure(
       scope,

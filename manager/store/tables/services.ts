@@ -80,7 +80,7 @@ export const services: TableDescription<ServiceRow, Service> = {
       levelOf: (value: ServiceLifecycle) =>
         levelNeeded({
           trafficRollouts: value.traffic !== undefined,
-          statusCodes: value.isHeld || value.failedTaskId !== '',
+          statusCodes: value.isHeld || value.imageFault !== '' || value.failedTaskId !== '',
           clientVerdicts:
             value.traffic?.canary?.takesAll === true ||
             [value.traffic?.offset, value.traffic?.tally].some(

@@ -52,6 +52,7 @@ export function fetchSteps(cluster: Cluster): void {
     expect(released).toMatchObject({ code: 3, stdout: expect.stringMatching(cause) });
     const update = `docker service update --no-resolve-image --image ${next} limited_db`;
     expect(await cluster.refusal(update)).toMatch(cause);
+    await cluster.expectProblem('update-paused', 'the registry is rate-limiting pulls');
     expect(await cluster.containers('limited_db')).toMatchObject([{ id }]);
 
     await rm(file);
