@@ -154,6 +154,7 @@ export class Components {
       treeKeeper: this.trees,
       traffic: { figures: this.#traffic.figures, clock },
       failingRoutes: () => this.#traffic.failingRoutes(),
+      refusedClients: () => this.#traffic.refusedClients(),
       proposer: this.proposer,
       logs: this.logs,
       calls,

@@ -245,7 +245,7 @@ export const limits = {
   httpHeaderFields: 200,
   /** Timeout for a task's response headers, counted from the last byte of the request. */
   httpResponseMs: 120_000,
-  /** The default for the connections, and for the requests in flight, of one client on a node's HTTP ports. */
+  /** The connections, and the requests in flight, that one client may have on a node whose proxy nears its capacity. */
   httpClientConnections: 512,
 
   // ---- Service logs ----
@@ -276,6 +276,8 @@ export const limits = {
   trafficReportMs: 500,
   /** Spec versions of all services in one traffic report. */
   trafficReportVersions: 2_048,
+  /** Limits that one traffic report names as refusing clients. */
+  trafficReportRefusals: 64,
 } as const;
 
 invariant(limits.setBytes < limits.entryBytes, 'an entry must hold the largest ordinary set');

@@ -369,6 +369,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="service-crashing", service="web"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="clients-refused"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="scale-at-maximum", service="web"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="update-held", service="web"}
@@ -424,6 +426,12 @@ tests:
           - exp_labels: { severity: warning, kind: service-crashing, service: web }
             exp_annotations:
               summary: Service web keeps crashing. Run shoal status.
+      - alertname: ShoalClientsRefused
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: clients-refused }
+            exp_annotations:
+              summary: A limit of the HTTP proxy keeps refusing clients. Run shoal status.
       - alertname: ShoalScaleAtMaximum
         eval_time: 5m
         exp_alerts:

@@ -210,6 +210,13 @@ groups:
         annotations:
           summary: Service {{ $labels.service }} keeps crashing. Run shoal status.
 
+      - alert: ShoalClientsRefused
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="clients-refused"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: A limit of the HTTP proxy keeps refusing clients. Run shoal status.
+
       - alert: ShoalScaleAtMaximum
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="scale-at-maximum"}[45s]))
         for: 5m

@@ -1,5 +1,6 @@
 import { asId } from '../../common/pure/ids.ts';
 import { limits } from '../../common/pure/limits.ts';
+import { isProxyLimit } from '../../common/pure/proxy-limits.ts';
 import {
   newTrafficReport,
   newVersionTraffic,
@@ -23,8 +24,12 @@ export function clampReport(view: StoreView, report: TrafficReport): TrafficRepo
     if (current?.spec.route !== undefined && one.specVersion <= current.version)
       versions.set(`${one.serviceId} ${one.specVersion}`, clampVersion(one));
   }
+  const refusals = report.refusals
+    .slice(0, limits.trafficReportRefusals)
+    .filter(({ limit, client }) => isProxyLimit(limit) && /^[\da-f.:]{0,45}$/i.test(client))
+    .filter(({ serviceId }) => serviceId === '' || view.service(asId<'service'>(serviceId)));
   const { first, more } = report;
-  const clamped = newTrafficReport({ first, more, versions: [...versions.values()] });
+  const clamped = newTrafficReport({ first, more, versions: [...versions.values()], refusals });
   return first ? asFirst(clamped) : clamped;
 }
 

@@ -9,6 +9,7 @@ export interface TrafficReport {
   readonly more: boolean;
   /** A version that is not listed has had no requests and has nothing open. */
   readonly versions: readonly VersionTraffic[];
+  readonly refusals: readonly LimitRefusal[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -19,6 +20,7 @@ export function newTrafficReport(fields: Partial<TrafficReport> = {}): TrafficRe
     first: fields.first ?? false,
     more: fields.more ?? false,
     versions: fields.versions ?? noItems,
+    refusals: fields.refusals ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -43,16 +45,22 @@ export function writeTrafficReport(writer: Writer, value: TrafficReport): void {
     writeVersionTraffic(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.refusals) {
+    const mark = writer.begin(162);
+    writeLimitRefusal(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const trafficReportFields: readonly number[] = [1, 2, 3];
+const trafficReportFields: readonly number[] = [1, 2, 3, 20];
 
 export function readTrafficReport(reader: Reader): TrafficReport {
   const value: Draft<TrafficReport> = {
     first: false,
     more: false,
     versions: noItems,
+    refusals: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -70,8 +78,84 @@ export function readTrafficReport(reader: Reader): TrafficReport {
         reader.leave(outerEnd);
         break;
       }
+      case 162: {
+        const outerEnd = reader.enter('refusals');
+        value.refusals = reader.added('refusals', value.refusals, readLimitRefusal(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, trafficReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Says that a limit of the proxy has refused a connection or a request. */
+export interface LimitRefusal {
+  /** One of `proxyLimits`. */
+  readonly limit: string;
+  /** Set for a limit of a route. */
+  readonly serviceId: string;
+  /** The address of the latest client that was refused, if it is known. */
+  readonly client: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LimitRefusal of `fields`, with defaults for the rest. */
+export function newLimitRefusal(fields: Partial<LimitRefusal> = {}): LimitRefusal {
+  const value: LimitRefusal = {
+    limit: fields.limit ?? '',
+    serviceId: fields.serviceId ?? '',
+    client: fields.client ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLimitRefusal(value: LimitRefusal): Uint8Array {
+  const writer = new Writer();
+  writeLimitRefusal(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLimitRefusal(bytes: Uint8Array): LimitRefusal {
+  return readLimitRefusal(new Reader(bytes, 'LimitRefusal'));
+}
+
+export function writeLimitRefusal(writer: Writer, value: LimitRefusal): void {
+  if (value.limit !== '') writer.string(10, value.limit);
+  if (value.serviceId !== '') writer.string(18, value.serviceId);
+  if (value.client !== '') writer.string(26, value.client);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const limitRefusalFields: readonly number[] = [1, 2, 3];
+
+export function readLimitRefusal(reader: Reader): LimitRefusal {
+  const value: Draft<LimitRefusal> = {
+    limit: '',
+    serviceId: '',
+    client: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.limit = reader.string('limit');
+        break;
+      case 18:
+        value.serviceId = reader.string('serviceId');
+        break;
+      case 26:
+        value.client = reader.string('client');
+        break;
+      default:
+        unknown = reader.skip(tag, limitRefusalFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -21,6 +21,7 @@ export const problemKinds = {
   'allocation-failed': 'warning',
   'service-degraded': 'warning',
   'service-crashing': 'warning',
+  'clients-refused': 'warning',
   'scale-at-maximum': 'warning',
   'global-service-empty': 'warning',
   'release-failed': 'warning',

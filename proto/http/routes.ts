@@ -101,6 +101,8 @@ export interface RouteConfig {
   readonly ProxyProtocolFrom?: readonly string[];
   /** The connections, and the requests in flight, of one client on a node. Setting 0 restores the default. */
   readonly ClientConnections?: number;
+  /** True while no limit is set, so that `ClientConnections` applies only when a proxy is nearly full. */
+  readonly ClientConnectionsAuto?: boolean;
   readonly AccessLog: boolean;
   readonly ACMEDirectory: string;
   readonly ACMEDirectoryInUse: string;
@@ -111,7 +113,7 @@ export interface RouteConfig {
 
 /** A missing field keeps its value. `ACMERetry` repeats the failed orders at once. */
 export type RouteConfigChange = {
-  readonly [Name in Exclude<keyof RouteConfig, 'ACMEDirectoryInUse'>]?:
+  readonly [Name in Exclude<keyof RouteConfig, 'ACMEDirectoryInUse' | 'ClientConnectionsAuto'>]?:
     | RouteConfig[Name]
     | undefined;
 } & { readonly ACMERetry?: boolean | undefined };

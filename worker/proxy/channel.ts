@@ -4,9 +4,10 @@ import { encodeFrame, FrameReader } from './frames.ts';
 
 /**
  * Version of the protocol between daemon and proxy process; version 2 added DNS, version 3 UDP and the balancing options, version 4 HTTP routes, version 5 pings,
- * version 6 host names and port addresses, version 7 route guards, version 8 held requests. A daemon replaces a proxy of another version, so `hello` and `stop` must read the same in every version.
+ * version 6 host names and port addresses, version 7 route guards, version 8 held requests, version 9 version affinity and the reports of refusals.
+ * A daemon replaces a proxy of another version, so `hello` and `stop` must read the same in every version.
  */
-export const proxyProtocol = 8;
+export const proxyProtocol = 9;
 
 interface ChannelHandlers {
   /**

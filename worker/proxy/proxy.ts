@@ -115,6 +115,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
       platform: dependencies.http,
       deadlines: this.#owner.deadlines,
       traffic: this.#owner,
+      openFilesMax,
       onTaskIdle: (taskId) => this.#drains.get(taskId)?.closed.notify(),
       onIdle: () => {
         this.#idle.notify();

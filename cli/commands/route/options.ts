@@ -71,7 +71,7 @@ function addSettingsVerbs(route: Command, run: RunBody): void {
     )
     .option(
       '--client-connections <count>',
-      'the connections, and the requests in flight, of one client on a node (initially 512)',
+      'the connections, and the requests in flight, of one client on a node; "auto" limits a client only when the proxy is nearly full (initially auto)',
     )
     .addOption(choiceOption('--access-log <state>', 'log every request on its node', ['on', 'off']))
     .option(

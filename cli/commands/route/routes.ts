@@ -114,6 +114,7 @@ function rangesOf(lists: readonly string[] | undefined): string[] | undefined {
 
 function connectionsOf(text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
+  if (text.trim() === 'auto') return 0;
   if (/^[1-9]\d{0,8}$/.test(text.trim())) return Number(text);
-  throw usageError('--client-connections must be a number from 1 to 50000');
+  throw usageError('--client-connections must be a number from 1 to 50000, or auto');
 }

@@ -20,7 +20,7 @@ import { ConnectionQuota } from './connection-quota.ts';
 import { joinServername } from './dialer.ts';
 import { portMetrics, type PortRefusal } from './metrics.ts';
 import { joiningOptions, serverOptions } from './options.ts';
-import { PeerReader } from './peer-reader.ts';
+import { PeerReader, remoteOf } from './peer-reader.ts';
 import { serviceOf } from './service.ts';
 import { StreamEndpoint, streamServername } from './stream-connections.ts';
 
@@ -31,6 +31,9 @@ const maxRpcConnections = 20_000;
 /** Connections without a client certificate (joining nodes), in total and per address. */
 const maxRpcJoiningConnections = 256;
 export const maxRpcJoiningConnectionsPerAddress = 32;
+/** Connections between their ClientHello and their certificate, in total and per address. */
+const maxRpcHandshakes = 4096;
+export const maxRpcHandshakesPerAddress = 512;
 
 /** TLS credentials of the join endpoint, which requires no client certificate. */
 class OpenServerCredentials extends ServerCredentials {
@@ -49,6 +52,8 @@ class OpenServerCredentials extends ServerCredentials {
     return other === this;
   }
 }
+
+type ClientHello = ReturnType<typeof readClientHello>;
 
 interface ClusterServerParts {
   readonly credentials: NodeCredentials;
@@ -81,6 +86,13 @@ export class ClusterServer implements AsyncDisposable {
     total: limits.rpcGreetings,
     perAddress: limits.rpcGreetingsPerAddress,
   });
+  /** Limits connections that have sent their ClientHello, and are not known to have a certificate. */
+  readonly #unverified = new ConnectionQuota({
+    total: maxRpcHandshakes,
+    perAddress: maxRpcHandshakesPerAddress,
+  });
+  /** Takes a connection out of that quota, by its `address:port`. */
+  readonly #releases = new Map<string, () => void>();
   /** Limits connections to the join endpoint. */
   readonly #joining = new ConnectionQuota({
     total: maxRpcJoiningConnections,
@@ -97,7 +109,7 @@ export class ClusterServer implements AsyncDisposable {
     this.#openCredentials = new OpenServerCredentials(credentials);
     this.#known = new Server(serverOptions);
     this.#open = new Server(joiningOptions);
-    const peers = new PeerReader(clusterId);
+    const peers = new PeerReader(clusterId, (remote) => this.#releases.get(remote)?.());
     this.#streams = streams && new StreamEndpoint(credentials, peers, streams);
     const known = serviceOf(handlers, peers);
     const forAnyone = handlers.filter(({ method }) => method.roles.includes('anyone'));
@@ -176,17 +188,36 @@ export class ClusterServer implements AsyncDisposable {
         greeted();
         socket.off('readable', read);
         if (hello.kind === 'more') this.#refuse(socket, 'greeting');
-        else
-          this.#handshakes.add(socket, () => {
-            this.#handOver(socket, received, hello);
-          });
+        else this.#queueHandshake(socket, received, hello);
         return;
       }
     };
     socket.on('readable', read);
   }
 
-  #handOver(socket: Socket, received: Buffer, hello: ReturnType<typeof readClientHello>): void {
+  #queueHandshake(socket: Socket, received: Buffer, hello: ClientHello): void {
+    const leave = this.#unverified.enter(socket.remoteAddress ?? '');
+    if (typeof leave === 'string') {
+      this.#refuse(socket, leave);
+      return;
+    }
+    const remote = remoteOf(socket);
+    let timer: NodeJS.Timeout | undefined;
+    const release = (): void => {
+      clearTimeout(timer);
+      if (this.#releases.get(remote) === release) this.#releases.delete(remote);
+      leave();
+    };
+    this.#releases.set(remote, release);
+    socket.once('close', release);
+    this.#handshakes.add(socket, () => {
+      // gRPC reports only calls. A connection without one has a certificate if it outlasts the handshake's timeout.
+      timer = setTimeout(release, limits.rpcHandshakeMs).unref();
+      this.#handOver(socket, received, hello);
+    });
+  }
+
+  #handOver(socket: Socket, received: Buffer, hello: ClientHello): void {
     socket.unshift(received);
     const servername = hello.kind === 'named' ? hello.servername : '';
     if (servername === streamServername && this.#streams) this.#streams.inject(socket);

@@ -1,3 +1,4 @@
+import type { Socket } from 'node:net';
 import type { PeerIdentity } from '../../ports/identity.ts';
 import type { ClusterId } from '../../pure/ids.ts';
 import {
@@ -21,17 +22,21 @@ interface Known {
  */
 export class PeerReader {
   readonly #clusterId: ClusterId;
+  readonly #verified: (remote: string) => void;
   readonly #known = new Map<string, Known>();
 
-  constructor(clusterId: ClusterId) {
+  /** @param verified is called with the `address:port` of each connection whose certificate is read */
+  constructor(clusterId: ClusterId, verified: (remote: string) => void) {
     this.#clusterId = clusterId;
+    this.#verified = verified;
   }
 
   /**
    * Returns the peer's identity, or undefined if it is not a node of this cluster or its
    * certificate has expired.
    */
-  read(certificate: Buffer, wallMs: number): PeerIdentity | undefined {
+  read(certificate: Buffer, remote: string, wallMs: number): PeerIdentity | undefined {
+    this.#verified(remote);
     const { peer, validity } = this.#reading(certificate);
     if (peer?.clusterId !== this.#clusterId) return undefined;
     return isStillValid(validity, wallMs) ? peer : undefined;
@@ -46,4 +51,9 @@ export class PeerReader {
     this.#known.set(name, read);
     return read;
   }
+}
+
+/** The other end of a connection, in the form of gRPC's `getPeer`. */
+export function remoteOf({ remoteAddress, remotePort }: Socket): string {
+  return [remoteAddress, remotePort].join(':');
 }

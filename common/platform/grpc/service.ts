@@ -170,7 +170,8 @@ function signalOf(call: Call): { readonly signal: AbortSignal; readonly end: () 
 
 /** The peer of a connection, as the transport reports it. */
 interface Caller {
-  readonly host: string;
+  /** `address:port` */
+  readonly remote: string;
   readonly certificate: Buffer | undefined;
 }
 
@@ -179,7 +180,7 @@ interface Caller {
  */
 function callerOf(call: Call): Caller {
   const certificate = call.getAuthContext().sslPeerCertificate?.raw;
-  return { host: hostOf(call.getPeer()), certificate };
+  return { remote: call.getPeer(), certificate };
 }
 
 /**
@@ -198,9 +199,10 @@ function requirePeer(
   });
 }
 
-function peerOf({ host, certificate }: Caller, peers: PeerReader | undefined): PeerIdentity {
+function peerOf({ remote, certificate }: Caller, peers: PeerReader | undefined): PeerIdentity {
+  const host = hostOf(remote);
   if (peers === undefined) return { nodeId: asId(''), clusterId: asId(''), role: 'anyone', host };
-  const peer = certificate && peers.read(certificate, Date.now());
+  const peer = certificate && peers.read(certificate, remote, Date.now());
   if (peer === undefined)
     throw new ShoalError(
       'unauthenticated',

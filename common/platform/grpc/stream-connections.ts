@@ -13,7 +13,7 @@ import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { Wakeup } from '../../run/wakeup.ts';
 import { contextOptions, type NodeCredentials } from '../tls/credentials.ts';
-import type { PeerReader } from './peer-reader.ts';
+import { remoteOf, type PeerReader } from './peer-reader.ts';
 
 /** The TLS server name (SNI) that selects the stream endpoint. */
 export const streamServername = 'swarm-stream';
@@ -34,7 +34,7 @@ export class StreamEndpoint {
     this.#server = createServer(options, (socket) => {
       const connection = new SocketConnection(socket);
       const certificate = socket.getPeerX509Certificate()?.raw;
-      const peer = certificate && peers.read(certificate, Date.now());
+      const peer = certificate && peers.read(certificate, remoteOf(socket), Date.now());
       if (peer === undefined) connection.close();
       else void serve(connection, peer);
     });

@@ -23,6 +23,7 @@ import type { StoreView } from '../../store/view.ts';
 import { asFirst, clampReport } from '../../traffic/clamp.ts';
 import { FailingRoutes, type FailingRoute } from '../../traffic/failing-routes.ts';
 import { FailureStreaks } from '../../traffic/failure-streaks.ts';
+import { RefusedClients, type LastingRefusal } from '../../traffic/refused-clients.ts';
 import {
   TrafficTable,
   type TrafficChange,
@@ -62,6 +63,7 @@ export class TrafficExchange implements TrafficServer {
   readonly #table = new TrafficTable();
   readonly #failing = new FailingRoutes(this.#table);
   readonly #streaks = new FailureStreaks();
+  readonly #refused = new RefusedClients();
   /** By the signal of their session. */
   readonly #reporters = new Map<AbortSignal, Reporter>();
   readonly #peers = new Set<(node: NodeTraffic) => void>();
@@ -86,6 +88,10 @@ export class TrafficExchange implements TrafficServer {
     // A route is listed once, with its streak if it has one.
     const routes = [...this.#failing.list(view, nowMs), ...streaks];
     return [...new Map(routes.map((route) => [route.serviceId, route])).values()];
+  }
+
+  refusedClients(): LastingRefusal[] {
+    return this.#refused.list(this.#parts.clock.nowMs());
   }
 
   /** Calls `handler`, which must not throw, when figures change. Returns an unsubscribe function. */
@@ -202,6 +208,7 @@ export class TrafficExchange implements TrafficServer {
       this.#table.prune(view);
       this.#failing.prune(view);
       this.#streaks.prune(view, nowMs);
+      this.#refused.prune(nowMs);
     }
     const change =
       report === undefined
@@ -211,6 +218,7 @@ export class TrafficExchange implements TrafficServer {
       this.#failing.note(view, asId<'service'>(traffic.serviceId), nowMs);
       this.#streaks.note(traffic, nowMs);
     }
+    for (const refusal of report?.refusals ?? []) this.#refused.note(origin.nodeId, refusal, nowMs);
     for (const watcher of this.#watchers) watcher(change);
   }
 }

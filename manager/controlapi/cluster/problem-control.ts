@@ -21,6 +21,7 @@ export interface DaemonFacts {
   /** Returns when the issuing root of a bundle expires. */
   readonly rootExpiresMs?: (trustRootPem: string) => number;
   readonly failingRoutes?: () => ProblemSources['failingRoutes'];
+  readonly refusedClients?: () => ProblemSources['refusedClients'];
 }
 
 interface ProblemParts extends DaemonFacts, Pick<ProblemSources, 'isReachable'> {
@@ -92,6 +93,7 @@ export class ProblemControl implements ProblemApi {
       rootExpiresMs: rootPem ? rootExpiresMs?.(rootPem) : undefined,
       certificates: [...(certificates?.statuses().values() ?? [])],
       failingRoutes: this.#parts.failingRoutes?.(),
+      refusedClients: this.#parts.refusedClients?.(),
     };
   }
 }

@@ -4,6 +4,7 @@ import { nodeName } from '../../volumes/rules/copies.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { FailingRoute } from '../../traffic/failing-routes.ts';
+import type { LastingRefusal } from '../../traffic/refused-clients.ts';
 
 /** Everything that problems are computed from: the store, and what only the manager knows. */
 export interface ProblemSources {
@@ -19,6 +20,7 @@ export interface ProblemSources {
   readonly rootExpiresMs: number | undefined;
   readonly certificates: readonly RouteCertificate[];
   readonly failingRoutes?: readonly FailingRoute[] | undefined;
+  readonly refusedClients?: readonly LastingRefusal[] | undefined;
 }
 
 /** A problem as a check reports it. Findings with the same kind and subject become one problem. */

@@ -11,6 +11,7 @@ import { missingImageFindings } from './images.ts';
 import { networkFindings } from './networks.ts';
 import { nodeFindings, quorumFindings } from './nodes.ts';
 import { notifierFindings } from './notifiers.ts';
+import { refusalFindings } from './refusals.ts';
 import { releaseFindings } from './releases.ts';
 import { repeatsServiceDown, routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
@@ -23,6 +24,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   restoreFindings,
   nodeFindings,
   routeFindings,
+  refusalFindings,
   releaseFindings,
   treeFindings,
   missingImageFindings,

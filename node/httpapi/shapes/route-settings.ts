@@ -42,6 +42,7 @@ export function writeRouteSettings(settings: RouteSettings): RouteConfig {
     TrustedProxies: settings.trustedProxies,
     ProxyProtocolFrom: settings.proxyProtocolFrom,
     ClientConnections: settings.clientConnections || limits.httpClientConnections,
+    ClientConnectionsAuto: settings.clientConnections === 0,
     AccessLog: settings.accessLog,
     ACMEDirectory: acme.directory,
     ACMEDirectoryInUse: directoryOf(acme),

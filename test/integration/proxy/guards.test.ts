@@ -135,20 +135,20 @@ it('narrows the windows of many simultaneous uploads, and completes them all', a
     .toEqual([clientWindowBytes, narrowWindowBytes, clientWindowBytes]);
 });
 
-it("refuses the uploads beyond a client's share of memory when the task does not read", async () => {
+it('refuses the uploads beyond the memory for all clients when the task does not read', async () => {
   await using tasks = await startH2cTasks(1, () => undefined);
   await stage.route([routeTo('web.test', tasks, { tls: true, h2c: true })]);
   using held = new DisposableStack();
   const body = Buffer.alloc(2 * clientWindowBytes);
   const codes: unknown[] = [];
-  const streams = Array.from({ length: 8 }, () => held.use(open())).flatMap((session) =>
+  const streams = Array.from({ length: 28 }, () => held.use(open())).flatMap((session) =>
     Array.from({ length: 5 }, () => session.request(post).on('error', () => undefined)),
   );
   for (const stream of streams)
     stream.on('response', (head) => codes.push(head[':status'])).write(body);
   await expect.poll(() => codes.length, patiently).toBeGreaterThanOrEqual(4);
   expect(new Set(codes)).toEqual(new Set([429]));
-  expect(codes.length).toBeLessThanOrEqual(9);
+  expect(codes.length).toBeLessThanOrEqual(140 - 128 + 1);
   for (const stream of streams) stream.close(constants.NGHTTP2_CANCEL);
 });
 

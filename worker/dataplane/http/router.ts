@@ -29,11 +29,15 @@ interface Answer {
 /** Decides for each request whether the proxy answers it, or which service gets it. */
 export class Router {
   readonly certificates: CertificateTable = new CertificateTable();
-  readonly refusals: Refusals = new Refusals();
+  readonly refusals: Refusals;
   #table = new RouteTable([]);
   #trusted = new AddressRanges([]);
   /** What follows the host in a redirect to HTTPS. */
   #httpsPortSuffix = '';
+
+  constructor(refusals: Refusals = new Refusals()) {
+    this.refusals = refusals;
+  }
 
   get table(): RouteTable {
     return this.#table;

@@ -2,6 +2,7 @@ import { limits } from '../../../common/pure/limits.ts';
 import {
   newTrafficReport,
   newVersionTraffic,
+  type LimitRefusal,
   type TrafficReport,
   type VersionTraffic,
 } from '../../../proto/gen/traffic.ts';
@@ -116,6 +117,8 @@ export class VersionCounter {
 /** Counts the traffic of all routes for the managers. It has no timer: the daemon takes each report. */
 export class TrafficMeter {
   readonly #counters = new Map<string, Map<number, VersionCounter>>();
+  /** The latest refusal by each limit. */
+  readonly #refusals = new Map<string, LimitRefusal>();
   readonly #wake: () => void;
   #size = 0;
   #hasChanged = false;
@@ -137,6 +140,12 @@ export class TrafficMeter {
     return this.#counters.get(serviceId)?.get(specVersion) ?? this.#add(serviceId, specVersion);
   }
 
+  refused(refusal: LimitRefusal): void {
+    if (this.#refusals.size < limits.trafficReportRefusals)
+      this.#refusals.set(refusal.limit + refusal.serviceId, refusal);
+    this.#changed();
+  }
+
   /** @param isFirst drops the counts, which have piled up for an unknown time */
   take(nowMs: number, isFirst: boolean): TrafficReport {
     const all = this.#takeAll(nowMs);
@@ -144,7 +153,9 @@ export class TrafficMeter {
     const more = this.#hasChanged;
     [this.#owesReport, this.#hasChanged, this.#hasGap] = [more, false, false];
     const versions = first ? onlyOpen(all).slice(0, limits.trafficReportVersions) : all;
-    return newTrafficReport({ first, more, versions });
+    const refusals = first ? [] : [...this.#refusals.values()];
+    this.#refusals.clear();
+    return newTrafficReport({ first, more, versions, refusals });
   }
 
   readonly #changed = (): void => {

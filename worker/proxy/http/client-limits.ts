@@ -4,21 +4,29 @@ import type { ProxyHttp } from '../../../proto/gen/node.ts';
 import type { Router } from '../../dataplane/http/router.ts';
 import { Tally } from '../../dataplane/http/tally.ts';
 
-/** Limits what one client can hold on a node, whatever the route. */
+/** The share of the proxy's capacity beyond which the rest is kept for clients that hold little. */
+const crowdedShare = 0.8;
+
+/** Limits what one client can hold on a node, whatever the route. Without a configured limit, it does so only near the proxy's capacity. */
 export class ClientLimits {
   readonly #router: Router;
   readonly #connections = new Tally();
   readonly #requests = new Tally();
   #balancers = new AddressRanges([]);
-  #max: number = limits.httpClientConnections;
+  readonly #capacity: number;
+  #configuredMax = 0;
+  #openConnections = 0;
+  #openRequests = 0;
 
-  constructor(router: Router) {
+  /** @param capacity the connections, and the requests in flight, that the proxy can have */
+  constructor(router: Router, capacity: number) {
     this.#router = router;
+    this.#capacity = capacity;
   }
 
   configure({ proxyProtocolFrom, clientConnections }: ProxyHttp): void {
     this.#balancers = new AddressRanges(proxyProtocolFrom);
-    this.#max = clientConnections || limits.httpClientConnections;
+    this.#configuredMax = clientConnections;
   }
 
   /** True if the connections from `address` must begin with a PROXY protocol header. */
@@ -34,21 +42,33 @@ export class ClientLimits {
   /** Counts a connection. Returns the function to call once when it has closed, or undefined if the client has too many. */
   connect(address: string): (() => void) | undefined {
     const key = this.keyOf(address);
-    if (key === undefined) return () => undefined;
-    if (this.#connections.take(key, this.#max))
-      return () => {
-        this.#connections.release(key);
-      };
-    this.#router.refusals.count('client-connections');
-    return undefined;
+    if (key !== undefined && !this.#connections.take(key, this.#maxAt(this.#openConnections))) {
+      this.#router.refusals.count('client-connections', { client: address });
+      return undefined;
+    }
+    this.#openConnections += 1;
+    return () => {
+      this.#openConnections -= 1;
+      if (key !== undefined) this.#connections.release(key);
+    };
   }
 
   /** Counts a request that shares its connection with others: over HTTP/2, or from a trusted proxy. Returns false if the client has too many. */
   beginRequest(key: string): boolean {
-    return this.#requests.take(key, this.#max);
+    const isAdmitted = this.#requests.take(key, this.#maxAt(this.#openRequests));
+    if (isAdmitted) this.#openRequests += 1;
+    return isAdmitted;
   }
 
   endRequest(key: string): void {
+    this.#openRequests -= 1;
     this.#requests.release(key);
+  }
+
+  /** What one client may hold while all hold `total`. */
+  #maxAt(total: number): number {
+    if (this.#configuredMax > 0) return this.#configuredMax;
+    if (total < this.#capacity * crowdedShare) return Infinity;
+    return Math.min(limits.httpClientConnections, Math.ceil(this.#capacity / 20));
   }
 }

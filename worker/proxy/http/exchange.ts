@@ -67,7 +67,7 @@ export function openExchange(
   let response: LocalResponse;
   if (decision.kind === 'answer') response = decision.response;
   else if (context.backends.inFlight >= maxHttpRequests)
-    response = refusal(503, 'too many requests in flight');
+    response = context.router.refusals.refuse('capacity');
   else {
     const pass = context.guards.admit(decision, client.peer);
     if (pass instanceof LocalResponse) response = pass;

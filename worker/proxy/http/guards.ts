@@ -31,9 +31,9 @@ export class Guards {
   readonly #rates = new RateLimiter();
   readonly #connections = new Tally();
 
-  constructor(router: Router, passwords: Passwords, clock: Clock) {
+  constructor(router: Router, passwords: Passwords, clock: Clock, capacity: number) {
     this.auth = new BasicAuth(passwords, router.refusals);
-    this.clients = new ClientLimits(router);
+    this.clients = new ClientLimits(router, capacity);
     this.#clock = clock;
     this.#refusals = router.refusals;
   }
@@ -51,21 +51,23 @@ export class Guards {
     const { rateRequests, ratePeriodMs, connections, authSecretId } = guards;
     const client = clientKey(origin.address);
     const key = `${serviceId} ${client}`;
+    const refused = { client: origin.address, serviceId };
     if (rateRequests > 0) {
       const waitMs = this.#rates.take(key, rateRequests, ratePeriodMs, this.#clock.nowMs());
-      if (waitMs > 0) return refusals.refuse('rate-limit', waitMs);
+      if (waitMs > 0) return refusals.refuse('rate-limit', { ...refused, waitMs });
     }
     let bodyBytesLeft = guards.maxBodyBytes || Infinity;
     if (request.bodyLength > bodyBytesLeft) return refusals.refuse('max-body');
     if (connections > 0 && !this.#connections.take(key, connections))
-      return refusals.refuse('connection-limit');
+      return refusals.refuse('connection-limit', refused);
     const isCounted = isRelayed && this.clients.beginRequest(client);
     const release = (): void => {
       if (connections > 0) this.#connections.release(key);
       if (isCounted) this.clients.endRequest(client);
     };
     let verdict: Verdict | Promise<Verdict>;
-    if (isRelayed && !isCounted) verdict = refusals.refuse('client-requests');
+    if (isRelayed && !isCounted)
+      verdict = refusals.refuse('client-requests', { client: origin.address });
     else if (guards.authSecret !== '')
       verdict = this.auth.check(authSecretId, request.fields, client);
     if (verdict instanceof LocalResponse) {

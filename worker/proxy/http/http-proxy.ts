@@ -9,6 +9,7 @@ import {
 import type { TrafficReport } from '../../../proto/gen/traffic.ts';
 import type { Peer } from '../../dataplane/http/forwarded.ts';
 import { httpListenPorts, type HttpListenPort } from '../../dataplane/http/listen-ports.ts';
+import { Refusals } from '../../dataplane/http/refusals.ts';
 import { Router } from '../../dataplane/http/router.ts';
 import { TrafficMeter } from '../../dataplane/http/traffic-meter.ts';
 import type { DialDeadlines } from '../dial-deadlines.ts';
@@ -36,6 +37,7 @@ interface HttpProxyParts extends Omit<HttpListenersParts, 'listen'> {
   readonly platform: HttpPlatform;
   readonly deadlines: DialDeadlines;
   readonly traffic: Traffic;
+  readonly openFilesMax: number;
   /** Called when the last request in flight to one of a task's backends has ended. */
   readonly onTaskIdle: (taskId: string) => void;
   /** Called when the last client connection has closed. */
@@ -62,18 +64,25 @@ export class HttpProxy implements ConnectionHost {
       ...parts,
       listen: (port, host) => this.#listen(port, host),
     });
-    const router = new Router();
+    const meter = new TrafficMeter(() => {
+      this.#trafficChanged.notify();
+    });
+    const router = new Router(
+      new Refusals((refusal) => {
+        meter.refused(refusal);
+      }),
+    );
+    // A request takes one file descriptor for its client and one for its task.
+    const capacity = Math.min(maxHttpConnections, parts.openFilesMax / 2);
     this.context = {
       clock,
       random,
       latin1,
       deadlines,
       traffic,
-      meter: new TrafficMeter(() => {
-        this.#trafficChanged.notify();
-      }),
+      meter,
       router,
-      guards: new Guards(router, platform.passwords, clock),
+      guards: new Guards(router, platform.passwords, clock, capacity),
       held: new HeldRequests(clock, group),
       backends: new Backends({
         newPool: (target, protocol) =>
@@ -137,8 +146,10 @@ export class HttpProxy implements ConnectionHost {
   opened(connection: ClientConnection): void {
     this.#connections.add(connection);
     this.#sweeper.add(connection);
-    if (this.#connections.size > maxHttpConnections) connection.destroy();
-    else if (!this.#isServed(connection.peer.port)) connection.drain();
+    if (this.#connections.size > maxHttpConnections) {
+      this.context.router.refusals.count('capacity');
+      connection.destroy();
+    } else if (!this.#isServed(connection.peer.port)) connection.drain();
   }
 
   closed(connection: ClientConnection): void {

@@ -71,7 +71,12 @@ export function renderRouteSettings(settings: RouteConfig): string {
     ['HTTPS port', String(settings.HTTPSPort)],
     ['Trusted proxies', settings.TrustedProxies.join(', ') || 'none'],
     ['PROXY protocol', settings.ProxyProtocolFrom?.join(', ') ?? ''],
-    ['Per client', settings.ClientConnections ? `${settings.ClientConnections} connections` : ''],
+    [
+      'Per client',
+      settings.ClientConnections
+        ? `${settings.ClientConnections} connections${settings.ClientConnectionsAuto ? ', when the proxy is nearly full' : ''}`
+        : '',
+    ],
     ['Access log', settings.AccessLog ? 'on' : 'off'],
     ['ACME directory', settings.ACMEDirectoryInUse || 'none'],
     ['ACME contact', settings.ACMEContact || 'none'],

@@ -2,6 +2,8 @@ import { clientWindowBytes } from './http2-options.ts';
 
 /** Request bodies of one HTTP/2 client that may wait in the proxy for tasks to read them. */
 const maxHeldUploadBytes = 32 * clientWindowBytes;
+/** No client is restrained while all together hold less. */
+const crowdedBytes = 4 * maxHeldUploadBytes;
 /** Node reports no data that arrives on a paused stream, so the amount is polled. */
 const pollMs = 10;
 
@@ -34,12 +36,19 @@ export class HeldUploads {
     }
     this.#watched.add(client);
     setTimeout(() => {
-      let bytes = 0;
-      for (const stream of streams) {
-        if (bytes + stream.heldBytes > maxHeldUploadBytes) stream.shed();
-        else bytes += stream.heldBytes;
-      }
+      this.#shed(streams);
       this.#check(client);
     }, pollMs).unref();
+  }
+
+  #shed(streams: ReadonlySet<Upload>): void {
+    let othersBytes = 0;
+    for (const others of this.#paused.values())
+      if (others !== streams) for (const { heldBytes } of others) othersBytes += heldBytes;
+    let leftBytes = Math.max(maxHeldUploadBytes, crowdedBytes - othersBytes);
+    for (const stream of streams) {
+      if (stream.heldBytes > leftBytes) stream.shed();
+      else leftBytes -= stream.heldBytes;
+    }
   }
 }

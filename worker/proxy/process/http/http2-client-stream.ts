@@ -56,8 +56,10 @@ export class Http2ClientStream implements ClientSide {
     }
     this.#isUpload = request.bodyLength > 0;
     if (isAdmitted) this.#exchange = openExchange(context, this, request);
-    else
-      answerLocally(context, this, context.router.refusals.refuse('client-requests'), { request });
+    else {
+      const refusal = context.router.refusals.refuse('client-requests', { client: peer.address });
+      answerLocally(context, this, refusal, { request });
+    }
     if (this.#exchange === undefined) return;
     const onGone = (): void => {
       this.destroy();
@@ -81,7 +83,8 @@ export class Http2ClientStream implements ClientSide {
 
   /** Refuses the request to free `heldBytes`. */
   shed(): void {
-    this.#exchange?.fail(this.#scope.context.router.refusals.refuse('client-memory'));
+    const { refusals } = this.#scope.context.router;
+    this.#exchange?.fail(refusals.refuse('client-memory', { client: this.peer.address }));
   }
 
   destroy(): void {

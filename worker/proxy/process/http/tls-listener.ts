@@ -51,6 +51,9 @@ export async function listenTls(
   });
   // This also bounds the connections that are still in their handshake.
   server.maxConnections = maxHttpConnections;
+  server.on('drop', () => {
+    host.context.router.refusals.count('capacity');
+  });
   tlsServer.on('secureConnection', (socket) => {
     const from = { address: clients.addressOf(socket), port: address.port };
     if (from.address === '') socket.destroy();

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { readdirSync } from 'node:fs';
 import { connect as connectHttp2 } from 'node:http2';
 import { createConnection, createServer, type AddressInfo, type Socket } from 'node:net';
+import { Duplex } from 'node:stream';
 import { connect as connectTls } from 'node:tls';
 import { ChannelCredentials } from '@grpc/grpc-js';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
@@ -30,6 +31,7 @@ import { joiningMethods, managersMethods } from '../../../../../proto/rpc/manage
 import { paddedId, TestAuthority } from '../../../../lib/certificates.ts';
 import { freePort } from '../../../../lib/sockets.ts';
 import {
+  maxRpcHandshakesPerAddress,
   maxRpcJoiningConnectionsPerAddress,
   maxTlsHelloBytes,
 } from '../../../../../common/platform/grpc/cluster-server.ts';
@@ -547,5 +549,33 @@ test('one address without a certificate has so many connections and no more, and
     await expectNobodyButGood();
   } finally {
     for (const channel of open) await channel[Symbol.asyncDispose]();
+  }
+});
+
+test('one address has a quota of unfinished handshakes, in which a node with a certificate does not count', async () => {
+  const hello = await new Promise<Buffer>((write) => {
+    connectTls({ socket: new Duplex({ read: () => undefined, write }) });
+  });
+  const stalled: Socket[] = [];
+  /** Sends only a ClientHello. Returns whether the port answers it. */
+  const stall = (localAddress = '127.0.0.1') =>
+    new Promise((resolve) => {
+      const socket = createConnection({ host: '127.0.0.1', port, localAddress });
+      stalled.push(socket);
+      socket.on('error', () => undefined).write(hello);
+      socket.once('data', () => resolve(true)).once('close', () => resolve(false));
+    });
+  await using node = as(goodManager);
+  try {
+    expect(await outcome(node, managersMethods.submit)).toBe('done');
+    for (let count = 0; count < maxRpcHandshakesPerAddress; count += 64)
+      expect(await Promise.all(Array.from({ length: 64 }, () => stall()))).not.toContain(false);
+    expect([await stall(), await stall('127.0.0.2')]).toEqual([false, true]);
+    expect(refused).toEqual(['address']);
+    expect(await outcome(node, managersMethods.submit)).toBe('done');
+    stalled[0]?.destroy();
+    await expect.poll(() => stall()).toBe(true);
+  } finally {
+    for (const socket of stalled) socket.destroy();
   }
 });

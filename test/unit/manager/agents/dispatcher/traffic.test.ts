@@ -4,6 +4,7 @@ import { Capability } from '../../../../../common/pure/capabilities.ts';
 import { MemoryRpcServer } from '../../../../../common/run/rpc/memory-channel.ts';
 import { Wakeup } from '../../../../../common/run/wakeup.ts';
 import { TrafficExchange } from '../../../../../manager/agents/dispatcher/traffic-exchange.ts';
+import { refusalFindings } from '../../../../../manager/reports/problems/refusals.ts';
 import { routeFindings } from '../../../../../manager/reports/problems/routes.ts';
 import { NodeState, TaskState } from '../../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../../proto/gen/specs.ts';
@@ -22,6 +23,7 @@ function node(
 ) {
   return {
     id,
+    spec: { name: id },
     lifecycle: { role: NodeRole.manager },
     status: { state, description: { capabilities } },
   };
@@ -204,6 +206,39 @@ describe('figures', () => {
     });
     for (let count = 1; count < 10; count += 1) await rig.report({});
     await expect(rig.report({})).rejects.toMatchObject({ code: 'tooBusy' });
+  });
+});
+
+describe('a limit that refuses clients', () => {
+  async function refuse(rig, times, everyMs, client = '10.0.0.9') {
+    for (let count = 0; count < times; count++) {
+      rig.meter.refused({ limit: 'rate-limit', serviceId: 'web', client });
+      await rig.clock.advance(everyMs);
+    }
+  }
+  const problems = ({ view, clock, far }) =>
+    refusalFindings({ view, nowMs: clock.nowMs(), refusedClients: far.refusedClients() });
+
+  test('is a problem once it lasts, and for a minute afterwards', async () => {
+    const rig = await Rig.start();
+    await refuse(rig, 20, 2000);
+    expect(problems(rig)).toEqual([]);
+    await refuse(rig, 5, 2000);
+    await rig.clock.advance(50_000);
+    expect(problems(rig).map(({ cause }) => cause)).toEqual([
+      'the proxy of node n1 keeps refusing requests beyond the rate limit of service web, most recently from 10.0.0.9',
+    ]);
+    await rig.clock.advance(10_000);
+    expect(problems(rig)).toEqual([]);
+  });
+
+  test.each([
+    ['now and then', 30_000, '10.0.0.9'],
+    ['with a text in place of an address', 10_000, '<b>'],
+  ])('is no problem %s', async (_name, everyMs, client) => {
+    const rig = await Rig.start();
+    await refuse(rig, 10, everyMs, client);
+    expect(problems(rig)).toEqual([]);
   });
 });
 

@@ -187,6 +187,20 @@ describe('basic authentication', () => {
 });
 
 describe('the limit of a client on every route', () => {
+  it.each([
+    [trusted, from, 429, 'client-requests'],
+    [balanced, (address) => announce(address) + head(), 0, 'client-connections'],
+  ])('applies by default only near the capacity: %j', async (settings, request, refused, limit) => {
+    await using stage = await Stage.start(1, {}, 2 * 700);
+    await stage.route([route([1])], settings);
+    stage.answer = ({ peer }) => peer.say('HTTP/1.1 200 OK\r\n\r\nendless');
+    const crowd = Array.from({ length: 560 }, () => request('10.0.0.1'));
+    expect(new Set(await each(stage, ...crowd))).toEqual(new Set([200]));
+    expect(await each(stage, request('10.0.0.1'), request('10.0.0.2'))).toEqual([refused, 200]);
+    const { refusals } = await stage.proxy.nextTraffic(false, never);
+    expect(refusals).toEqual([{ limit, serviceId: '', client: '10.0.0.1' }]);
+  });
+
   it('closes further connections until one has closed', async () => {
     await using stage = await guarded(undefined, { clientConnections: 1 });
     const first = await stage.send(head());

@@ -44,21 +44,30 @@ export class Stage implements AsyncDisposable {
   readonly clock: VirtualClock = new VirtualClock();
   readonly network: MemoryNetwork = new MemoryNetwork({ clock: this.clock });
   readonly accessLog: string[] = [];
-  readonly proxy: Proxy = new Proxy({
-    net: this.network.host('node', ['192.168.0.1']),
-    datagrams: new MemoryDatagrams(),
-    http: memoryHttpPlatform(this.accessLog),
-    clock: this.clock,
-    random: seededRandom(1),
-    log: new KeptLog(),
-  });
+  readonly proxy: Proxy;
   readonly arrivals: Arrival[] = [];
   /** What the tasks do when a request head arrives. */
   answer: (arrival: Arrival) => unknown = ({ peer }) => peer.say(ok);
 
+  constructor(openFilesMax = Infinity) {
+    this.proxy = new Proxy({
+      net: this.network.host('node', ['192.168.0.1']),
+      datagrams: new MemoryDatagrams(),
+      http: memoryHttpPlatform(this.accessLog),
+      clock: this.clock,
+      random: seededRandom(1),
+      log: new KeptLog(),
+      openFilesMax,
+    });
+  }
+
   /** Starts tasks 1 to `count`, and routes web.test to them. */
-  static async start(count: number, fields: Partial<ProxyRoute> = {}): Promise<Stage> {
-    const stage = new Stage();
+  static async start(
+    count: number,
+    fields: Partial<ProxyRoute> = {},
+    openFilesMax?: number,
+  ): Promise<Stage> {
+    const stage = new Stage(openFilesMax);
     const tasks = Array.from({ length: count }, (_, index) => index + 1);
     for (const task of tasks) await stage.#listen(task);
     await stage.route([route(tasks, fields)]);
