@@ -30,7 +30,11 @@ import {
 import { unreadinessOf } from '../specs/readiness.ts';
 import { reportedCode, taskCode } from '../specs/task-code.ts';
 import type { ConditionCause, ServiceCondition } from '../../proto/http/conditions.ts';
+import { shortList } from '../../proto/http/doctor-report.ts';
+import type { Patience } from './patience.ts';
 
+/** A shell's exit codes for a program that is missing or not executable. */
+const notRunnable: ReadonlySet<number> = new Set([126, 127]);
 /** Tasks that a verdict names. */
 const tasksNamed = 5;
 
@@ -59,6 +63,8 @@ export interface Watch {
   readonly sinceMs?: number;
   /** Another service depends on this one, so its tasks must stay up. */
   readonly isRequired?: boolean;
+  /** Asked only about a crash loop. Without it, no exit is excused. */
+  readonly patience?: (() => Patience) | undefined;
   readonly nowMs: number;
 }
 
@@ -107,7 +113,8 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (dead.length > 0 && !(isPaused(service.lifecycle) && service.lifecycle?.traffic?.fault))
     return failed('ended', `${stale.length > 0 ? 'a new' : 'its'} task ${endingOf(dead)}`, dead);
   if (isPaused(service.lifecycle)) return paused(service, crashes, tasks.filter(isFresh));
-  if (isCrashLoop(crashes))
+  const excuse = isCrashLoop(crashes) ? excuseOf(service, crashes, watch) : '';
+  if (excuse === undefined)
     return failed('crash-loop', `its task keeps ending, and ${endingOf(crashes)}`, crashes);
   if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
     return starting('canary', service.lifecycle.message, []);
@@ -124,7 +131,7 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
     others.length === 0 && stale.length > 0 ? ['updating', ''] : obstacleOf(view, others);
   const why = crashes.length > 0 ? `the last one ${endingOf(crashes)}` : obstacle;
   return {
-    ...starting(cause, [count, why].filter(Boolean).join('; '), [...others, ...crashes]),
+    ...starting(cause, [count, why, excuse].filter(Boolean).join('; '), [...others, ...crashes]),
     isStarted,
   };
 }
@@ -136,6 +143,21 @@ function lastingObstacle(service: ServiceRow, fresh: readonly TaskRow[]): Condit
   );
   const why = tasks[0] && unreadinessOf(tasks[0]);
   return why && failed(why.cause, why.text, tasks);
+}
+
+/** Says why the release waits despite a crash loop; undefined if it does not. */
+function excuseOf(
+  service: ServiceRow,
+  crashes: readonly TaskRow[],
+  watch: Watch,
+): string | undefined {
+  const [last] = crashes.toSorted((left, right) => right.appliedAtMs - left.appliedAtMs);
+  if (last === undefined || reportedCode(last) !== 'exited' || notRunnable.has(last.exitCode))
+    return undefined;
+  const { untilMs = 0, names = [] } = watch.patience?.() ?? {};
+  if (last.appliedAtMs >= untilMs) return undefined;
+  const logs = `shoal service logs ${service.current.spec.name}`;
+  return `it is tried again while ${shortList(names)} may still be starting: see "${logs}"`;
 }
 
 function paused(

@@ -13,6 +13,7 @@ import type { ServiceRow } from '../store/rows.ts';
 import type { PartRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { conditionOf, done, failed, ready, type Condition } from './condition.ts';
+import { isFailedOneShot, patienceIn, type Patience } from './patience.ts';
 import { isMember, partsOf, serviceOfPart } from './stack.ts';
 
 /** Bounds what a verdict adds to the stack's row. */
@@ -28,6 +29,8 @@ export interface PartProgress {
   readonly awaits: PartDependency | undefined;
   /** False if the release succeeds without this service. */
   readonly isNeeded: boolean;
+  /** True for a one-shot whose failure is older than the release. */
+  readonly isExcused?: boolean;
 }
 
 /** Judges the services of a release that moves forward, in the order of their dependencies. */
@@ -37,6 +40,11 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     parts.flatMap(({ spec }) => spec.dependsOn),
     ({ name }) => name,
   );
+  const changed = partsOf(view, release).filter(
+    ({ spec: { action } }) =>
+      action !== PartAction.partUnchanged && action !== PartAction.partOrphan,
+  );
+  const patienceOf = patienceIn(view, parts);
   const judged = new Map<string, PartProgress>();
   for (const part of parts) {
     const { name, action, dependsOn } = part.spec;
@@ -47,15 +55,24 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     const hasSpec = isWritten || (isUnchanged && awaits === undefined);
     const runsJobs = release.rollbackTo === 0;
     const isRequired = demands.get(name)?.some(({ required }) => required) ?? false;
+    // An update has an old version to return to, so it fails fast.
+    const patience = action === PartAction.partUpdate ? undefined : () => patienceOf(part);
     const judgement = hasSpec
-      ? judge(view, { part, service, runsJobs, isRequired, nowMs })
+      ? judge(view, { part, service, runsJobs, isRequired, patience, nowMs })
       : undefined;
     const condition =
       isWritten && isUndone(part, service)
         ? failed('release-step', 'someone rolled it back during the release')
         : judgement;
-    const isNeeded = isNeededBy(demands.get(name) ?? [], service, condition);
-    judged.set(name, { part, service, condition, awaits, isNeeded });
+    // A release that changes nothing else exists to judge this service.
+    const isExcused =
+      release.hasFallback &&
+      changed.some((other) => other !== part) &&
+      !isRequired &&
+      (condition?.state === 'failed' || (isUnchanged && condition?.state === 'starting')) &&
+      isFailedOneShot(view, part, release.startedAtMs);
+    const isNeeded = !isExcused && isNeededBy(demands.get(name) ?? [], service, condition);
+    judged.set(name, { part, service, condition, awaits, isNeeded, isExcused });
   }
   return [...judged.values()];
 }
@@ -99,6 +116,7 @@ interface Subject {
   readonly service: ServiceRow | undefined;
   readonly runsJobs: boolean;
   readonly isRequired?: boolean;
+  readonly patience?: (() => Patience) | undefined;
   readonly nowMs: number;
 }
 

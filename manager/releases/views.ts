@@ -9,6 +9,7 @@ import {
   type StackOrigin,
 } from '../../proto/gen/objects.ts';
 import type * as http from '../../proto/http/stacks.ts';
+import { lostGuardsText } from '../specs/lost-guards.ts';
 import { compareText } from '../store/order.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
@@ -139,6 +140,9 @@ function advancing(progress: PartProgress): http.ServiceProgress {
     ...(progress.condition?.isRepeating && {
       Warning: `${name} exits with code 0 and is restarted. If it should stay up, run its program in the foreground`,
     }),
+    ...(progress.isExcused && {
+      Warning: `${name} is unchanged and was failing before this release: see "shoal service logs ${progress.service?.current.spec.name}"`,
+    }),
   };
 }
 
@@ -156,5 +160,11 @@ function restoring(progress: PartProgress): http.ServiceProgress {
     done: 'restored',
     failed: 'failed',
   } as const;
-  return { ...advancing(progress), State: states[progress.condition?.state ?? 'starting'] };
+  const lost = lostGuardsText(progress.part.spec.service?.route, progress.part.before?.route);
+  const Message = [messageOf(progress), lost && `the rollback ${lost}`].filter(Boolean).join('; ');
+  return {
+    ...advancing(progress),
+    State: states[progress.condition?.state ?? 'starting'],
+    Message,
+  };
 }

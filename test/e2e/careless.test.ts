@@ -9,6 +9,7 @@ import { describe } from 'vitest';
 import { faultSteps } from './careless/fault-steps.ts';
 import { imageSteps } from './careless/image-steps.ts';
 import { fetchSteps } from './careless/fetch-steps.ts';
+import { firstStartSteps } from './careless/first-start-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
 import { readySteps } from './careless/ready-steps.ts';
 import { scalingSteps } from './careless/scaling-steps.ts';
@@ -28,6 +29,10 @@ describe('having it before giving up the old one', () => {
 
 describe('ready means reachable', () => {
   readySteps(cluster);
+});
+
+describe('first starts', () => {
+  firstStartSteps(cluster);
 });
 
 describe('limits of the proxy', () => {

@@ -159,7 +159,7 @@ export class Agent implements AsyncDisposable {
       isServed: (serviceId) => {
         const { endpoints = [], members = [] } =
           parts.journal.content.endpoints.get(serviceId) ?? {};
-        return endpoints.length > 0 || members.some(({ serving }) => serving);
+        return endpoints.length > 0 || members.some((one) => one.serving && !one.resolvesToSelf);
       },
       activity: parts.connectionActivity,
       routed: ({ serviceId, taskId }, signal) =>

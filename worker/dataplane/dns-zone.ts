@@ -52,6 +52,8 @@ interface NameRecord {
   readonly addresses: readonly string[];
   readonly isVip: boolean;
   readonly isServing: boolean;
+  /** The name leads to starting tasks, because its service has no healthy one. */
+  readonly isStarting?: boolean;
   readonly isHostName?: boolean;
   /** The addresses of this node's starting tasks that get themselves as the answer, by task id. */
   readonly selves?: ReadonlyMap<string, string>;
@@ -132,6 +134,7 @@ export class DnsZone {
 
   /** As in swarm mode, the answer comes from one network: the first on which the name leads to a serving task. */
   #lookupName({ networks, selfId = '' }: DnsClient, name: string): DnsAnswer | undefined {
+    let early: DnsAnswer | undefined;
     let idle: DnsAnswer | undefined;
     for (const { id, suffix } of networks) {
       let found = this.#names.get(recordKey(id, name));
@@ -143,10 +146,12 @@ export class DnsZone {
       const own = records.flatMap(({ selves }) => selves?.get(selfId) ?? []);
       if (own.length > 0) return { kind: 'addresses', addresses: own, areVips: false };
       const serving = records.filter((record) => record.isServing);
-      if (serving.length > 0) return merge(withoutHostNamesOfVip(serving));
+      const healthy = serving.filter(({ isStarting }) => isStarting !== true);
+      if (healthy.length > 0) return merge(withoutHostNamesOfVip(healthy));
+      if (serving.length > 0) early ??= merge(withoutHostNamesOfVip(serving));
       idle ??= merge(records);
     }
-    return idle;
+    return early ?? idle;
   }
 
   #lookupPointer({ networks }: DnsClient, name: string): DnsAnswer | undefined {
@@ -210,7 +215,12 @@ export class DnsZone {
         if (isLocal) this.#locals.add(serviceId, address, member);
         if (name === '') continue;
         this.#pointers.add(serviceId, recordKey(networkId, address), name);
-        const record = { addresses: serving ? [address] : [], isVip: false, isServing: serving };
+        const record = {
+          addresses: serving ? [address] : [],
+          isVip: false,
+          isServing: serving,
+          isStarting: member.resolvesToSelf,
+        };
         this.#names.add(serviceId, recordKey(networkId, name.toLowerCase()), record);
         for (const hostName of serving ? member.hostNames : []) {
           const key = recordKey(networkId, hostName.toLowerCase());
@@ -222,9 +232,10 @@ export class DnsZone {
 
   #addServiceNames({ serviceId, serviceName, networks, members }: EndpointSet): void {
     const starting = members.filter((one) => one.resolvesToSelf && one.nodeId === this.#nodeId);
+    const isStarting = members.some((one) => one.serving && one.resolvesToSelf);
     for (const { networkId, vip, names } of networks) {
       const addresses = servingAddresses(members, networkId);
-      const tasks = { addresses, isVip: false, isServing: addresses.length > 0 };
+      const tasks = { addresses, isVip: false, isServing: addresses.length > 0, isStarting };
       const shared = vip === '' ? tasks : { ...tasks, addresses: [vip], isVip: true };
       const selves = new Map(
         starting.flatMap((member) => addressesOn(member, networkId).map((one) => [member.id, one])),

@@ -72,12 +72,7 @@ export async function runDeploy(
   );
   const plan = await images.withHints(planned, signal);
   const offer = new SnapshotOffer(context, { plan, paths, flags });
-  printPlan(
-    context,
-    plan,
-    { ...prepared, notes: [...prepared.notes, ...(await offer.find(signal))] },
-    flags,
-  );
+  printPlan(context, plan, { ...prepared, offers: await offer.find(signal) }, flags);
   const consent = await acceptAndUpload(
     context,
     { plan, paths, flags, locate, archives, images, offer },
@@ -167,7 +162,7 @@ async function remembered(
 function printPlan(
   context: CommandContext,
   plan: StackPlan,
-  { paths, notes }: PreparedProject,
+  { paths, notes, foldedNotes, offers }: PreparedProject & { readonly offers: readonly string[] },
   flags: DeployFlags,
 ): void {
   if (flags.json === true && flags.plan === true) {
@@ -176,12 +171,12 @@ function printPlan(
       Class: pathClass === 'config' ? 'config' : 'data',
       Volume: volume,
     }));
-    printJson(context, { ...plan, Paths, Notes: notes });
+    printJson(context, { ...plan, Paths, Notes: [...notes, ...offers] });
     return;
   }
   const lines = [
     ...paths.map((path) => `  ${printable(pathText(path))}`),
-    ...notes.map((note) => `! ${note}`),
+    ...[...foldedNotes, ...offers].map((note) => `! ${note}`),
   ];
   const write = flags.json === true ? context.err : context.out;
   write(renderPlan(plan) + lines.map((line) => `${line}\n`).join(''));

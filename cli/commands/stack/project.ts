@@ -1,5 +1,6 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
 import { readRecipes, type Recipe } from '../../compose/build/recipes.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
@@ -19,6 +20,8 @@ export interface PreparedProject extends Pick<Translation, 'request'> {
   readonly classes: Readonly<Record<string, string>>;
   /** The keys that are changed or ignored, as `FILE:LINE: KEY: MESSAGE`. */
   readonly notes: readonly string[];
+  /** The same, with one line for all notes that say the same about the same key. */
+  readonly foldedNotes: readonly string[];
 }
 
 /**
@@ -45,7 +48,20 @@ export function prepareProject(
     );
   const refused = all.filter(({ kind }) => kind === 'refused');
   if (refused.length > 0) throw new CliError(refused.map(text).join('\n'));
-  return { request, recipes, paths, classes, notes: all.map(text) };
+  const foldedNotes = [...Map.groupBy(all, topicOf).values()].flatMap(([first, ...rest]) =>
+    first === undefined ? [] : text(first) + printable(repeatsText(rest)),
+  );
+  return { request, recipes, paths, classes, notes: all.map(text), foldedNotes };
+}
+
+/** A finding without the name of its service, network or volume, and without positions in lists. */
+function topicOf({ kind, path: [section, , ...keys], message }: Finding): string {
+  return JSON.stringify([kind, message, section, keys.filter((key) => typeof key === 'string')]);
+}
+
+function repeatsText(repeats: readonly Finding[]): string {
+  const owners = new Set(repeats.map(({ path }) => String(path[1])));
+  return repeats.length === 0 ? '' : ` (and ${repeats.length} more in ${shortList([...owners])})`;
 }
 
 function keyText(path: Finding['path']): string {

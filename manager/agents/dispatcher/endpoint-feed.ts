@@ -4,7 +4,7 @@ import { openCanary, trialVersion } from '../../specs/open-canary.ts';
 import type { StoreEvent } from '../../store/events.ts';
 import type { ClusterRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import { Feed } from './feed.ts';
-import { isMember, namesNetworks } from './overlay-set.ts';
+import { isMember, isReachableEarly, namesNetworks } from './overlay-set.ts';
 import { isSamePeer, isSameRouteSettings } from './topology.ts';
 import { servesTraffic } from '../../specs/serving.ts';
 
@@ -62,7 +62,8 @@ function changedService(
   const isSame =
     was.addresses === is.addresses &&
     was.nodeId === is.nodeId &&
-    (was.containerId === is.containerId || !servesTraffic(is)) &&
+    (was.containerId === is.containerId || !(servesTraffic(is) || isReachableEarly(is))) &&
+    isReachableEarly(was) === isReachableEarly(is) &&
     servesTraffic(was) === servesTraffic(is);
   return isSame ? undefined : is.serviceId;
 }

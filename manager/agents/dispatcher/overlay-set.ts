@@ -8,13 +8,15 @@ import {
   newServiceNetwork,
 } from '../../../proto/gen/dispatcher.ts';
 import type { EndpointSet, NetworkMember, ServiceNetwork } from '../../../proto/gen/dispatcher.ts';
+import { TaskState } from '../../../proto/gen/objects.ts';
 import { EndpointMode } from '../../../proto/gen/specs.ts';
 import { balancingOf } from '../../specs/balancing-labels.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
+import { awaitsRestart } from '../../specs/exits.ts';
 import { shownSlot } from '../../specs/job.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { AttachmentRow } from '../../store/tables/attachments.ts';
-import { isPlaced, isTerminal } from '../../store/task-state.ts';
+import { isPlaced, isTerminal, shownState } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { defaultHostname } from './slot-identity.ts';
 import { endpointSetOf } from './endpoint-set.ts';
@@ -58,10 +60,10 @@ function serviceSet(view: StoreView, serviceId: ServiceId): EndpointSet | undefi
   const service = view.service(serviceId);
   const published = endpointSetOf(view, serviceId, view.revision);
   const networks = service === undefined ? [] : serviceNetworksOf(view, service);
-  const members = view
-    .tasksOfService(serviceId)
-    .filter(isMember)
-    .map((task) => memberOf(view, task));
+  const tasks = view.tasksOfService(serviceId).filter(isMember);
+  // Routes and published ports use `endpoints`, which never have a starting task.
+  const isNamed = tasks.some(servesTraffic) ? servesTraffic : isReachableEarly;
+  const members = tasks.map((task) => memberOf(view, task, isNamed(task)));
   if (published === undefined && networks.length === 0 && members.length === 0) return undefined;
   const serviceName = service?.current.spec.name ?? '';
   const version = view.revision;
@@ -98,17 +100,27 @@ export function isMember(task: TaskRow): boolean {
   return task.addresses.length > 0 && isPlaced(task) && !isTerminal(task);
 }
 
-function memberOf(view: StoreView, task: TaskRow): NetworkMember {
+/** True for a starting task to which its service's names lead while no task serves, as under Compose. Another service may have to make it healthy. */
+export function isReachableEarly(task: TaskRow): boolean {
+  return (
+    task.desiredState === TaskState.running &&
+    shownState(task) === TaskState.starting &&
+    !awaitsRestart(task) &&
+    hasBehaviour(task.revision.spec, ComposeLabel.ownName)
+  );
+}
+
+function memberOf(view: StoreView, task: TaskRow, serving: boolean): NetworkMember {
   const { name, task: spec } = task.revision.spec;
   return newNetworkMember({
     id: task.id,
     nodeId: task.nodeId,
     name: `${name}.${String(shownSlot(task) || task.nodeId)}.${task.id}`,
     addresses: task.addresses,
-    serving: servesTraffic(task),
+    serving,
     resolvesToSelf: !isWell(task) && hasBehaviour(task.revision.spec, ComposeLabel.ownName),
     nameservers: spec?.container?.dns?.nameservers ?? [],
-    hostNames: servesTraffic(task) && namesNetworks(task.revision) ? hostNamesOf(view, task) : [],
+    hostNames: serving && namesNetworks(task.revision) ? hostNamesOf(view, task) : [],
   });
 }
 

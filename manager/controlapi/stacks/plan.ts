@@ -19,6 +19,7 @@ import { Handovers } from './handovers.ts';
 import { inDependencyOrder } from './order.ts';
 import { checkOrigin } from './origin.ts';
 import { checkData } from './plan-data.ts';
+import { checkGuards } from './plan-guards.ts';
 import { checkImageVolumes } from './plan-image-volumes.ts';
 import type { ImageChoice } from './plan-images.ts';
 import {
@@ -138,6 +139,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const { others } = handovers;
   const services = [...members, ...others];
   checkData(draft, stored, services);
+  checkGuards(draft, services);
   checkPlannedWriters(draft, services, !context.runsJobs);
   if (others.filter(({ action }) => action === 'remove').length > removalsMax) {
     const Message = `a release may remove at most ${removalsMax} services: first remove some with "shoal service rm"`;

@@ -90,6 +90,18 @@ test('prints the plan and the verdict, and outlasts a manager without a leader',
   expect(daemon.seen(releaseRoute)[0]?.body).toMatchObject({ Basis: 'b1', TimeoutSeconds: 90 });
 });
 
+test('folds repeated notes and warnings, but not in JSON', async () => {
+  const Warnings = ['web', 'db'].map((Service) => ({ Service, Message: 'it is slow' }));
+  daemon.answer('POST /shoal/stacks/shop/plan', { json: { ...plan, Warnings } });
+  const keys = `    volumes: ['/srv/a:/a:z', '/srv/b:/b:Z']
+    pull_policy: never
+  db: { image: db, pull_policy: never, volumes: ['/srv/c:/c:z'] }
+`;
+  const { out } = await deploy(keys, '--plan');
+  expect(out.split('\n').filter((line) => line.startsWith('!'))).toMatchInlineSnapshot();
+  expect(JSON.parse((await deploy(keys, '--plan', '--json')).out).Notes).toHaveLength(5);
+});
+
 test('a rolled-back release exits with 3 and shows the log', async () => {
   const Failure = {
     Service: 'migrate',

@@ -41,9 +41,17 @@ export function renderPlan({ Services, Creates, HostPaths = [], Warnings }: Stac
     ...Services.map((one) => `${signs[one.Action]} ${one.Name.padEnd(width)}  ${serviceText(one)}`),
     ...Creates.map(({ Kind, Name }) => `+ ${Kind} ${Name}`),
     ...HostPaths.map(hostPathText),
-    ...Warnings.map((warning) => `! ${noteText(warning)}`),
+    ...folded(Warnings).map((warning) => `! ${noteText(warning)}`),
   ];
   return lines.map((line) => `${printable(line)}\n`).join('');
+}
+
+/** Joins the services that have the same warning. */
+function folded(notes: readonly PlanNote[]): PlanNote[] {
+  return [...Map.groupBy(notes, ({ Message }) => Message)].map(([Message, same]) => ({
+    Service: [...new Set(same.flatMap(({ Service }) => Service ?? []))].join(', '),
+    Message,
+  }));
 }
 
 function hostPathText({ Path, Node, State }: PlannedPath): string {

@@ -122,9 +122,23 @@ test('a starting task waits for its health and resolves to itself, until it runs
   await rig.start({ web: { image: 'web:hang' } });
   rig.run(1000);
   expect(assignmentOf(rig.view, taskOf(rig, 'web')).waitsForHealth).toBe(true);
-  expect(setOf(rig, 'web').members).toMatchObject([{ serving: false, resolvesToSelf: true }]);
+  expect(setOf(rig, 'web').members).toMatchObject([{ resolvesToSelf: true }]);
   rig.report(taskOf(rig, 'web'), TaskState.running);
   expect(setOf(rig, 'web').members).toMatchObject([{ serving: true, resolvesToSelf: false }]);
+});
+
+test('names lead to a starting task only while none serves, and ports never do', async () => {
+  const rig = new ReleasesRig();
+  const ports = [{ target: 80, published: '80' }];
+  await rig.start({ web: { image: 'web:hang', hostname: 'one', scale: 2, ports } });
+  rig.run(1000);
+  const named = { serving: true, hostNames: expect.arrayContaining(['one']) };
+  expect(setOf(rig, 'web')).toMatchObject({ members: [named, named], endpoints: [] });
+  const healthy = taskOf(rig, 'web');
+  rig.report(healthy, TaskState.running);
+  expect(setOf(rig, 'web').members.filter(({ serving }) => serving)).toMatchObject([
+    { id: healthy.id },
+  ]);
 });
 
 test('the condition started is met before the dependency is healthy', async () => {

@@ -221,3 +221,39 @@ it('warns that a connection by name does not wake a service', async () => {
     expect.stringMatching(/^api: only its route wakes it: .* from worker fail/),
   );
 });
+
+describe('a plan that takes protection from a route', () => {
+  const routed = (more = {}) => {
+    const labels = Object.entries({ host: 'a.example', port: '80', ...more });
+    return {
+      labels: Object.fromEntries(labels.map(([key, value]) => [`shoal.http.${key}`, value])),
+    };
+  };
+  const allow = '10.0.0.0/8';
+  const guarded = routed({ allow, 'rate-limit': '5/s', tls: 'internal' });
+
+  it.each([
+    [
+      { web: guarded },
+      { web: routed({ tls: 'off' }) },
+      ['web: this removes the allow list, the rate limit and HTTPS from a.example'],
+    ],
+    [
+      { web: routed({ allow }) },
+      { site: routed() },
+      ['site: this removes the allow list from a.example'],
+    ],
+    [
+      { web: routed(), admin: routed({ allow, path: '/admin' }) },
+      { web: routed() },
+      ['web: this removes the allow list from a.example/admin'],
+    ],
+    [{ web: routed() }, { web: guarded }, []],
+    [{ web: guarded }, { web: {} }, []],
+  ])('says so in words (%#)', async (before, after, expected) => {
+    const rig = new ReleasesRig();
+    await rig.deploy(before);
+    const { Warnings, Errors } = await rig.plan(after, {}, { Prune: true });
+    expect(lines([...Errors, ...Warnings])).toEqual(expected);
+  });
+});

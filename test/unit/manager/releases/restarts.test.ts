@@ -450,3 +450,62 @@ test('a finished one-shot is done in its condition, in explain and in the proble
   expect((await rig.api.explainService(context, 'shop_web')).State).toBe('converged');
   expect(problems()).toBe('');
 });
+
+/** The containers of the image `web` exit while `when` holds. */
+function webExits(when, exitCode = 1) {
+  const crashes = (task) => task.spec.container.image.startsWith('web') && when();
+  for (const one of nodes) Object.assign(one, { exitCode, crashes });
+}
+
+const after = (name, condition) => ({ depends_on: { [name]: { condition, required: true } } });
+const secondsOf = (status) => (Date.parse(status.EndedAt) - Date.parse(status.StartedAt)) / 1000;
+
+test.each([35, 80])(
+  'a first start may exit until its database listens at %d s',
+  async (seconds) => {
+    const listensAtMs = rig.fixture.wallMs + seconds * 1000;
+    webExits(() => rig.fixture.wallMs < listensAtMs);
+    const { Release } = await rig.start({
+      db: {},
+      web: {},
+      front: after('web', 'service_healthy'),
+    });
+    await pass(30);
+    const { Services } = await rig.status(Release);
+    expect(Services.find(({ Name }) => Name === 'web')).toMatchObject({
+      State: 'starting',
+      Message: expect.stringContaining('code 1; it is tried again while db may still be starting'),
+    });
+    await pass(120);
+    expect((await rig.status(Release)).State).toBe('succeeded');
+    expect(rig.running()).toEqual(['db db:1', 'front front:1', 'web web:1']);
+  },
+);
+
+test.each([
+  ['beside a database', 1, { db: {} }, 140],
+  ['beside another that crashes', 1, { other: { image: 'web:2' } }, 140],
+  ['with only a dependent', 1, { front: after('web', 'service_started') }, 15],
+  ['without its program', 127, { db: {} }, 15],
+])('a service that never starts fails %s', async (_, exitCode, others, secondsMax) => {
+  webExits(() => true, exitCode);
+  const status = await deploy({}, others);
+  expect(status.Failure.Cause).toContain(`keeps ending, and exited with code ${exitCode}`);
+  expect(secondsOf(status)).toBeLessThan(secondsMax);
+});
+
+test.each([
+  ['without restart', {}, 'succeeded'],
+  ['with restart: no', { restart: 'no' }, 'succeeded'],
+  ['with restart: always', { restart: 'always' }, 'rolled-back'],
+  ['with a port', { ports: [{ target: 80, published: '80' }] }, 'rolled-back'],
+])('a later release beside a failing service %s', async (_, web, State) => {
+  await deploy(web, { app: {} });
+  webExits(() => true);
+  await pass(20);
+  const status = await deploy(web, { app: { image: 'app:2' } });
+  expect(status.State).toBe(State);
+  expect(status.Services.flatMap(({ Warning }) => Warning ?? [])).toEqual(
+    State === 'succeeded' ? [expect.stringContaining('web is unchanged and was failing')] : [],
+  );
+});
