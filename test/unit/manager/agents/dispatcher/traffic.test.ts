@@ -14,7 +14,10 @@ import { trafficReporter } from '../../../../../worker/agent/traffic-reporter.ts
 import { TrafficMeter } from '../../../../../worker/dataplane/http/traffic-meter.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 
-const web = { id: 'web', current: { version: 2, spec: { name: 'web', route: {}, labels: new Map() } } };
+const web = {
+  id: 'web',
+  current: { version: 2, spec: { name: 'web', route: {}, labels: new Map() } },
+};
 
 function node(
   id,
