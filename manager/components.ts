@@ -152,9 +152,7 @@ export class Components {
       unlockKey: this.unlockKey,
       certificates: this.#certificates,
       treeKeeper: this.trees,
-      traffic: { figures: this.#traffic.figures, clock },
-      failingRoutes: () => this.#traffic.failingRoutes(),
-      refusedClients: () => this.#traffic.refusedClients(),
+      ...this.#trafficParts(),
       proposer: this.proposer,
       logs: this.logs,
       calls,
@@ -288,6 +286,17 @@ export class Components {
       managerOf: (id) => this.others.channelTo(this.dispatcher.remoteSessions.managerOf(id) ?? ''),
       sessionSignal: (sessionId, call) => this.dispatcher.sessionSignal(sessionId, call),
     });
+  }
+
+  #trafficParts(): Pick<
+    ConstructorParameters<typeof ControlApi>[0],
+    'traffic' | 'failingRoutes' | 'refusedClients'
+  > {
+    return {
+      traffic: { figures: this.#traffic.figures, clock: this.#parts.clock },
+      failingRoutes: () => this.#traffic.failingRoutes(),
+      refusedClients: () => this.#traffic.refusedClients(),
+    };
   }
 
   #pollParts(calls: CallBroker): ServicePollParts {

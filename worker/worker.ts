@@ -53,7 +53,7 @@ import { NodeNetworks, type NodeNetworksParts } from './network/node-networks.ts
 import { type HostNetworks, SubnetGuard } from './network/subnet-guard.ts';
 import { TrialNetwork } from './network/trial-network.ts';
 import { tcpListeners } from './network/listeners.ts';
-import { PortWatch } from './probes/port-watch.ts';
+import { PortWatch } from './agent/port-watch.ts';
 import { DeadBackends } from './probes/dead-backends.ts';
 import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/port.ts';

@@ -53,6 +53,7 @@ function statusChange(place: number, before: TaskRow, after: TaskRow): number {
   sum += number(place, 24, before.appliedAtMs, after.appliedAtMs);
   sum += number(place, 25, before.localRestarts, after.localRestarts);
   sum += any(place, 110, before.restart, after.restart);
+  sum += any(place, 490, before.readiness, after.readiness);
   sum += text(place, 280, before.output, after.output);
   sum += text(place, 283, before.notice, after.notice);
   sum += text(place, 282, before.errorCode, after.errorCode);

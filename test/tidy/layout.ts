@@ -161,7 +161,7 @@ function pureManager(): Folder[] {
     folder('pure', 'manager/agents/liveness', shapes),
     folder('pure', 'manager/specs', [...shapes, 'manager/store']),
     folder('pure', 'manager/volumes/rules', [...shapes, 'manager/store', 'manager/specs']),
-    folder('pure', 'manager/traffic', [...shapes, 'manager/store']),
+    folder('pure', 'manager/traffic', [...shapes, 'manager/store', 'manager/specs']),
     folder('pure', 'manager/scheduler', [...shapes, ...model]),
     folder('pure', 'manager/allocator', [...shapes, ...model]),
     folder('pure', 'manager/orchestrator', [...shapes, ...model, 'manager/allocator']),

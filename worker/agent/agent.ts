@@ -26,7 +26,7 @@ import type { ImageKeeper } from '../executor/pushed/image-keeper.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { TrialNetwork } from '../network/trial-network.ts';
-import type { PortWatch } from '../probes/port-watch.ts';
+import type { PortWatch } from './port-watch.ts';
 import type { DeadBackends } from '../probes/dead-backends.ts';
 import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
 import type { NodeVolumes } from '../volumes/node-volumes.ts';

@@ -115,7 +115,8 @@ async function follow(fault: Fault, copy: Copy, status: StatusWatch): Promise<vo
   const options = { via, port, limitSeconds: 5, curl: fault.curl?.(copy) ?? [] };
   await using client = new Visitor(copy.cluster, copy.name, options);
   const until = (what: string, find: () => { atMs: number } | undefined) =>
-    eventually(what, async () => find(), minuteMs);
+    // A drain keeps the old task for a minute.
+    eventually(what, async () => find(), 2 * minuteMs);
   await until('the site works', () => client.visits.find((one) => one.status === 200));
   await fault.inflict(copy);
   const brokenMs = Date.now();

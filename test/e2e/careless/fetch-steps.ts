@@ -13,7 +13,7 @@ const front = '127.0.0.1:5429';
 
 /** Gives every host the registry under the address `front`, which answers 429 while `file` exists. */
 async function startFronts(cluster: Cluster, file: string): Promise<Disposable> {
-  const program = [process.execPath, join(import.meta.dirname, 'limited-registry.ts')];
+  const program = [process.execPath, join(import.meta.dirname, 'limited-registry/main.ts')];
   const children = cluster.bed.hosts.map(({ engine }) => {
     const [command, ...args] = [...engine.inside, ...program, '5429', cluster.registry, file];
     return spawn(command, args, { stdio: ['ignore', 'pipe', 'inherit'] });

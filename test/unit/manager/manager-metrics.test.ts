@@ -85,6 +85,7 @@ test('problems are counted by kind, and each has a series that names its subject
   expect(await scrape('shoal_problems{kind="service')).toEqual([
     'shoal_problems{kind="service-down",severity="critical"} 1',
     'shoal_problems{kind="service-degraded",severity="warning"} 0',
+    'shoal_problems{kind="service-crashing",severity="warning"} 0',
   ]);
   expect(await scrape('shoal_problem_since')).toEqual([
     'shoal_problem_since_timestamp_seconds{kind="service-down",service="shop_web",stack="shop"} 60',

@@ -253,7 +253,7 @@ describe('a plan that takes protection from a route', () => {
   ])('says so in words (%#)', async (before, after, expected) => {
     const rig = new ReleasesRig();
     await rig.deploy(before);
-    const { Warnings, Errors } = await rig.plan(after, {}, { Prune: true });
+    const { Warnings, Errors } = await rig.plan(after, { options: { Prune: true } });
     expect(lines([...Errors, ...Warnings])).toEqual(expected);
   });
 });

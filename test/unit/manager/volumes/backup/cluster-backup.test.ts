@@ -10,9 +10,11 @@ test('only the leader gets the state and the trees, and the first working holder
   const taken = await rig.image('app', ['broken', 'worker', 'leader']).tree('web').backUp();
   expect(taken.snapshot).toBe(rig.location['/b/cluster'][1].id);
   expect(taken.warning).toBeUndefined();
-  expect(rig.jobs.filter((job) => !job.includes(' list '))).toEqual([
-    'worker storeImage /b/images c',
+  const jobs = rig.jobs.filter((job) => !job.includes(' list '));
+  // Trees and images are stored concurrently, before the state.
+  expect([...jobs.slice(0, 2).toSorted(), ...jobs.slice(2)]).toEqual([
     'leader storeFile /b/trees c',
+    'worker storeImage /b/images c',
     'leader storeFile /b/cluster c',
     'leader housekeeping /b/cluster c',
   ]);

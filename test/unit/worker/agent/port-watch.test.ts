@@ -3,7 +3,7 @@ import { expect, onTestFinished, test } from 'vitest';
 import { newAssignment, newEndpoint, newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newPortConfig } from '../../../../proto/gen/specs.ts';
 import { tcpListeners } from '../../../../worker/network/listeners.ts';
-import { PortWatch } from '../../../../worker/probes/port-watch.ts';
+import { PortWatch } from '../../../../worker/agent/port-watch.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const listen = (local: string, queued = 0) => `LISTEN ${queued}      2048   ${local} 0.0.0.0:*\n`;

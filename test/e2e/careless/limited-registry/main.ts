@@ -1,4 +1,4 @@
-// A program that stands in front of a registry, and answers 429 while a file exists: limited-registry.ts PORT REGISTRY FILE
+// A program that stands in front of a registry, and answers 429 while a file exists: main.ts PORT REGISTRY FILE
 import { existsSync } from 'node:fs';
 import { createServer, request as forward } from 'node:http';
 
