@@ -2,7 +2,7 @@ import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 
 import { selfSignedPem } from '../../lib/worker/route-certificates.ts';
 import { runCommand } from '../lib/clients.ts';
@@ -80,7 +80,7 @@ export function fetchSteps(cluster: Cluster): void {
       return stdout + stderr;
     };
     expect(await release('secret:renewed')).toMatchObject({ code: 0 });
-    await expect.poll(fetchPage, patience).toMatch(/^1 /);
+    await vi.waitFor(async () => expect(await fetchPage()).toMatch(/^1 /), patience);
     expect(await release('auto')).toMatchObject({ code: 0 });
     await cluster.expectProblem('route-certificate', 'the previous certificate is still served');
     expect(await fetchPage()).toMatch(/^1 /);

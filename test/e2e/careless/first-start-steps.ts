@@ -1,4 +1,4 @@
-import { expect, test } from 'vitest';
+import { expect, test, vi } from 'vitest';
 
 import type { Cluster } from '../lib/project-cluster.ts';
 import { deploy, web } from './site.ts';
@@ -45,9 +45,11 @@ export function firstStartSteps(cluster: Cluster): void {
           services: { seed, web: web(cluster, 'seed', { labels, environment: { VERSION } }) },
         }).then(({ code, stdout }) => `${stdout}exit ${code}`);
       expect(await release({ 'shoal.http.rate-limit': '100/s' }, '1')).toMatch(/exit 0$/);
-      await expect
-        .poll(() => cluster.must('shoal service ps seed_seed'), { timeout: 90_000, interval: 2000 })
-        .toMatch(/[2-9] restarts/);
+      await vi.waitFor(
+        async () =>
+          expect(await cluster.must('shoal service ps seed_seed')).toMatch(/[2-9] restarts/),
+        { timeout: 90_000, interval: 2000 },
+      );
       const output = await release({}, '2');
       expect(output).toContain('! web: this removes the rate limit from seed.test');
       expect(output).toMatch(/exit 0$/);

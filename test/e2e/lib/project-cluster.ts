@@ -1,6 +1,6 @@
 import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
-import { afterAll, beforeAll, expect } from 'vitest';
+import { afterAll, beforeAll, expect, vi } from 'vitest';
 
 import type { Problem, ProblemKind } from '../../../proto/http/problems.ts';
 import type { Host } from '../../integration/testbed/host.ts';
@@ -106,9 +106,9 @@ export class Cluster {
 
   /** Waits for a problem of a kind whose cause contains `text`. */
   async expectProblem(Kind: ProblemKind, text: string): Promise<void> {
-    await expect
-      .poll(() => this.problems(), patience)
-      .toContainEqual(expect.objectContaining({ Kind, Cause: expect.stringContaining(text) }));
+    const problem = expect.objectContaining({ Kind, Cause: expect.stringContaining(text) });
+    // The global `expect.poll` fails in a concurrent test once another has ended.
+    await vi.waitFor(async () => expect(await this.problems()).toContainEqual(problem), patience);
   }
 
   async #form(release: Release | undefined): Promise<void> {

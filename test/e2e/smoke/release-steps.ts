@@ -49,7 +49,7 @@ export function releaseSteps(cluster: Cluster): void {
     const absent = `${image.replace(/:[^:/]*$/, '')}:absent`;
     const request = project('true', { image: absent });
     expect((await api('POST', '/plan', request)).Errors).toEqual([
-      { Service: 'db', Message: expect.stringContaining('cannot be pulled') },
+      { Service: 'db', Message: expect.stringContaining('cannot be pulled'), MissingImage: absent },
     ]);
     outputOf(await cluster.bed.host(2).dockerOfEngine('tag', image, absent));
     const { Errors, Warnings } = await api('POST', '/plan', request);
