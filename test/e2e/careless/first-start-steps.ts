@@ -10,6 +10,11 @@ const connect = (host: string): string =>
 const check = (line: string): object => ({ test: ['CMD', ...python(line)], interval: '2s' });
 
 export function firstStartSteps(cluster: Cluster): void {
+  oneShotSteps(cluster);
+  slowDatabaseStep(cluster);
+}
+
+function oneShotSteps(cluster: Cluster): void {
   const service = (keys: object): object => ({ image: `${cluster.registry}/site`, ...keys });
 
   test.concurrent('a one-shot reaches the database that it must make healthy', async () => {
@@ -56,15 +61,19 @@ export function firstStartSteps(cluster: Cluster): void {
       await cluster.must('shoal stack rm seed');
     },
   );
+}
 
+function slowDatabaseStep(cluster: Cluster): void {
   test.concurrent(
     'an application may exit until its database listens',
     { tags: ['long'], timeout: 200_000 },
     async () => {
-      const db = service({
+      const image = `${cluster.registry}/site`;
+      const db = {
+        image,
         command: 'gunicorn --preload --bind :8000 app:app',
         environment: { DELAY: '35' },
-      });
+      };
       const app = web(cluster, 'slow', {
         command: python(
           connect('db'),
@@ -73,7 +82,7 @@ export function firstStartSteps(cluster: Cluster): void {
         depends_on: ['db'],
         healthcheck: check(connect('127.0.0.1')),
       });
-      const worker = service({ depends_on: { app: { condition: 'service_healthy' } } });
+      const worker = { image, depends_on: { app: { condition: 'service_healthy' } } };
       const { code, stdout } = await deploy(cluster, 'slow', { services: { db, app, worker } });
       expect({ code, stdout }).toMatchObject({ code: 0 });
       expect(stdout).toContain('it is tried again while db may still be starting');

@@ -98,7 +98,13 @@ test('folds repeated notes and warnings, but not in JSON', async () => {
   db: { image: db, pull_policy: never, volumes: ['/srv/c:/c:z'] }
 `;
   const { out } = await deploy(keys, '--plan');
-  expect(out.split('\n').filter((line) => line.startsWith('!'))).toMatchInlineSnapshot();
+  expect(out.split('\n').filter((line) => line.startsWith('!'))).toMatchInlineSnapshot(`
+    [
+      "! web, db: it is slow",
+      "! compose.yaml:6: services.web.pull_policy: a registry is asked unless the image is built or pushed (and 1 more in db)",
+      "! compose.yaml:5: services.web.volumes[0].bind.selinux: ignored: it has no effect on a cluster (and 2 more in web, db)",
+    ]
+  `);
   expect(JSON.parse((await deploy(keys, '--plan', '--json')).out).Notes).toHaveLength(5);
 });
 
