@@ -52,7 +52,6 @@ import { connectionActivity } from './network/connection-activity.ts';
 import { NodeNetworks, type NodeNetworksParts } from './network/node-networks.ts';
 import { type HostNetworks, SubnetGuard } from './network/subnet-guard.ts';
 import { TrialNetwork } from './network/trial-network.ts';
-import { tcpListeners } from './network/listeners.ts';
 import { PortWatch } from './agent/port-watch.ts';
 import { DeadBackends } from './probes/dead-backends.ts';
 import type { PeerSockets } from './probes/port.ts';
@@ -297,18 +296,17 @@ function newSessionServers(
   return { calls, certificates, heldImages, history, traffic };
 }
 
-/** A simulated host, which has no gauges, has no sockets to read either. */
 function newPortWatch(
-  { gauges, clock, commands }: WorkerParts,
+  { taskSockets: sockets, clock }: WorkerParts,
   journal: Journal,
   executor: DockerExecutor,
 ): PortWatch | undefined {
-  if (gauges === undefined) return undefined;
+  if (sockets === undefined) return undefined;
   return new PortWatch({
     clock,
     state: () => journal.content,
     inspect: (taskId, signal) => executor.inspect(taskId, signal),
-    listeners: (pid, signal) => tcpListeners(commands, pid, signal),
+    sockets,
   });
 }
 

@@ -24,9 +24,11 @@ export interface FailureStreak {
   readonly abandoned: number;
   /** Requests that no task was available for. */
   readonly taskless: number;
+  /** Requests that got a 4xx status for a page that worked before. */
+  readonly missing: number;
 }
 
-/** Finds the routes that fail all their requests, however few those are. A 4xx status neither extends a streak nor ends it. */
+/** Finds the routes that fail all their requests, however few those are. Any other 4xx status neither extends a streak nor ends it. */
 export class FailureStreaks {
   readonly #streaks = new Map<ServiceId, FailureStreak>();
 
@@ -39,14 +41,15 @@ export class FailureStreaks {
     }
     const waitedMs = requests > 0 ? latencySumMs / requests : 0;
     const abandoned = waitedMs >= patienceMsMin ? traffic.abandoned : 0;
-    if (errors + abandoned === 0) return;
-    const fresh = { firstMs: nowMs - waitedMs, errors: 0, abandoned: 0, taskless: 0 };
+    if (errors + abandoned + traffic.newlyRefused === 0) return;
+    const fresh = { firstMs: nowMs - waitedMs, errors: 0, abandoned: 0, taskless: 0, missing: 0 };
     const known = this.#streaks.get(serviceId) ?? fresh;
     const added =
       traffic.specVersion === noTaskVersion
         ? { taskless: known.taskless + errors + abandoned }
         : { errors: known.errors + errors, abandoned: known.abandoned + abandoned };
-    this.#streaks.set(serviceId, { ...known, ...added, serviceId, lastMs: nowMs });
+    const missing = known.missing + traffic.newlyRefused;
+    this.#streaks.set(serviceId, { ...known, ...added, missing, serviceId, lastMs: nowMs });
   }
 
   /** The streaks that are a problem. One is left out while a task that started after its last failure has had no request. */
@@ -69,6 +72,6 @@ export class FailureStreaks {
   }
 }
 
-export function failuresOf({ errors, abandoned, taskless }: FailureStreak): number {
-  return errors + abandoned + taskless;
+export function failuresOf({ errors, abandoned, taskless, missing }: FailureStreak): number {
+  return errors + abandoned + taskless + missing;
 }

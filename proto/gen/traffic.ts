@@ -187,7 +187,7 @@ export interface VersionTraffic {
   readonly clientErrors: number;
   /** The requests `in_flight` that a task has had for 5 s without sending response headers. */
   readonly hanging: number;
-  /** Requests that an update's new tasks answered with a 4xx status, although the old tasks served their path. */
+  /** Requests that an update's new tasks answered with a 4xx status, although the old tasks served their path. Outside an update, those for a front page that is lost. */
   readonly newlyRefused: number;
   /** Requests that hung or were abandoned on an update's new tasks, although they did not on the old tasks. */
   readonly newlyStalled: number;

@@ -1,13 +1,15 @@
 import type { Clock } from '../../common/ports/clock.ts';
+import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
+import type { Listener } from '../../common/pure/listeners.ts';
 import type { Assignment, EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { PortProtocol } from '../../proto/gen/specs.ts';
 import type { ContainerView } from '../executor/contract.ts';
-import type { TcpListener } from '../network/listeners.ts';
+import { listenersText } from '../task/closed-port.ts';
 
 const roundMs = 5000;
-/** Each check starts a process, so a node with many tasks takes longer for a round. */
-const checkPauseMs = 500;
+/** A node with over 50 such tasks takes longer for a round. */
+const checkPauseMs = 100;
 /** How long a fault must last to be a warning. */
 const lastingMs = 15_000;
 
@@ -18,7 +20,7 @@ export interface PortWatchParts {
     readonly endpoints: ReadonlyMap<string, EndpointSet>;
   };
   readonly inspect: (taskId: string, signal: AbortSignal) => Promise<ContainerView | undefined>;
-  readonly listeners: (pid: number, signal: AbortSignal) => Promise<readonly TcpListener[]>;
+  readonly sockets: Pick<TaskSockets, 'listeners'>;
 }
 
 /** The last check of one task. */
@@ -78,11 +80,11 @@ export class PortWatch {
       return;
     }
     const { pid, isPaused = false } = container;
-    const all = await this.#parts.listeners(pid, signal);
+    const all = await this.#parts.sockets.listeners(pid);
     const last = this.#checks.get(taskId);
     const before = last?.pid === pid ? last : undefined;
     const ports = this.#portsOf(taskId);
-    const open = all.filter(({ address, port }) => ports.includes(port) && !isLoopback(address));
+    const open = all.filter(({ scope, port }) => ports.includes(port) && scope !== 'loopback');
     const queued = open.reduce((sum, one) => sum + one.queued, 0);
     const isVisible = all.length > 0 || before?.isVisible === true;
     let fault = '';
@@ -114,12 +116,7 @@ export class PortWatch {
   }
 }
 
-function notListening(ports: readonly number[], all: readonly TcpListener[]): string {
-  const others = [...new Set(all.map(({ address, port }) => `${address}:${port}`))].toSorted();
-  const instead = others.length === 0 ? '' : `, only on ${others.slice(0, 3).join(', ')}`;
+function notListening(ports: readonly number[], all: readonly Listener[]): string {
+  const instead = all.length === 0 ? '' : `, only on ${listenersText(all)}`;
   return `does not listen on port ${ports.slice(0, 3).join(' or ')}${instead}`;
-}
-
-function isLoopback(address: string): boolean {
-  return /^(?:127\.|\[::1\]|\[::ffff:127\.)/.test(address);
 }

@@ -13,11 +13,14 @@ export function closedPortText(port: number, listeners: readonly Listener[]): st
         : 'another address';
     return `port ${port} listens only on ${place}; make the program listen on 0.0.0.0`;
   }
-  const others = listeners
+  return `port ${port} accepts no connections; the task listens on ${listenersText(listeners)}`;
+}
+
+export function listenersText(listeners: readonly Listener[]): string {
+  const places = listeners
     .toSorted((left, right) => left.port - right.port)
     .map((one) => (one.scope === 'loopback' ? `127.0.0.1:${one.port}` : `port ${one.port}`));
-  const places = [...new Set(others)].slice(0, portsNamed).join(', ') || 'no port';
-  return `port ${port} accepts no connections; the task listens on ${places}`;
+  return [...new Set(places)].slice(0, portsNamed).join(', ') || 'no port';
 }
 
 /** True if the program seems to have opened its socket in the wrong place. Helpers often listen early on the loopback address. */

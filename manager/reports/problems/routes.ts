@@ -51,10 +51,11 @@ function textOf(name: string, route: FailingRoute): Text {
   return { cause, remedy: seeLogs };
 }
 
-function failuresText({ errors, abandoned, taskless }: FailureStreak): string {
+function failuresText({ errors, abandoned, taskless, missing }: FailureStreak): string {
   const kinds = [
     [errors, 'got a 5xx status'],
     [abandoned, 'got no answer before the client gave up'],
+    [missing, 'got a 4xx status for a page that worked before'],
     [taskless, 'found no running task'],
   ] as const;
   return listed(kinds.filter(([count]) => count > 0).map((kind) => kind.join(' ')));

@@ -140,6 +140,15 @@ export const faults: readonly Fault[] = [
     cause: failsWith('got a 5xx status'),
   },
   {
+    name: 'empty',
+    what: 'its pages are gone',
+    inflict: async ({ cluster, name, service }) => {
+      await Promise.all([visit(cluster, name), visit(cluster, name)]);
+      await cluster.exec(service, ': > /app/gone');
+    },
+    cause: failsWith('got a 4xx status for a page that worked before'),
+  },
+  {
     name: 'locked',
     what: 'its database refuses connections',
     hasOwnStack: true,

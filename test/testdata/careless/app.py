@@ -8,7 +8,7 @@ STATUS    the status of every response, or `hang` for none
 DATABASE  a host to whose port 8000 each request connects
 DATA      a folder in which each request writes a file
 
-The file start.py, if there is one, runs at the start.
+The file start.py, if there is one, runs at the start. With the file gone, every response is a 404.
 A request for /signal/worker/NAME or /signal/master/NAME sends that process a signal.
 A request for /sleep/N takes N seconds. Under /assets/, only VERSION.js exists.
 """
@@ -54,6 +54,8 @@ def app(environ, start_response):
     if "DATA" in os.environ:
         with open(f"{os.environ['DATA']}/{time.time()}", "w") as file:
             file.write(path)
+    if os.path.exists("gone"):
+        status = "404"
     if status == "hang":
         time.sleep(3600)
     if path.startswith("/sleep/"):

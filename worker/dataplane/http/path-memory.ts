@@ -2,8 +2,8 @@ import { mixName } from '../../../common/pure/random.ts';
 import type { RequestHead } from './request-head.ts';
 import { isAssetPath, pathOf } from './request-path.ts';
 
-/** `stalled`: the request hung, or its client gave up. `refused`: a 4xx status. */
-export type Outcome = 'served' | 'stalled' | 'refused';
+/** `stalled`: the request hung, or its client gave up. `missing`: 403 or 404, as from a web server without its files. `refused`: another 4xx status. */
+export type Outcome = 'served' | 'stalled' | 'missing' | 'refused';
 
 /** Paths that are kept for one service. A further one evicts the oldest. */
 const pathsMax = 1024;
@@ -13,6 +13,8 @@ const sampleSize = 32;
 const reliableBelow = 0.1;
 /** A version that has served nothing may stall this many requests for unknown paths, which may be slow by nature. */
 const unknownStallsFree = 2;
+/** The front page counts as one that works after this many requests. */
+const frontRequestsMin = 3;
 
 interface PathRecord {
   requests: number;
@@ -20,6 +22,8 @@ interface PathRecord {
   refused: number;
   /** The last version on trial that has served the path. */
   servedBy: number;
+  /** The path is the front page, which used to work and is missing since. */
+  isLost: boolean;
 }
 
 /**
@@ -30,14 +34,19 @@ export class PathMemory {
   readonly #paths = new Map<number, PathRecord>();
   #trial = { version: 0, hasServed: false, unknownStalls: 0 };
 
-  /** Records the outcome on an established task. */
-  learn(request: RequestHead, outcome: Outcome): void {
+  /** Records the outcome on an established task. Returns true if the front page is lost; any other page may have been removed on purpose. */
+  learn(request: RequestHead, outcome: Outcome): boolean {
     const key = keyOf(request);
-    const path = this.#paths.get(key) ?? (outcome === 'refused' ? undefined : this.#add(key));
-    if (path === undefined) return;
+    const isRefused = outcome === 'refused' || outcome === 'missing';
+    const path = this.#paths.get(key) ?? (isRefused ? undefined : this.#add(key));
+    if (path === undefined) return false;
+    const hasWorked = path.requests >= frontRequestsMin && path.refused < reliableBelow;
+    path.isLost =
+      outcome === 'missing' && (path.isLost || (hasWorked && pathOf(request.target) === '/'));
     path.requests = Math.min(sampleSize, path.requests + 1);
     path.stalled += (Number(outcome === 'stalled') - path.stalled) / path.requests;
-    path.refused += (Number(outcome === 'refused') - path.refused) / path.requests;
+    path.refused += (Number(isRefused) - path.refused) / path.requests;
+    return path.isLost;
   }
 
   /** Records the outcome on a task of an unfinished update. Returns true if the established tasks did better. */
@@ -63,7 +72,7 @@ export class PathMemory {
   #add(key: number): PathRecord {
     const [oldest] = this.#paths.keys();
     if (oldest !== undefined && this.#paths.size >= pathsMax) this.#paths.delete(oldest);
-    const path = { requests: 0, stalled: 0, refused: 0, servedBy: 0 };
+    const path = { requests: 0, stalled: 0, refused: 0, servedBy: 0, isLost: false };
     this.#paths.set(key, path);
     return path;
   }
@@ -74,7 +83,8 @@ export function outcomeOf({ method }: RequestHead, status: number): Outcome | un
   if (status < 400) return 'served';
   if (status >= 500 || status === 429) return undefined;
   const isRead = method === 'GET' || method === 'HEAD';
-  return isRead || status === 404 || status === 405 ? 'refused' : undefined;
+  if (isRead) return status === 403 || status === 404 ? 'missing' : 'refused';
+  return status === 404 || status === 405 ? 'refused' : undefined;
 }
 
 /** Paths that differ only in their numbers and hexadecimal ids share a key. */

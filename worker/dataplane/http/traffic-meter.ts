@@ -67,7 +67,7 @@ export class VersionCounter {
     this.#changed();
   }
 
-  /** Counts a request that a new task has handled worse than the old tasks did. */
+  /** Counts a request that a task has handled worse than its route did before. */
   regressed(isStall: boolean): void {
     if (isStall) this.#newlyStalled += 1;
     else this.#newlyRefused += 1;

@@ -416,8 +416,9 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (trialVersion > 0 && specVersion >= trialVersion) {
       if (route.paths.isRegression(request, outcome, trialVersion))
         this.#counter?.regressed(outcome === 'stalled');
-    } else if (trialVersion > 0 || !route.outdated.has(backend))
-      route.paths.learn(request, outcome);
+    } else if (trialVersion > 0 || !route.outdated.has(backend)) {
+      if (route.paths.learn(request, outcome)) this.#counter?.regressed(false);
+    }
   }
 
   /** Repeats a read on the other version of a rollout, because a client without the cookie may hold that version's page and want its assets. */

@@ -224,5 +224,5 @@ test.each([
   ['0100007F:1388', 'port 80 accepts no connections; the task listens on 127.0.0.1:5000'],
   ['0B00007F:9C40', 'port 80 accepts no connections; the task listens on no port'],
 ])('describes the listener %s', (address, text) => {
-  expect(closedPortText(80, parseListeners(`   0: ${address} 00000000:0000 0A 0\n`))).toBe(text);
+  expect(closedPortText(80, parseListeners(`   0: ${address} 00000000:0000 0A 0:0\n`))).toBe(text);
 });

@@ -1,19 +1,19 @@
 import { expect, onTestFinished, test } from 'vitest';
 
+import { parseListeners } from '../../../../common/pure/listeners.ts';
 import { newAssignment, newEndpoint, newEndpointSet } from '../../../../proto/gen/dispatcher.ts';
 import { newPortConfig } from '../../../../proto/gen/specs.ts';
-import { tcpListeners } from '../../../../worker/network/listeners.ts';
 import { PortWatch } from '../../../../worker/agent/port-watch.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
-const listen = (local: string, queued = 0) => `LISTEN ${queued}      2048   ${local} 0.0.0.0:*\n`;
-const queues = (...lengths: number[]) => lengths.map((length) => listen('*:8000', length));
+const listen = (local: string, queued = 0) =>
+  `   0: ${local} 00000000:0000 0A 00000000:0000000${queued}\n`;
+const queues = (...lengths: number[]) => lengths.map((length) => listen('00000000:1F40', length));
 
-/** Returns the warnings after 28 s, in which the checks see `outputs` of `ss`, and then the last one again. */
+/** Returns the warnings after 28 s, in which the checks see the socket tables `outputs`, and then the last one again. */
 async function warningsAfter(outputs: string[]): Promise<readonly string[]> {
   const clock = new VirtualClock();
   const next = () => (outputs.length > 1 ? outputs.shift() : outputs[0]);
-  const commands = { run: async () => ({ exitCode: 0, stdout: listen('127.0.0.11:4') + next() }) };
   const set = newEndpointSet({
     ports: [newPortConfig({ targetPort: 8000 })],
     endpoints: [newEndpoint({ taskId: 't' })],
@@ -23,7 +23,7 @@ async function warningsAfter(outputs: string[]): Promise<readonly string[]> {
     clock,
     state: () => ({ assignments: new Map([['t', task]]), endpoints: new Map([['s', set]]) }),
     inspect: async () => ({ state: 'running', pid: 7 }),
-    listeners: (pid, signal) => tcpListeners(commands, pid, signal),
+    sockets: { listeners: async () => parseListeners(listen('0B00007F:0004') + next()) },
   });
   const stop = new AbortController();
   const running = watch.run(stop.signal).catch(() => undefined);
@@ -39,7 +39,7 @@ test.each([
   ['has stopped listening', [...queues(0), ''], 'does not listen on port 8000'],
   [
     'listens on loopback',
-    [listen('127.0.0.1:8000')],
+    [listen('0100007F:1F40')],
     'does not listen on port 8000, only on 127.0.0.1:8000',
   ],
   ['is frozen', queues(0, 1, 3), 'accepts no connections: it is frozen or overloaded'],

@@ -56,3 +56,18 @@ it.each([
   const { versions } = await stage.proxy.nextTraffic(false, never);
   expect(versions.find(({ specVersion }) => specVersion === 2)).toMatchObject(counts);
 });
+
+it.each([
+  ['the front page', '/', [200, 200, 200, 404, 403], 2],
+  ['another page', '/post', [200, 200, 200, 404, 404], 0],
+  ['a front page that refuses some clients', '/', [200, 403, 200, 200, 403], 0],
+  ['a front page that now wants a login', '/', [200, 200, 200, 401, 401], 0],
+])('outside an update, counts the loss of %s: %s %j', async (_, path, answers, newlyRefused) => {
+  await using stage = await Stage.start(2);
+  await serve(stage, [1]);
+  const left = [...answers];
+  stage.answer = ({ peer }) => peer.say(ok.replace('200', String(left.shift())));
+  expect(statuses(await stage.send(head(`GET ${path}`).repeat(5)))).toEqual(answers);
+  const { versions } = await stage.proxy.nextTraffic(false, never);
+  expect(versions).toMatchObject([{ newlyRefused }]);
+});
