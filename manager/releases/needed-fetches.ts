@@ -9,8 +9,9 @@ import type { ImageNeed } from '../orchestrator/update/image-needs.ts';
 import { settingsOf } from '../orchestrator/update/update-config.ts';
 import { isRollback } from '../orchestrator/update/update-status.ts';
 import { Candidate } from '../scheduler/candidate.ts';
+import type { Demand } from '../scheduler/filters/filter.ts';
 import { FilterPipeline } from '../scheduler/filters/pipeline.ts';
-import { noLoad } from '../scheduler/node-index.ts';
+import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
 import { demandOf } from '../scheduler/place-group.ts';
 import { isSticky } from '../scheduler/sticky-node.ts';
 import { isSameVersion } from '../specs/same-container.ts';
@@ -80,11 +81,11 @@ interface Change {
  * Those also stand in for nodes of an older release, which cannot be asked.
  */
 function needsOf(view: StoreView, { scope, service, spec, replaced }: Change): ImageNeed[] {
-  const able = ableNodes(view, service?.id ?? '', spec);
+  const isOther = (task: TaskRow): boolean => isLive(task) && task.serviceId !== service?.id;
+  const able = ableNodes(view, demandOf(view, service?.id ?? '', spec), isOther);
   const used = new Set(replaced.map(({ nodeId }) => nodeId));
   const own = able.filter(({ id }) => used.has(id));
   const stays = own.length > 0 && staysPut(view, service, replaced);
-  const isOther = (task: TaskRow): boolean => isLive(task) && task.serviceId !== service?.id;
   const emptiest = (stays ? [] : able)
     .map((node) => ({ node, load: view.tasksOfNode(node.id).filter(isOther).length }))
     .toSorted((left, right) => left.load - right.load || compareText(left.node.id, right.node.id))
@@ -118,13 +119,20 @@ function staysPut(
   );
 }
 
-/** The nodes that fetch on request and could run the spec if they were empty. */
-function ableNodes(view: StoreView, serviceId: string, spec: ServiceSpec): readonly NodeRow[] {
-  const demand = demandOf(view, serviceId, spec);
+/** The nodes that fetch on request and have room for a task. The nodes of the service's own tasks count as empty, because the release may make room there. */
+function ableNodes(
+  view: StoreView,
+  demand: Demand,
+  isOther: (task: TaskRow) => boolean,
+): readonly NodeRow[] {
+  const loadOf = ({ id }: NodeRow): NodeLoad => {
+    const tasks = view.tasksOfNode(id).filter(isLive);
+    return tasks.every(isOther) ? withTasks(noLoad, tasks) : noLoad;
+  };
   const pipeline = new FilterPipeline(demand);
   const idle = { occupants: 0, serviceTasks: 0, totalTasks: 0, failures: 0, failedAtMs: 0 };
   return view
     .nodes()
     .filter(({ status }) => status.description?.capabilities.includes(Capability.imageFetches))
-    .filter((row) => pipeline.admits(new Candidate({ ...idle, row }, noLoad, demand)));
+    .filter((row) => pipeline.admits(new Candidate({ ...idle, row }, loadOf(row), demand)));
 }

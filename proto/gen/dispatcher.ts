@@ -1342,6 +1342,10 @@ export interface ReadinessChecks {
   readonly watchedPorts: readonly TcpPort[];
   /** The node reports a health check whose program is missing. */
   readonly findsCheckProgram: boolean;
+  /** This version has run in the slot before, so there is nothing to judge: the node stops waiting for a port where a new version would fail. */
+  readonly isProven: boolean;
+  /** A release's timeout ends the wait for a task that listens nowhere. */
+  readonly hasDeadline: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1352,6 +1356,8 @@ export function newReadinessChecks(fields: Partial<ReadinessChecks> = {}): Readi
     awaitedPorts: fields.awaitedPorts ?? noItems,
     watchedPorts: fields.watchedPorts ?? noItems,
     findsCheckProgram: fields.findsCheckProgram ?? false,
+    isProven: fields.isProven ?? false,
+    hasDeadline: fields.hasDeadline ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1380,16 +1386,20 @@ export function writeReadinessChecks(writer: Writer, value: ReadinessChecks): vo
     writer.finish(mark);
   }
   if (value.findsCheckProgram) writer.bool(24, value.findsCheckProgram);
+  if (value.isProven) writer.bool(32, value.isProven);
+  if (value.hasDeadline) writer.bool(40, value.hasDeadline);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const readinessChecksFields: readonly number[] = [1, 2, 3];
+const readinessChecksFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readReadinessChecks(reader: Reader): ReadinessChecks {
   const value: Draft<ReadinessChecks> = {
     awaitedPorts: noItems,
     watchedPorts: noItems,
     findsCheckProgram: false,
+    isProven: false,
+    hasDeadline: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1409,6 +1419,12 @@ export function readReadinessChecks(reader: Reader): ReadinessChecks {
       }
       case 24:
         value.findsCheckProgram = reader.bool('findsCheckProgram');
+        break;
+      case 32:
+        value.isProven = reader.bool('isProven');
+        break;
+      case 40:
+        value.hasDeadline = reader.bool('hasDeadline');
         break;
       default:
         unknown = reader.skip(tag, readinessChecksFields, unknown);

@@ -16,6 +16,8 @@ import { closedPortText, listensElsewhere } from '../task/closed-port.ts';
 
 /** How long a program may listen only on other ports, or take to install that of its health check. */
 const patienceMs = 60_000;
+/** How long it may listen nowhere outside a release, whose default timeout is as long. */
+const silenceMs = 600_000;
 /** Each report is a Raft write. Most tasks listen before the first one is due. */
 const reportBackoff = { firstMs: 1000, maxMs: 600_000 };
 /** The pause between two looks is a tenth of the time waited, within these bounds. */
@@ -42,6 +44,9 @@ export class Readiness {
   readonly #parts: ReadinessParts;
   #obstacle = noObstacle;
   #openPorts: readonly TcpPort[];
+  /** Ports that have closed again, like that of a setup wizard. No later task is expected to open them. */
+  readonly #passingPorts = new Set<number>();
+  readonly #hasRun: boolean;
   #sinceMs: number | undefined;
   #elsewhereSinceMs: number | undefined;
   #searchAtMs = 0;
@@ -52,6 +57,7 @@ export class Readiness {
   constructor(parts: ReadinessParts, status: TaskStatus) {
     this.#parts = parts;
     this.#openPorts = status.readiness?.openPorts ?? [];
+    this.#hasRun = status.state >= TaskState.running;
   }
 
   /** True while an awaited port accepts no connections. */
@@ -79,19 +85,15 @@ export class Readiness {
       return;
     this.#sinceMs ??= clock.nowMs();
     const isStarting = run.state < TaskState.running;
-    const unseen = checks.watchedPorts.filter(
-      ({ port }) => !this.#openPorts.some((open) => open.port === port),
-    );
-    if (!isStarting && unseen.length === 0) return;
+    const isWatching = checks.watchedPorts.length > 0;
+    if (!isStarting && !isWatching) return;
     const listeners = await sockets.listeners(container.pid);
-    const seen = unseen.filter(({ port }) => listeners.some((one) => isPublic(one, port)));
-    if (seen.length > 0) this.#openPorts = [...this.#openPorts, ...seen];
-    if (!isStarting) {
-      if (seen.length < unseen.length) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
-    } else if (container.health === 'none' || container.health === 'healthy') {
+    this.#noteOpenPorts(checks.watchedPorts, listeners);
+    if (!isStarting) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
+    else if (container.health === 'none' || container.health === 'healthy') {
       this.#obstacle = await this.#closedPort(sockets, assignment, container, listeners);
       if (this.isUnreachable) this.#pause(pauseMsMin, awaitedPauseMsMax);
-      else if (seen.length < unseen.length) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
+      else if (isWatching) this.#pause(watchedPauseMsMin, watchedPauseMsMax);
     } else if (checks.findsCheckProgram && clock.nowMs() >= this.#searchAtMs) {
       this.#obstacle = await this.#missingProgram(assignment, listeners, signal);
     }
@@ -108,11 +110,20 @@ export class Readiness {
     const { detail, isLasting } = this.#obstacle;
     const nowMs = this.#parts.clock.nowMs();
     const dueMs = (this.#reportedAtMs ?? this.#sinceMs) + backoffMs(reportBackoff, this.#reports);
-    const isUrgent = isLasting !== last.isLasting || this.#openPorts.length > last.openPorts.length;
+    const isUrgent =
+      isLasting !== last.isLasting || portsText(this.#openPorts) !== portsText(last.openPorts);
     if (!isUrgent && (detail === last.detail || nowMs < dueMs)) return undefined;
     this.#reports += 1;
     this.#reportedAtMs = nowMs;
     return this.#with(this.#obstacle) ?? newTaskReadiness();
+  }
+
+  #noteOpenPorts(watched: readonly TcpPort[], listeners: readonly Listener[]): void {
+    // The program may be reloading.
+    if (listeners.length === 0) return;
+    const isOpen = ({ port }: TcpPort): boolean => listeners.some((one) => isPublic(one, port));
+    for (const one of this.#openPorts) if (!isOpen(one)) this.#passingPorts.add(one.port);
+    this.#openPorts = watched.filter((one) => isOpen(one) && !this.#passingPorts.has(one.port));
   }
 
   #with({ obstacle, detail, isLasting }: Obstacle): TaskReadiness | undefined {
@@ -135,7 +146,8 @@ export class Readiness {
     listeners: readonly Listener[],
   ): Promise<Obstacle> {
     const host = clientAddress(assignment, container);
-    for (const { port } of assignment.readiness?.awaitedPorts ?? []) {
+    const { awaitedPorts = [], isProven, hasDeadline } = assignment.readiness ?? {};
+    for (const { port } of awaitedPorts) {
       // A connection without a request makes many programs log an error, so it settles only a doubt.
       const isSure = listeners.some(
         (one) => one.port === port && one.scope === 'any' && !one.isIpv6,
@@ -146,7 +158,10 @@ export class Readiness {
         ? (this.#elsewhereSinceMs ?? nowMs)
         : undefined;
       this.#elsewhereSinceMs = sinceMs;
-      const isLasting = nowMs - (sinceMs ?? nowMs) >= patienceMs;
+      const isElsewhere = nowMs - (sinceMs ?? nowMs) >= patienceMs;
+      // Its other ports and its names may have clients. `PortWatch` reports the closed one.
+      if (isElsewhere && (isProven || this.#hasRun)) continue;
+      const isLasting = isElsewhere || (!hasDeadline && this.#waitedMs() >= silenceMs);
       return { obstacle: 'port', detail: closedPortText(port, listeners), isLasting };
     }
     return noObstacle;
@@ -177,6 +192,10 @@ export class Readiness {
       isLasting: isConfirmed && (isUp || isLate),
     };
   }
+}
+
+function portsText(ports: readonly TcpPort[]): string {
+  return ports.map(({ port }) => port).join();
 }
 
 function isPublic(listener: Listener, port: number): boolean {

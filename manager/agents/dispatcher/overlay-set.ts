@@ -20,7 +20,7 @@ import { isPlaced, isTerminal, shownState } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { defaultHostname } from './slot-identity.ts';
 import { endpointSetOf } from './endpoint-set.ts';
-import { isWell, servesTraffic } from '../../specs/serving.ts';
+import { hasHealthCheck, isWell, servesTraffic } from '../../specs/serving.ts';
 
 /**
  * Length of the short container id that `docker ps` shows, which is also a DNS name of the
@@ -100,13 +100,15 @@ export function isMember(task: TaskRow): boolean {
   return task.addresses.length > 0 && isPlaced(task) && !isTerminal(task);
 }
 
-/** True for a starting task to which its service's names lead while no task serves, as under Compose. Another service may have to make it healthy. */
+/** True for a starting task to which its service's names lead while no task serves, as under Compose. Another service may have to make it healthy, and replicas may need each other before they open the route's port. */
 export function isReachableEarly(task: TaskRow): boolean {
+  const { spec } = task.revision;
   return (
     task.desiredState === TaskState.running &&
     shownState(task) === TaskState.starting &&
     !awaitsRestart(task) &&
-    hasBehaviour(task.revision.spec, ComposeLabel.ownName)
+    (hasBehaviour(spec, ComposeLabel.ownName) ||
+      (spec.route !== undefined && !hasHealthCheck(spec)))
   );
 }
 

@@ -4,10 +4,12 @@ import { newReadinessChecks, type ReadinessChecks } from '../../../proto/gen/dis
 import {
   newTaskReadiness,
   newTcpPort,
+  Table,
   type TaskReadiness,
   type TcpPort,
 } from '../../../proto/gen/objects.ts';
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
+import { activeRelease, stackOf } from '../../releases/stack.ts';
 import { isDeployed } from '../../specs/deployed.ts';
 import { publishedTargets, servedTargets } from '../../specs/readiness.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
@@ -20,22 +22,27 @@ export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChec
   const { spec } = task.revision;
   if (isJobSpec(spec)) return undefined;
   const routed = spec.route === undefined ? [] : [spec.route.port];
+  if (routed.length === 0 && !isDeployed(view, spec)) return undefined;
+  const ran = slotIn(view, task.serviceId, slotIdOf(task)).tasks.filter(
+    (one) => one.id !== task.id && one.runningSinceMs > 0,
+  );
+  const isProven = ran.some((one) => isSameVersion(one.revision.spec, spec));
   if (!isDeployed(view, spec))
-    return routed.length === 0 ? undefined : newReadinessChecks({ awaitedPorts: asPorts(routed) });
+    return newReadinessChecks({ awaitedPorts: asPorts(routed), isProven });
   return newReadinessChecks({
-    awaitedPorts: asPorts([...new Set([...routed, ...inheritedPorts(view, task)])]),
+    awaitedPorts: asPorts([...new Set([...routed, ...inheritedPorts(task, ran)])]),
     watchedPorts: asPorts(publishedTargets(spec)),
     findsCheckProgram: true,
+    isProven,
+    hasDeadline: activeRelease(view.row(Table.stacks, stackOf(spec))) !== undefined,
   });
 }
 
 /** The ports that the slot's task served before the update that has created `task`. */
-function inheritedPorts(view: StoreView, task: TaskRow): readonly number[] {
+function inheritedPorts(task: TaskRow, ran: readonly TaskRow[]): readonly number[] {
   const { spec, version } = task.revision;
   if (!task.byUpdate || spec.endpoint === undefined) return [];
-  const earlier = slotIn(view, task.serviceId, slotIdOf(task)).tasks.filter(
-    (one) => one.revision.version < version && one.runningSinceMs > 0,
-  );
+  const earlier = ran.filter((one) => one.revision.version < version);
   // A rollback cannot expect a port that only the newer version has opened.
   const old = earlier.findLast((one) => isSameVersion(one.revision.spec, spec)) ?? earlier.at(-1);
   return old === undefined ? [] : servedTargets(old, spec);

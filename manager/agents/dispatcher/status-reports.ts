@@ -126,7 +126,7 @@ function isNews(task: TaskRow, status: TaskStatus): boolean {
     status.containerId !== task.containerId ||
     status.readiness?.detail !== task.readiness?.detail ||
     status.readiness?.isLasting !== task.readiness?.isLasting ||
-    status.readiness?.openPorts.length !== task.readiness?.openPorts.length ||
+    openPortsOf(status) !== openPortsOf(task) ||
     status.restart?.phase !== task.restart?.phase ||
     status.restart?.exits !== task.restart?.exits ||
     status.localRestarts !== task.localRestarts
@@ -155,4 +155,8 @@ export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus):
   const value = newNodeStatus({ ...before, state, message: seen.message, description });
   if (equalBytes(encodeNodeStatus(before), encodeNodeStatus(value))) return undefined;
   return putOp({ ...homeOf.nodeStatus, key: nodeId }, { kind: 'nodeStatus', value });
+}
+
+function openPortsOf({ readiness }: Pick<TaskRow, 'readiness'>): string | undefined {
+  return readiness?.openPorts.map(({ port }) => port).join();
 }

@@ -2,7 +2,7 @@ import { mixName } from '../../../common/pure/random.ts';
 import type { RequestHead } from './request-head.ts';
 import { isAssetPath, pathOf } from './request-path.ts';
 
-/** `stalled`: the request hung, or its client gave up. `missing`: 403 or 404, as from a web server without its files. `refused`: another 4xx status. */
+/** `stalled`: the request hung, or its client gave up. `missing`: 404, or 403 for the front page, as from a web server without its files. `refused`: another 4xx status. */
 export type Outcome = 'served' | 'stalled' | 'missing' | 'refused';
 
 /** Paths that are kept for one service. A further one evicts the oldest. */
@@ -79,9 +79,10 @@ export class PathMemory {
 }
 
 /** Returns undefined for a status that says nothing about the path: a 5xx, or a refusal of the client's rate, login or input. */
-export function outcomeOf({ method }: RequestHead, status: number): Outcome | undefined {
+export function outcomeOf({ method, target }: RequestHead, status: number): Outcome | undefined {
   if (status < 400) return 'served';
-  if (status >= 500 || status === 429) return undefined;
+  const isLogin = status === 401 || (status === 403 && pathOf(target) !== '/');
+  if (status >= 500 || status === 429 || isLogin) return undefined;
   const isRead = method === 'GET' || method === 'HEAD';
   if (isRead) return status === 403 || status === 404 ? 'missing' : 'refused';
   return status === 404 || status === 405 ? 'refused' : undefined;

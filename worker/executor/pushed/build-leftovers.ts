@@ -1,6 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { EngineImages } from '../../../common/ports/engine-images.ts';
 import type { Log } from '../../../common/ports/log.ts';
+import { isShoalError } from '../../../common/pure/errors.ts';
 import { buildRepository, keeperTag, resultTagOf } from '../../../common/pure/image-reference.ts';
 import { GracePeriod } from './grace-period.ts';
 
@@ -44,8 +45,14 @@ export class BuildLeftovers {
     const expired = new Set(this.#unused.expired([...unused.keys()]));
     for (const [key, tag] of unused) {
       if (!expired.has(key)) continue;
-      await engine.remove(tag, signal);
-      log.at('info', 'removed the leftover of a build', { tag });
+      try {
+        await engine.remove(tag, signal);
+        log.at('info', 'removed the leftover of a build', { tag });
+      } catch (error) {
+        // The engine refuses while a stopped container uses the image.
+        if (!isShoalError(error)) throw error;
+        log.at('debug', 'kept the leftover of a build', { tag, error: error.message });
+      }
     }
   }
 }

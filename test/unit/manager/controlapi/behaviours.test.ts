@@ -12,6 +12,7 @@ import {
   RestartCondition,
 } from '../../../../proto/gen/specs.ts';
 import { admit } from '../../../lib/manager/admission.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
 import { HomesRig, volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
@@ -139,6 +140,17 @@ test('names lead to a starting task only while none serves, and ports never do',
   expect(setOf(rig, 'web').members.filter(({ serving }) => serving)).toMatchObject([
     { id: healthy.id },
   ]);
+});
+
+test('names lead to a task of any service that waits only for the port of its route', async () => {
+  const rig = new ReleasesRig();
+  rig.playsNodes = false;
+  const labels = { 'shoal.http.host': 'a.test', 'shoal.http.port': '80' };
+  await rig.api.createService(context, volumeSpec('web', { mounts: [], labels }));
+  const { id } = rig.view.services()[0];
+  rig.run(1000);
+  rig.report(rig.tasks(id)[0], TaskState.starting);
+  expect(overlaySetOf(rig.view, id)).toMatchObject({ members: [{ serving: true }], endpoints: [] });
 });
 
 test('the condition started is met before the dependency is healthy', async () => {

@@ -108,3 +108,28 @@ test('nodes of an older release are not asked', async () => {
   expect(await rig.verdict(await rig.start(stack(2)))).toMatchObject({ State: 'succeeded' });
   expect(rig.asked).toEqual([]);
 });
+
+test('a node without room is not asked, although it has the fewest tasks', async () => {
+  using rig = new FetchRig();
+  const on = (node, scale, memory) => ({
+    image: 'other:1',
+    deploy: {
+      replicas: scale,
+      placement: { constraints: [`node.id==${node}`] },
+      resources: { reservations: { memory } },
+    },
+  });
+  for (const { id } of rig.view.nodes()) rig.nodeDescription(id, { memoryBytes: 2 ** 30 });
+  const others = { big: on('n1', 1, '900m'), two: on('n2', 2, '4m') };
+  const web = (tag) => ({
+    image: `web:${tag}`,
+    deploy: { resources: { reservations: { memory: '500m' } } },
+  });
+  await rig.deploy(others);
+  await rig.deploy({ ...others, web: web(1) });
+  rig.lead();
+  const started = await rig.start({ ...others, web: web(2) });
+  expect(await rig.verdict(started)).toMatchObject({ State: 'succeeded' });
+  expect(rig.asked).toContain('n2 web:2');
+  expect(rig.asked).not.toContain('n1 web:2');
+});

@@ -22,7 +22,7 @@ import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 let rig, clock, executor, group, runners, feed, watcher, assignments, statuses;
-/** What every container that starts from now on does: the seconds after which it opens each port. */
+/** What every container that starts from now on does: the seconds after which it opens each port, and perhaps closes it. */
 let program;
 /** By task and run. */
 let runs;
@@ -34,7 +34,11 @@ function listenersOf(taskId) {
   if (!runs.has(key)) runs.set(key, { program, atMs: clock.nowMs() });
   const run = runs.get(key);
   return Object.entries(run.program)
-    .filter(([, seconds]) => clock.nowMs() - run.atMs >= seconds * 1000)
+    .filter(([, seconds]) => {
+      const [opens, closes = Infinity] = [seconds].flat();
+      const age = (clock.nowMs() - run.atMs) / 1000;
+      return age >= opens && age < closes;
+    })
     .map(([port]) => ({ port: Number(port), scope: 'any', isIpv6: false }));
 }
 
@@ -159,16 +163,48 @@ test('a first release that listens nowhere waits, and one on another port is a p
   expect(step.value).toMatchObject([{ cause: expect.stringContaining('listens on port 9000') }]);
 });
 
-test('an update outside a release pauses, and keeps the old task', async () => {
-  await deploy(routed);
-  [program, gaps] = [{ 9000: 0 }, 0];
-  const { id, current } = rig.named('web');
-  const spec = { ...current.spec, task: { ...current.spec.task, forceUpdate: 1 } };
-  await rig.api.updateService(context, id, current.version, spec);
-  await pass(70);
-  const { updateState } = rig.named('web').lifecycle;
-  expect([updateState, await cause(), gaps]).toEqual([UpdateState.paused, 'not-listening', 0]);
+test('a published port that has closed again is not awaited', async () => {
+  program = { 80: 0, 81: [0, 10] };
+  await deploy(published);
+  await pass(20);
+  program = { 80: 0 };
+  expect((await deploy(published, 2)).State).toBe('succeeded');
 });
+
+test('a rollback serves without a port that only the first run had', async () => {
+  const web = { ...published, deploy: { placement, update_config: { order: 'stop-first' } } };
+  program = { 80: 0, 81: 0 };
+  await deploy(web);
+  program = { 80: 0 };
+  expect([(await deploy(web, 2)).State, serving().length]).toEqual(['rolled-back', 1]);
+});
+
+test('a container that restarts in place serves without a port that it had', async () => {
+  program = { 80: 0, 81: 0 };
+  await deploy(published);
+  await deploy(published, 2);
+  program = { 80: 0 };
+  executor.change(serving()[0].id, { state: 'exited', exitCode: 137 });
+  await pass(75);
+  expect(serving()).toMatchObject([{ localRestarts: 1 }]);
+});
+
+test.each([
+  ['elsewhere', { 9000: 0 }, 70],
+  ['nowhere', {}, 610],
+])(
+  'outside a release, an update that listens %s pauses, and keeps the old task',
+  async (_, ports, seconds) => {
+    await deploy(routed);
+    [program, gaps] = [ports, 0];
+    const { id, current } = rig.named('web');
+    const spec = { ...current.spec, task: { ...current.spec.task, forceUpdate: 1 } };
+    await rig.api.updateService(context, id, current.version, spec);
+    await pass(seconds);
+    const { updateState } = rig.named('web').lifecycle;
+    expect([updateState, await cause(), gaps]).toEqual([UpdateState.paused, 'not-listening', 0]);
+  },
+);
 
 test('a container that restarts in place gets no traffic until it listens', async () => {
   await deploy(routed);

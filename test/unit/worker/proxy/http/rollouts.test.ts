@@ -40,6 +40,7 @@ it("finds either version's assets for a client without the cookie", async () => 
 it.each([
   ['a page that is gone', '/page/7', notFound, { newlyRefused: 1 }],
   ['a page that hangs', '/page/7', '', { newlyStalled: 1 }],
+  ['a session that has ended', '/page/7', ok.replace('200', '401'), { newlyRefused: 0 }],
   ["a scanner's path", '/wp-admin', notFound, { newlyRefused: 0, clientErrors: 1 }],
   ['an old asset', '/app.js', notFound, { newlyRefused: 0, clientErrors: 1 }],
   ['a long poll', '/poll', '', { newlyStalled: 0, hanging: 1 }],
