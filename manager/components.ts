@@ -464,6 +464,7 @@ export class Components {
     const { calendar, deciders: standard = standardDeciders } = this.#parts;
     const releases = new ReleaseDecider(
       { calendar, secrets: this.#certificates?.secrets },
+      this.#traffic.figures,
       this.#images,
     );
     const { cpu, callers } = this;

@@ -100,8 +100,11 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
     (slot) =>
       slot.tasks.findLast((task) => isWanted(task) && isFresh(task)) ?? slot.tasks.slice(-1),
   );
-  const ended = heads.filter((task) => isFresh(task) && !isWanted(task));
   const stale = tasks.filter((task) => isWanted(task) && !isFresh(task));
+  // A version that was rolled back may be tried again. Its earlier tasks say nothing about that.
+  const isRetried = (task: TaskRow): boolean =>
+    stale.length > 0 && task.revision.version < service.current.version;
+  const ended = heads.filter((task) => isFresh(task) && !isWanted(task) && !isRetried(task));
   const wanted = replicasOf(service) ?? Math.max(1, slots.length);
   const completed = ended.filter(({ reportedState }) => reportedState === TaskState.complete);
   if (wanted > 0 && completed.length >= wanted && stale.length === 0) return done;

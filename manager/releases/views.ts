@@ -8,10 +8,14 @@ import {
   type ReleaseFault,
   type StackOrigin,
 } from '../../proto/gen/objects.ts';
+import { shortList } from '../../proto/http/doctor-report.ts';
 import type * as http from '../../proto/http/stacks.ts';
 import { lostGuardsText } from '../specs/lost-guards.ts';
+import { publishedTargets } from '../specs/readiness.ts';
+import { isServing } from '../specs/serving.ts';
+import { hasFeature, nodeHasFeature } from '../store/levels.ts';
 import { compareText } from '../store/order.ts';
-import type { ServiceRow } from '../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { tallyText } from '../traffic/rollout-words.ts';
@@ -126,7 +130,12 @@ export function releaseStatus(
       );
     return { ...summary, Services };
   }
-  const Services = summary.Kept ? progressOf(view, release, nowMs).map(succeeded) : [];
+  const Services = summary.Kept
+    ? progressOf(view, release, nowMs).map((one) => ({
+        ...closedPortWarning(view, one),
+        ...succeeded(one),
+      }))
+    : [];
   return { ...summary, Services };
 }
 
@@ -151,6 +160,22 @@ function succeeded(progress: PartProgress): http.ServiceProgress {
   if (!progress.isNeeded) return advancing(progress);
   const State = progress.condition?.state === 'done' ? 'done' : 'ready';
   return { ...advancing(progress), State, Message: '' };
+}
+
+/** A release cannot fail for this, because a port may be published for a debugger that is not running. */
+function closedPortWarning(view: StoreView, { part, service }: PartProgress): { Warning?: string } {
+  if (service === undefined || part.step === undefined || !hasFeature(view, 'readiness')) return {};
+  const { spec } = service.current;
+  const isClosed = (task: TaskRow): boolean =>
+    isServing(view, task) &&
+    (task.readiness?.openPorts.length ?? 0) === 0 &&
+    nodeHasFeature(view.node(task.nodeId)?.status.description?.levelMax ?? 0, 'readiness');
+  const ports = spec.route === undefined ? publishedTargets(spec) : [];
+  if (ports.length === 0 || !view.tasksOfService(service.id).some(isClosed)) return {};
+  const port = shortList(ports.map(String));
+  return {
+    Warning: `${part.spec.name} does not listen on a published port yet (container port ${port}); "shoal status" names it if that lasts`,
+  };
 }
 
 function restoring(progress: PartProgress): http.ServiceProgress {

@@ -32,6 +32,14 @@ export function servedTargets(old: TaskRow, spec: ServiceSpec): readonly number[
   );
 }
 
+/** True if a published port leads to another port of the containers, which the old tasks do not serve. */
+export function retargetsPort(before: ServiceSpec, after: ServiceSpec): boolean {
+  const old = tcpPorts(before).filter(({ publishedPort }) => publishedPort > 0);
+  return tcpPorts(after).some(({ publishedPort, targetPort }) =>
+    old.some((one) => one.publishedPort === publishedPort && one.targetPort !== targetPort),
+  );
+}
+
 function tcpPorts({ endpoint }: ServiceSpec): readonly PortConfig[] {
   return endpoint?.ports.filter(({ protocol }) => protocol === PortProtocol.tcp) ?? [];
 }

@@ -14,7 +14,7 @@ import { limitSteps } from './careless/limit-steps.ts';
 import { readySteps } from './careless/ready-steps.ts';
 import { scalingSteps } from './careless/scaling-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
-import { verdictSteps } from './careless/verdict-steps.ts';
+import { backendStep, verdictSteps } from './careless/verdict-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
@@ -45,6 +45,7 @@ describe('faults and status', () => {
 
 describe('verdicts by what clients see', () => {
   verdictSteps(cluster);
+  backendStep(cluster);
 });
 
 describe('scaling', () => {

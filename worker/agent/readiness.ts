@@ -3,7 +3,7 @@ import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { Listener } from '../../common/pure/listeners.ts';
-import type { Assignment } from '../../proto/gen/dispatcher.ts';
+import type { Assignment, ReadinessChecks } from '../../proto/gen/dispatcher.ts';
 import {
   newTaskReadiness,
   TaskState,
@@ -18,6 +18,8 @@ import { closedPortText, listensElsewhere } from '../task/closed-port.ts';
 const patienceMs = 60_000;
 /** How long it may listen nowhere outside a release, whose default timeout is as long. */
 const silenceMs = 600_000;
+/** How long a first version gets to open a published port. Some are published only for a debugger. */
+const firstPortMs = 10_000;
 /** Each report is a Raft write. Most tasks listen before the first one is due. */
 const reportBackoff = { firstMs: 1000, maxMs: 600_000 };
 /** The pause between two looks is a tenth of the time waited, within these bounds. */
@@ -35,6 +37,14 @@ interface ReadinessParts {
   readonly clock: Clock;
 }
 
+interface Target {
+  readonly host: string;
+  readonly port: number;
+  readonly listeners: readonly Listener[];
+  /** The container has passed a health check. */
+  readonly isChecked: boolean;
+}
+
 type Obstacle = Pick<TaskReadiness, 'obstacle' | 'detail' | 'isLasting'>;
 
 const noObstacle: Obstacle = { obstacle: '', detail: '', isLasting: false };
@@ -46,6 +56,8 @@ export class Readiness {
   #openPorts: readonly TcpPort[];
   /** Ports that have closed again, like that of a setup wizard. No later task is expected to open them. */
   readonly #passingPorts = new Set<number>();
+  /** Ports that have taken the connection of a probe. */
+  readonly #probed = new Set<number>();
   readonly #hasRun: boolean;
   #sinceMs: number | undefined;
   #elsewhereSinceMs: number | undefined;
@@ -146,13 +158,22 @@ export class Readiness {
     listeners: readonly Listener[],
   ): Promise<Obstacle> {
     const host = clientAddress(assignment, container);
-    const { awaitedPorts = [], isProven, hasDeadline } = assignment.readiness ?? {};
-    for (const { port } of awaitedPorts) {
-      // A connection without a request makes many programs log an error, so it settles only a doubt.
-      const isSure = listeners.some(
-        (one) => one.port === port && one.scope === 'any' && !one.isIpv6,
-      );
-      if (isSure || host === undefined || (await sockets.accepts(host, port))) continue;
+    const { readiness: checks } = assignment;
+    if (host === undefined || checks === undefined) return noObstacle;
+    const isProven = checks.isProven || this.#hasRun;
+    const isChecked = container.health !== 'none';
+    const ports = checks.awaitedPorts.map(({ port }) => port);
+    if (ports.length === 0 && !isProven)
+      ports.push(...this.#firstPorts(checks, listeners, isChecked));
+    for (const port of ports) {
+      const isLate = !checks.hasDeadline && this.#waitedMs() >= silenceMs;
+      if (await this.#isOpen(sockets, { host, port, listeners, isChecked })) {
+        // A server such as gunicorn listens before its application has loaded. The probe's connection waits in the queue until then.
+        const now = isChecked ? [] : await sockets.listeners(container.pid);
+        if (!now.some((one) => one.port === port && one.queued > 0)) continue;
+        const detail = `port ${port} is open, but the program does not accept connections yet`;
+        return { obstacle: 'port', detail, isLasting: isLate };
+      }
       const nowMs = this.#parts.clock.nowMs();
       const sinceMs = listensElsewhere(port, listeners)
         ? (this.#elsewhereSinceMs ?? nowMs)
@@ -160,11 +181,39 @@ export class Readiness {
       this.#elsewhereSinceMs = sinceMs;
       const isElsewhere = nowMs - (sinceMs ?? nowMs) >= patienceMs;
       // Its other ports and its names may have clients. `PortWatch` reports the closed one.
-      if (isElsewhere && (isProven || this.#hasRun)) continue;
-      const isLasting = isElsewhere || (!hasDeadline && this.#waitedMs() >= silenceMs);
-      return { obstacle: 'port', detail: closedPortText(port, listeners), isLasting };
+      if (isElsewhere && isProven) continue;
+      const detail = closedPortText(port, listeners);
+      return { obstacle: 'port', detail, isLasting: isElsewhere || isLate };
     }
     return noObstacle;
+  }
+
+  /** The published port to wait for when no old task shows which ones matter. */
+  #firstPorts(
+    { watchedPorts }: ReadinessChecks,
+    listeners: readonly Listener[],
+    isChecked: boolean,
+  ): readonly number[] {
+    const ports = watchedPorts.map(({ port }) => port);
+    const open = ports.find((port) => listeners.some((one) => isPublic(one, port)));
+    if (open !== undefined) return [open];
+    const local = ports.find((port) => listeners.some((one) => one.port === port));
+    if (local !== undefined && listeners.every(({ scope }) => scope === 'loopback')) return [local];
+    return isChecked || this.#waitedMs() >= firstPortMs ? [] : ports.slice(0, 1);
+  }
+
+  /** A connection without a request makes many programs log an error, so a port gets one, and none if a health check and the socket table agree. */
+  async #isOpen(
+    sockets: TaskSockets,
+    { host, port, listeners, isChecked }: Target,
+  ): Promise<boolean> {
+    const own = listeners.filter((one) => isPublic(one, port));
+    if (own.length === 0) this.#probed.delete(port);
+    const isSure = isChecked && own.some(({ scope, isIpv6 }) => scope === 'any' && !isIpv6);
+    if (isSure || this.#probed.has(port)) return true;
+    if (!(await sockets.accepts(host, port))) return false;
+    this.#probed.add(port);
+    return true;
   }
 
   /** An entrypoint may install the program first. It has finished once the container listens. */

@@ -10,6 +10,9 @@ import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
 
 const pollMs = 100;
+/** A release whose services have been up for this long waits for its routes. */
+const silenceMs = 5000;
+const routesLine = "all services are up; waiting until the stack's routes serve requests";
 const logLines = 20;
 
 export interface FollowFlags {
@@ -84,6 +87,7 @@ function awaitEnd(
   const shown = new Set<string>();
   const explained = new Set<string>();
   const input = { name, number: String(number) };
+  let upSinceMs: number | undefined;
   const observe = async (): Promise<Observation<ReleaseStatus>> => {
     const status = await callRoute(
       context,
@@ -95,6 +99,13 @@ function awaitEnd(
       const line = `${Name}: ${State}${Message ? ` (${Message})` : ''}`;
       if ((Changed || State === 'failed') && !shown.has(line)) context.err(`${printable(line)}\n`);
       shown.add(line);
+    }
+    const isUp = status.Services.every(({ State }) => State === 'ready' || State === 'done');
+    upSinceMs =
+      isUp && status.State === 'running' ? (upSinceMs ?? context.clock.nowMs()) : undefined;
+    if (context.clock.nowMs() - (upSinceMs ?? Infinity) >= silenceMs && !shown.has(routesLine)) {
+      context.err(`${routesLine}\n`);
+      shown.add(routesLine);
     }
     // A rollback soon removes the tasks of a new service, so their logs are read at once.
     for (const failure of [status.Failure, status.RollbackFailure]) {

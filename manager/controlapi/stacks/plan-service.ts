@@ -11,7 +11,7 @@ import { conditionOf } from '../../releases/condition.ts';
 import { stackOf } from '../../releases/stack.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { isSameContainer } from '../../specs/same-container.ts';
-import { servedTargets } from '../../specs/readiness.ts';
+import { retargetsPort, servedTargets } from '../../specs/readiness.ts';
 import { hasHealthCheck } from '../../specs/serving.ts';
 import { nodeHasFeature } from '../../store/levels.ts';
 import { isDown } from '../../volumes/rules/copies.ts';
@@ -25,6 +25,9 @@ import { scheduledJobWarning } from '../services/job.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { declaresPolicy, withSharedCopies } from './plan-policy.ts';
+
+const unwatchedWarning =
+  'without a health check or a route, Shoal does not notice a version that answers with errors';
 
 /** A service whose spec refers to stored objects, and has the image that it is to run. */
 export interface WantedService extends ProjectService {
@@ -153,6 +156,13 @@ function planUpdate(
   const isReadinessUnknown =
     restarts && downtime === 'none' && !awaitsReadiness(draft.view, before, change.spec);
   accept(draft, wanted, change);
+  if (
+    restarts &&
+    downtime === 'none' &&
+    !isReadinessUnknown &&
+    isUnwatched(draft.view, before, change.spec)
+  )
+    draft.warnings.push({ Service: wanted.name, Message: unwatchedWarning });
   const changes = [...pending, ...shownChanges(current.spec, plain.spec), ...causes];
   return {
     ...base,
@@ -235,9 +245,15 @@ function downtimeOf(
   spec: ServiceSpec,
 ): ServicePlan['downtime'] {
   const { order, parallelism } = settingsOf(view, spec, undefined);
-  if (isJobSpec(spec) || !hasLiveTasks(view, before) || order === UpdateOrder.startFirst)
-    return 'none';
+  if (isJobSpec(spec) || !hasLiveTasks(view, before)) return 'none';
+  if (retargetsPort(before.current.spec, spec)) return 'brief';
+  if (order === UpdateOrder.startFirst) return 'none';
   return view.tasksOfService(before.id).filter(isLive).length > parallelism ? 'rolling' : 'brief';
+}
+
+/** True if the update relies on an open port alone. */
+function isUnwatched(view: StoreView, before: ServiceRow, spec: ServiceSpec): boolean {
+  return hasLiveTasks(view, before) && !hasHealthCheck(spec) && spec.route === undefined;
 }
 
 /** False if an old task may stop as soon as the new container has started, whether or not that can serve. */

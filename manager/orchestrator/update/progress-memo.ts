@@ -1,3 +1,4 @@
+import { isDeployed } from '../../specs/deployed.ts';
 import { asId, type ServiceId } from '../../../common/pure/ids.ts';
 import { NodeState, Table, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
@@ -110,6 +111,7 @@ class Looker {
       freshness: this.#freshness,
       status: this.#status,
       isOpen: isOpen(this.#view, slot),
+      isDeployed: isDeployed(this.#view, this.#service.current.spec),
       awaySinceMs: awaySinceMs(this.#view, slot),
     });
   }

@@ -1,9 +1,10 @@
 import { TaskState, type ServiceLifecycle } from '../../../proto/gen/objects.ts';
+import { RestartCondition } from '../../../proto/gen/specs.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isOccupied, isWanted, slotName, type Slot } from '../slot/slot.ts';
 import type { Freshness } from '../slot/freshness.ts';
 import { lastExitOf } from '../../specs/exits.ts';
-import { endedByItself, repeats } from '../../specs/serving.ts';
+import { crashesMax, endedByItself, mustStayUp, repeats } from '../../specs/serving.ts';
 import { unreadinessOf } from '../../specs/readiness.ts';
 
 /** The progress of a rolling update in one slot. */
@@ -18,6 +19,8 @@ export interface SlotProgress {
   readonly isDue: boolean;
   /** Tasks that the current update created in the slot, oldest first. */
   readonly updated: readonly TaskRow[];
+  /** The newest of those has exited with 0, which is what a one-shot of `shoal deploy` should do. */
+  readonly isDone: boolean;
   /**
    * Cluster time since which (at least) the slot's node has been unable to start the task: its
    * engine is unavailable, or it was paused before the task was assigned. Undefined otherwise, and
@@ -36,6 +39,7 @@ export function progressOf(
     readonly freshness: Freshness;
     readonly status: ServiceLifecycle | undefined;
     readonly isOpen: boolean;
+    readonly isDeployed: boolean;
     readonly awaySinceMs: number | undefined;
   },
 ): SlotProgress {
@@ -49,7 +53,22 @@ export function progressOf(
   const updated = slot.tasks.filter((task) => task.byUpdate && task.revision.version >= since);
   const isOld = stale.length > 0 || hasEndedStale(slot, freshness);
   const isDue = isOpen && isOld && fresh.length === 0 && !isSpent(slot, updated);
-  return { slot, name: slotName(slot), fresh, stale, isDue, updated, awaySinceMs };
+  const isDone = options.isDeployed && isDoneOneShot(slot, updated);
+  return { slot, name: slotName(slot), fresh, stale, isDue, updated, isDone, awaySinceMs };
+}
+
+/** The slot's history tells a one-shot from a worker whose new version exits at once. */
+function isDoneOneShot(slot: Slot, updated: readonly TaskRow[]): boolean {
+  const newest = updated.at(-1);
+  if (newest?.reportedState !== TaskState.complete || mustStayUp(newest.revision.spec))
+    return false;
+  if (newest.revision.spec.task?.restart?.condition === RestartCondition.restartAny) return false;
+  return slot.tasks
+    .filter((task) => !updated.includes(task))
+    .some(
+      ({ reportedState, restart }) =>
+        reportedState === TaskState.complete || (restart?.failures ?? 0) >= crashesMax,
+    );
 }
 
 /**
@@ -91,9 +110,10 @@ export function settledAtMs({ updated }: SlotProgress): number | undefined {
  * `monitorMs` of starting. Restarted tasks count too.
  */
 export function failureIn(
-  { updated }: SlotProgress,
+  { updated, isDone }: SlotProgress,
   { monitorMs, sinceMs }: { readonly monitorMs: number; readonly sinceMs: number },
 ): TaskRow | undefined {
+  if (isDone) return undefined;
   return updated.find((task) => {
     const runMs = repeats(task) ? undefined : shortestRunMs(task);
     return task.createdAtMs >= sinceMs && runMs !== undefined && runMs <= monitorMs;

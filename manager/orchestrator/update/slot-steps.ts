@@ -77,8 +77,8 @@ export function finishSteps(
     const { slot, fresh, stale } = progress;
     const premature = prematureTasks(progress, order);
     if (premature.length > 0) return [{ slot, stop: premature, create: undefined }];
-    if (fresh.length === 0 || stale.length === 0) return [];
-    const isOver = order === UpdateOrder.stopFirst || fresh.some(isUp);
+    if (stale.length === 0 || (fresh.length === 0 && !progress.isDone)) return [];
+    const isOver = progress.isDone || order === UpdateOrder.stopFirst || fresh.some(isUp);
     return isOver ? [{ slot, stop: stale, create: undefined }] : [];
   });
 }

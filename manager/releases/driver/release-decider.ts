@@ -50,15 +50,23 @@ import type { StoreView } from '../../store/view.ts';
 import { removeServiceChange } from '../../controlapi/services/service.ts';
 import { nextCleanup } from '../../controlapi/stacks/cleanup.ts';
 import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
+import type { TrafficView } from '../../traffic/traffic-view.ts';
+import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
 /** A rollback gets at least this long, however short the release's timeout was. */
 const rollbackMsMin = 120_000;
+/** The nodes report their traffic as often. */
+const routePollMs = 500;
 
 /** The next change set, or the cluster time at which to look again. */
 type Next = Draft | number | undefined;
+type JudgeRoutes = (
+  all: readonly PartProgress[],
+  isLate: boolean,
+) => ReturnType<RouteWatch['judge']>;
 
 /**
  * Decider that carries out releases, rolls failed ones back, and removes what no kept release needs.
@@ -70,8 +78,10 @@ export class ReleaseDecider implements Decider {
   readonly derivedIndex = undefined;
   readonly #checks: Scope['checks'];
   readonly #images: ImageFetches | undefined;
+  readonly #routes: RouteWatch;
 
-  constructor(checks: Scope['checks'], images?: ImageFetches) {
+  constructor(checks: Scope['checks'], traffic: TrafficView, images?: ImageFetches) {
+    this.#routes = new RouteWatch(traffic);
     this.#images = images;
     this.#checks = checks;
   }
@@ -95,22 +105,27 @@ export class ReleaseDecider implements Decider {
   }
 
   decide(view: StoreView, key: string, now: DecideTime, budget: Budget): Decision {
-    const stack = view.row(Table.stacks, key.slice(stackKey('').length));
+    const name = key.slice(stackKey('').length);
+    const stack = view.row(Table.stacks, name);
+    this.#routes.note(view, name, activeRelease(stack), now.nowMs);
     if (stack === undefined || isRestoring(view)) return noDecision;
     budget.spend(scanCost(view.rowsBy(Table.releaseParts, key).length));
-    const next = this.#next(view, stack, now.clusterMs);
+    const next = this.#next(view, stack, now);
     if (typeof next === 'object') return { sets: [next], wakeAtMs: undefined, more: true };
     return { ...noDecision, wakeAtMs: next && now.nowMs + Math.max(1, next - now.clusterMs) };
   }
 
-  #next(view: StoreView, stack: StackRow, nowMs: number): Next {
+  #next(view: StoreView, stack: StackRow, now: DecideTime): Next {
+    const nowMs = now.clusterMs;
     const { lock } = stack.releases;
     if (lock !== undefined) return nowMs < lock.untilMs ? lock.untilMs : unlock(stack);
     const release = activeRelease(stack);
     if (release === undefined) return nextCleanup(view, stack, nowMs);
     const scope = { view, stack, release, nowMs, checks: this.#checks };
     if (release.state !== ReleaseState.releaseRunning) return rollBack(scope);
-    return awaitImages(scope, this.#images) ?? advance(scope);
+    const judgeRoutes: JudgeRoutes = (all, isLate) =>
+      this.#routes.judge(view, stack.id, all, { nowMs: now.nowMs, isLate });
+    return awaitImages(scope, this.#images) ?? advance(scope, judgeRoutes);
   }
 }
 
@@ -138,7 +153,7 @@ function awaitImages({ view, stack, release, nowMs }: Scope, images?: ImageFetch
   return verdictDraft(stack, afterFailure(release, fault, nowMs));
 }
 
-function advance(scope: Scope): Next {
+function advance(scope: Scope, judgeRoutes: JudgeRoutes): Next {
   const { view, stack, release, nowMs } = scope;
   const fail = (fault: ReleaseFault): Draft =>
     verdictDraft(stack, withFinalTally(afterFailure(release, fault, nowMs), all));
@@ -147,12 +162,16 @@ function advance(scope: Scope): Next {
   if (failed !== undefined) return fail(faultOf(failed, release.timeoutMs));
   const open = all.filter((progress) => !isSettled(progress));
   const [first] = open;
-  if (first === undefined)
-    return succeed({ ...scope, release: { ...release, tally: releaseTally(all) } });
   const deadlineMs = Math.max(
     releaseDeadlineMs(release, all, nowMs),
     restoredAtMs(view) + release.timeoutMs,
   );
+  if (first === undefined) {
+    // Whoever asks for a rollback may know that the site is broken either way.
+    const fault = release.rollbackTo === 0 ? judgeRoutes(all, nowMs >= deadlineMs) : undefined;
+    if (fault !== undefined) return fault === 'wait' ? nowMs + routePollMs : fail(fault);
+    return succeed({ ...scope, release: { ...release, tally: releaseTally(all) } });
+  }
   if (nowMs >= deadlineMs) {
     const slowest = open.find(({ condition }) => condition?.isUp === false) ?? first;
     return fail(faultOf(slowest, release.timeoutMs));

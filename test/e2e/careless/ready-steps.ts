@@ -6,9 +6,15 @@ import { Visitor } from './visitor.ts';
 
 type Keys = NonNullable<Parameters<typeof web>[2]>;
 
+const bound = (address: string): Keys => ({ command: `gunicorn --bind ${address} app:app` });
 const long = { tags: ['long'], timeout: 180_000 };
 
 export function readySteps(cluster: Cluster): void {
+  updateSteps(cluster);
+  firstVersionSteps(cluster);
+}
+
+function updateSteps(cluster: Cluster): void {
   /** Deploys `first` and then `second`, while a client uses the site. A site on another port than 80 has no route. */
   async function release(name: string, first: Keys, second: Keys, port = 80) {
     const deployed = (keys: Keys) => {
@@ -25,7 +31,6 @@ export function readySteps(cluster: Cluster): void {
     return { ...result, failures, version: visits.at(-1)?.body.split(' ')[0] };
   }
   const slow = (DELAY: string): Keys => ({ environment: { VERSION: '2', DELAY } });
-  const bound = (address: string): Keys => ({ command: `gunicorn --bind ${address} app:app` });
 
   test.concurrent('a version that needs 4 s to listen fails no request', async () => {
     const result = await release('slow', {}, slow('4'));
@@ -62,6 +67,13 @@ export function readySteps(cluster: Cluster): void {
     });
   });
 
+  test.concurrent('a version that listens, loads and crashes replaces nothing', long, async () => {
+    const ports = ['8492:8000'];
+    const broken = { ...slow('10'), ports, command: 'gunicorn --bind :8000 app:absent' };
+    const result = await release('loads', { ports }, broken, 8492);
+    expect(result).toMatchObject({ code: 3, failures: [], version: '1' });
+  });
+
   test.concurrent.for([
     ['other', ':9000', 'port 8000 accepts no connections; the task listens on port 9000'],
     ['local', '127.0.0.1:8000', 'port 8000 listens only on 127.0.0.1'],
@@ -69,6 +81,21 @@ export function readySteps(cluster: Cluster): void {
     const result = await release(name, {}, bound(address));
     expect(result).toMatchObject({ code: 3, failures: [], version: '1' });
     expect(result.stdout).toContain(text);
+  });
+}
+
+/** Steps that need no second version. */
+function firstVersionSteps(cluster: Cluster): void {
+  test.concurrent('a first release on 127.0.0.1 behind a published port fails', long, async () => {
+    const site = {
+      ...web(cluster, 'shy', bound('127.0.0.1:8000')),
+      ports: ['8493:8000'],
+      deploy: {},
+    };
+    const { code, stdout } = await deploy(cluster, 'shy', { services: { site } });
+    await cluster.must('shoal stack rm shy');
+    expect(stdout).toContain('port 8000 listens only on 127.0.0.1');
+    expect(code).not.toBe(0);
   });
 
   test.concurrent('"service create" and status name a wrong port', long, async () => {

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, test } from 'vitest';
 
 import type { Cluster } from '../lib/project-cluster.ts';
-import { deploySite } from './site.ts';
+import { deploy, deploySite, web } from './site.ts';
 import { visit, Visitor } from './visitor.ts';
 
 const canary = (value: string) => ({ 'shoal.update.canary': value });
@@ -70,4 +70,24 @@ export function verdictSteps(cluster: Cluster): void {
     test.concurrent(`the release of ${name} is rolled back`, { tags: ['long'] }, async () => {
       expect(await releaseBroken(name, status, labels)).toMatch(cause);
     });
+}
+
+export function backendStep(cluster: Cluster): void {
+  const options = { tags: ['long'], timeout: 240_000 };
+  test.concurrent('a backend that moves to another port is rolled back', options, async () => {
+    const release = (port: number) => {
+      const db = { image: `${cluster.registry}/site`, command: `gunicorn -b :${port} app:app` };
+      const front = web(cluster, 'back', { environment: { DATABASE: 'db' } });
+      return deploy(cluster, 'back', { services: { db, web: front } });
+    };
+    expect(await release(8000)).toMatchObject({ code: 0 });
+    await using _visitor = new Visitor(cluster, 'back');
+    const { code, stdout } = await release(9000);
+    expect(stdout).toMatch(
+      /waiting until the stack's routes.*the route of web has failed .* changed db/s,
+    );
+    expect(code).toBe(3);
+    expect(await visit(cluster, 'back')).toMatchObject({ status: 200 });
+    await cluster.must('shoal stack rm back');
+  });
 }

@@ -219,7 +219,7 @@ export class ReleasesRig extends DeciderRig {
     const traffic = { figures: this.traffic, term: String(this.#term) };
     this.#deciders = [
       ...standardDeciders(traffic, this.images),
-      new ReleaseDecider({ calendar: systemCalendar }, this.images),
+      new ReleaseDecider({ calendar: systemCalendar }, this.traffic, this.images),
     ];
     this.#events();
     this.#timers = this.#deciders.flatMap((decider) =>

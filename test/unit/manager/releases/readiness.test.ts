@@ -9,7 +9,7 @@ import { planReports } from '../../../../manager/agents/dispatcher/status-report
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { servesTraffic } from '../../../../manager/specs/serving.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
-import { UpdateState } from '../../../../proto/gen/objects.ts';
+import { TaskState, UpdateState } from '../../../../proto/gen/objects.ts';
 import { reportOf } from '../../../../worker/agent/task-reports.ts';
 import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
 import { TaskSet } from '../../../../worker/agent/task-set.ts';
@@ -22,7 +22,7 @@ import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 let rig, clock, executor, group, runners, feed, watcher, assignments, statuses;
-/** What every container that starts from now on does: the seconds after which it opens each port, and perhaps closes it. */
+/** What every container that starts from now on does: the seconds after which it opens each port, and perhaps closes it; the ports' `scope`; and for how long it `loads`. */
 let program;
 /** By task and run. */
 let runs;
@@ -34,15 +34,30 @@ function listenersOf(taskId) {
   if (!runs.has(key)) runs.set(key, { program, atMs: clock.nowMs() });
   const run = runs.get(key);
   return Object.entries(run.program)
+    .filter(([port]) => Number(port) > 0)
     .filter(([, seconds]) => {
       const [opens, closes = Infinity] = [seconds].flat();
       const age = (clock.nowMs() - run.atMs) / 1000;
       return age >= opens && age < closes;
     })
-    .map(([port]) => ({ port: Number(port), scope: 'any', isIpv6: false }));
+    .map(([port]) => ({
+      port: Number(port),
+      scope: run.program.scope ?? 'any',
+      isIpv6: false,
+      queued: clock.nowMs() - run.atMs < 1000 * (run.program.loads ?? 0) ? 1 : 0,
+    }));
 }
 
-function startAgent(accepts = async () => false) {
+async function acceptsOnPublicPort(host, port) {
+  const [id] = [...assignments].find(
+    ([, one]) =>
+      one.addresses.some(({ address }) => address.startsWith(`${host}/`)) &&
+      one.desiredState <= TaskState.running,
+  );
+  return listenersOf(id).some((one) => one.port === port && one.scope === 'any');
+}
+
+function startAgent(accepts = acceptsOnPublicPort) {
   const log = new KeptLog();
   group = new TaskGroup();
   runners = new TaskSet({
@@ -161,6 +176,43 @@ test('a first release that listens nowhere waits, and one on another port is a p
   let step = steps.next();
   while (!step.done) step = steps.next();
   expect(step.value).toMatchObject([{ cause: expect.stringContaining('listens on port 9000') }]);
+});
+
+test('a server that listens before it has loaded is not ready, and its crash replaces nothing', async () => {
+  await deploy(published);
+  const [old] = serving();
+  program = { 80: 0, loads: 30 };
+  const { Release } = await rig.start({ web: { ...published, image: 'web:2' } });
+  await pass(20);
+  expect([serving(), await cause()]).toMatchObject([[{ id: old.id }], 'not-listening']);
+  executor.change(tasks().at(-1).id, { state: 'exited', exitCode: 3 });
+  await pass(20);
+  expect([(await rig.status(Release)).State, serving()]).toMatchObject([
+    'rolled-back',
+    [{ id: old.id }],
+  ]);
+});
+
+test('a first release fails if it listens only on 127.0.0.1, and warns if on another port', async () => {
+  program = { 80: 0, scope: 'loopback' };
+  expect((await deploy(published)).Failure.Cause).toContain('port 80 listens only on 127.0.0.1');
+  program = { 9000: 0 };
+  expect(await deploy(published, 2)).toMatchObject({
+    State: 'succeeded',
+    Services: [{ Warning: expect.stringContaining('web does not listen on a published port') }],
+  });
+});
+
+test('the plan names a port that gets another target, and what an open port cannot show', async () => {
+  await deploy(published);
+  const plan = (ports) => rig.plan({ web: { ...published, ports, image: 'web:2' } });
+  expect((await plan([{ target: 90, published: '8080' }])).Services).toMatchObject([
+    { Downtime: 'brief' },
+  ]);
+  expect(await plan(published.ports)).toMatchObject({
+    Services: [{ Downtime: 'none' }],
+    Warnings: [{ Message: expect.stringContaining('a version that answers with errors') }],
+  });
 });
 
 test('a published port that has closed again is not awaited', async () => {

@@ -1,0 +1,96 @@
+// Releases of services without a health check: a backend behind another service's route, and one-shots.
+import { expect, test } from 'vitest';
+
+import { conditionOf } from '../../../../manager/releases/condition.ts';
+import { TaskState } from '../../../../proto/gen/objects.ts';
+import { TrafficMeter } from '../../../../worker/dataplane/http/traffic-meter.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const labels = { 'shoal.http.host': 'a.test', 'shoal.http.port': '80' };
+const site = (tag) => ({
+  proxy: { image: 'proxy:1', deploy: { labels } },
+  app: { image: `app:${tag}` },
+});
+
+/** Releases `app:2` while a client asks the proxy every two seconds. `statusAt` gets the seconds since the release began. */
+async function release(statusAt) {
+  const rig = new ReleasesRig();
+  await rig.deploy(site(1));
+  const meter = new TrafficMeter(() => undefined);
+  let started;
+  for (let second = -20; ; second += 1) {
+    if (second === 0) started = await rig.start(site(2));
+    const code = second % 2 === 0 ? statusAt(second) : undefined;
+    if (code !== undefined) meter.counter(rig.named('proxy').id, 1).answered(code, 5);
+    rig.traffic.record({ nodeId: 'n1', source: rig }, meter.take(rig.nowMs, false), rig.nowMs);
+    rig.run(1000);
+    const status = started && (await rig.status(started.Release));
+    if (status?.EndedAt !== undefined) return { ...status, second, running: rig.running() };
+  }
+}
+
+test('a backend that breaks the route of another service is rolled back', async () => {
+  const { State, Failure, running } = await release((second) => (second > 1 ? 502 : 200));
+  expect([State, running]).toEqual(['rolled-back', ['app app:1', 'proxy proxy:1']]);
+  expect(Failure.Cause).toMatch(
+    /^the route of proxy has failed \d+ of its last \d+ requests since the release changed app/,
+  );
+});
+
+test.each([
+  ['starts slowly', (second) => (second > 1 && second < 40 ? 502 : 200), [40, 45]],
+  ['works', () => 200, [0, 10]],
+  ['was broken before', () => 502, [0, 10]],
+  [
+    'has one error, and no more clients',
+    (second) => (second > 6 ? undefined : second === 6 ? 500 : 200),
+    [6, 70],
+  ],
+])('the release of a backend that %s succeeds', async (_, statusAt, [earliest, latest]) => {
+  const { State, second } = await release(statusAt);
+  expect(State).toBe('succeeded');
+  expect(second).toBeGreaterThanOrEqual(earliest);
+  expect(second).toBeLessThanOrEqual(latest);
+});
+
+test('a one-shot that exits with 0 replaces a version that is still running', async () => {
+  const rig = new ReleasesRig();
+  const stack = (image) => ({ migrate: { image }, web: { image: 'web:1' } });
+  await rig.deploy(stack('one:exit'));
+  const { Release } = await rig.start(stack('two:hang'), { options: { TimeoutSeconds: 20 } });
+  rig.run(60_000);
+  expect((await rig.status(Release)).State).toBe('rolled-back');
+  expect(
+    rig
+      .tasks(rig.named('migrate').id)
+      .filter(({ desiredState }) => desiredState <= TaskState.running),
+  ).toEqual([]);
+});
+
+test('a worker whose new version exits with 0 at once is rolled back', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ worker: { image: 'worker:1' } });
+  expect(await rig.deploy({ worker: { image: 'worker:exit' } })).toMatchObject({
+    State: 'rolled-back',
+  });
+});
+
+test('a version that was rolled back can be released again', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ web: { image: 'web:1' } });
+  const next = { web: { image: 'web:hang' } };
+  await rig.start(next, { options: { TimeoutSeconds: 20 } });
+  rig.run(60_000);
+  const { Release } = await rig.start(next);
+  const change = rig.fixture.change.bind(rig.fixture);
+  const seen = [];
+  rig.fixture.change = (set) => {
+    const result = change(set);
+    seen.push(conditionOf(rig.view, rig.named('web'), { sinceRevision: Infinity, nowMs: 0 }).state);
+    return result;
+  };
+  rig.run(5000);
+  expect(seen).toContain('starting');
+  expect(seen).not.toContain('failed');
+  expect((await rig.status(Release)).State).toBe('running');
+});
