@@ -108,7 +108,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   const lazy = new LazyCommands();
   addStackVerbs(program, { run, lazy });
   addServiceVerbs(program, { run, lazy });
-  addComposeVerbs(program, { out: ports.out, err: ports.err, lazy });
+  addComposeVerbs(program, { run, out: ports.out, err: ports.err, lazy });
   addJobVerbs(program, { run, lazy });
   addTaskVerbs(program, run);
   addExplainVerbs(program, run);

@@ -2,7 +2,7 @@ import type { Command } from 'commander';
 
 import type { ComposeConfigFlags } from './project.ts';
 import type { CommandContext } from '../context.ts';
-import { choiceOption, collect, type LazyCommands } from '../../verbs.ts';
+import { choiceOption, collect, type VerbPorts } from '../../verbs.ts';
 
 /** Adds the flags that choose a Compose project. Their values are `ComposeOptions`. */
 export function addComposeOptions(command: Command): Command {
@@ -24,24 +24,29 @@ export function addComposeOptions(command: Command): Command {
     );
 }
 
-/** Adds `compose`, which needs no daemon. */
+/** Adds `compose`. Each verb reads the flags of `addComposeOptions` with `compose.opts()`. */
 export function addComposeVerbs(
   program: Command,
-  { lazy, ...output }: Pick<CommandContext, 'out' | 'err'> & { readonly lazy: LazyCommands },
+  { lazy, ...output }: Pick<CommandContext, 'out' | 'err'> & VerbPorts,
 ): void {
-  const compose = program.command('compose').description('read Compose files');
+  const compose = program.command('compose').description('the verbs of Docker Compose, on a stack');
   lazy.add(program, compose, () => {
-    addComposeOptions(compose)
-      .command('config')
-      .description('check a Compose project and print it merged, with its variables filled in')
-      .addOption(
-        choiceOption('--format <format>', 'format of the output (default: yaml)', ['yaml', 'json']),
-      )
-      .option('-q, --quiet', 'only check')
-      .action(async (flags: ComposeConfigFlags) => {
-        const { runComposeConfig } = await import('./project.ts');
-        const { composeHost } = await import('./platform/compose-host.ts');
-        runComposeConfig(output, { ...compose.opts(), ...flags }, composeHost());
-      });
+    addComposeOptions(compose);
+    addConfigVerb(compose, output);
   });
+}
+
+function addConfigVerb(compose: Command, output: Pick<CommandContext, 'out' | 'err'>): void {
+  compose
+    .command('config')
+    .description('check a Compose project and print it merged, with its variables filled in')
+    .addOption(
+      choiceOption('--format <format>', 'format of the output (default: yaml)', ['yaml', 'json']),
+    )
+    .option('-q, --quiet', 'only check')
+    .action(async (flags: ComposeConfigFlags) => {
+      const { runComposeConfig } = await import('./project.ts');
+      const { composeHost } = await import('./platform/compose-host.ts');
+      runComposeConfig(output, { ...compose.opts(), ...flags }, composeHost());
+    });
 }

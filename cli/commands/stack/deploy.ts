@@ -6,10 +6,11 @@ import { renderPlan } from './render/stacks.ts';
 import { printable } from '../../render/text.ts';
 import type { ArchiveHost } from '../volume/archives/port.ts';
 import type { DockerHost } from '../image/build/host.ts';
+import { getStack } from '../compose/find-stack.ts';
 import { loadProject } from '../compose/project.ts';
-import { CliError, type CommandContext, isRefusal, usageError } from '../context.ts';
+import { type CommandContext, usageError } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
-import { isNotFound, printJson } from '../resources.ts';
+import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
@@ -140,22 +141,10 @@ async function remembered(
   name: string,
   signal: AbortSignal,
 ): Promise<Pick<Stack, 'PathClasses' | 'Volumes'>> {
-  try {
-    const { PathClasses, Volumes } = await callRoute(
-      context,
-      'GET /shoal/stacks/:name',
-      { name },
-      signal,
-    );
-    return { PathClasses: await withLostData(context, name, PathClasses, signal), Volumes };
-  } catch (error) {
-    if (!isNotFound(error)) throw error;
-    if (isRefusal(error, 'unknownRoute'))
-      throw new CliError(
-        'this manager cannot deploy Compose projects: upgrade it to 0.3.0 or later',
-      );
-    return { PathClasses: {}, Volumes: [] };
-  }
+  const stack = await getStack(context, name, signal);
+  if (stack === undefined) return { PathClasses: {}, Volumes: [] };
+  const PathClasses = await withLostData(context, name, stack.PathClasses, signal);
+  return { PathClasses, Volumes: stack.Volumes };
 }
 
 /** With `--json`, standard output has only the plan or only the verdict. */

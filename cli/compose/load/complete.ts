@@ -77,6 +77,13 @@ export function withoutUnused(tree: Tree): Tree {
   return resourceSections.reduce(prune, tree);
 }
 
+/** The profiles of the services with these names. */
+export function profilesOf(tree: Tree, names: readonly string[]): string[] {
+  return names
+    .flatMap((name) => itemsOf(treeAt(tree, 'services', name, 'profiles')))
+    .flatMap((profile) => textAt(profile) ?? []);
+}
+
 function isEnabled(service: Tree, active: readonly string[]): boolean {
   const profiles = itemsOf(treeAt(service, 'profiles')).map((profile) => textAt(profile));
   return profiles.length === 0 || active.some((name) => name === '*' || profiles.includes(name));

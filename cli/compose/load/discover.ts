@@ -11,6 +11,8 @@ export interface ComposeOptions {
   readonly envFile?: readonly string[] | undefined;
   readonly profile?: readonly string[] | undefined;
   readonly projectDirectory?: string | undefined;
+  /** The services that a verb names. As in Compose, that enables their profiles. */
+  readonly services?: readonly string[] | undefined;
 }
 
 export interface Discovery {

@@ -1,8 +1,8 @@
 import type { ComposeModel, KeyPath } from '../model.ts';
 import { Assembly } from './assemble.ts';
-import { completeProject, withoutUnused } from './complete.ts';
+import { completeProject, profilesOf, withoutUnused } from './complete.ts';
 import { checkConsistency } from './consistency.ts';
-import { type ComposeOptions, discover } from './discover.ts';
+import { type ComposeOptions, discover, type Discovery } from './discover.ts';
 import { settled } from './merge.ts';
 import { presentTree } from './present.ts';
 import { project } from './project-keys.ts';
@@ -44,6 +44,20 @@ export function loadCompose(options: ComposeOptions, host: ComposeHost): LoadRes
   };
 }
 
+/** Finds only the project's name, so that its other variables and files need not exist. */
+export function loadName(
+  options: ComposeOptions,
+  host: ComposeHost,
+): {
+  readonly found: Pick<Discovery, 'name' | 'isNamedByFolder' | 'directory'> | undefined;
+  readonly errors: readonly string[];
+} {
+  const sources = new Sources(host);
+  const found = discover(options, sources);
+  const { errors } = sources.problems;
+  return { found: errors.length === 0 ? found : undefined, errors: describe(errors, host) };
+}
+
 function loadProject(options: ComposeOptions, sources: Sources): ComposeProject | undefined {
   const { problems, host } = sources;
   const found = discover(options, sources);
@@ -59,7 +73,8 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
     return undefined;
   }
   const declared = withoutEmptyKeys(settled(merged), project, problems);
-  const complete = completeProject(declared, found, sources);
+  const profiles = [...found.profiles, ...profilesOf(declared, options.services ?? [])];
+  const complete = completeProject(declared, { ...found, profiles }, sources);
   checkConsistency(complete, entriesOf(treeAt(declared, 'services')), problems);
   const tree = withoutUnused(complete);
   return {
