@@ -5,7 +5,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 
 /** One request to the daemon's API. */
 export interface ApiRequest {
-  readonly method: 'GET' | 'POST' | 'DELETE';
+  readonly method: 'GET' | 'POST' | 'PUT' | 'DELETE';
   /** The request path, with any names already escaped; see `apiPath`. */
   readonly path: string;
   readonly query?: Readonly<Record<string, string | readonly string[]>>;
@@ -53,6 +53,8 @@ export interface DaemonApi {
 export interface UserTerminal {
   /** True if standard input is a terminal. */
   isInteractive(): boolean;
+  /** True if standard input is a pipe, or a file with content. */
+  isRedirected?(): boolean;
   /** Starts to read standard input. In raw mode the terminal passes every key on and echoes nothing. */
   openInput(options: {
     readonly isRaw: boolean;

@@ -3,6 +3,10 @@ import type { UserTerminal } from '../commands/context.ts';
 /** The standard input and the window of this process. */
 export const userTerminal: UserTerminal = {
   isInteractive: () => process.stdin.isTTY,
+  isRedirected: () => {
+    const input = process.getBuiltinModule('node:fs').fstatSync(0);
+    return input.isFIFO() || (input.isFile() && input.size > 0);
+  },
   openInput: ({ isRaw }) => {
     const { stdin } = process;
     if (isRaw) stdin.setRawMode(true);

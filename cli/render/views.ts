@@ -1,7 +1,8 @@
+import { VerbLabel } from '../../common/pure/labels.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { Node, Service, Task } from '../../proto/http/docker-objects.ts';
 import type { Info } from '../../proto/http/docker-responses.ts';
-import type { Port } from '../../proto/http/docker-specs.ts';
+import type { Port, ServiceSpec } from '../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../proto/http/sparse.ts';
 
 /** A published port, of a service or of one task. */
@@ -45,6 +46,11 @@ export interface ServiceStatusView {
   readonly running: number;
   readonly desired: number;
   readonly completed: number;
+}
+
+/** True after `shoal compose stop`. */
+export function hasStopMark(spec: Sparse<ServiceSpec>): boolean {
+  return spec?.Labels?.[VerbLabel.stopped]?.trim().toLowerCase() === 'true';
 }
 
 /** The fields of a task that the CLI displays. */

@@ -239,6 +239,14 @@ const groups = {
       },
     },
   },
+  verbs: {
+    page: 'compose.md#what-the-cluster-remembers',
+    feature: 'composeVerbs',
+    labels: {
+      stopped: { name: 'shoal.stopped', values: ['false', 'true'], default: 'false' },
+      pull: { name: 'shoal.pull', values: ['false', 'true'], default: 'false' },
+    },
+  },
   files: {
     page: 'file-trees.md',
     feature: 'fileTrees',
@@ -331,6 +339,7 @@ export const VolumeLabel: Names<'volumes'> = namesOf('volumes');
 export const BackupLabel: Names<'backups'> = namesOf('backups');
 export const HostOptionLabel: Names<'hostOptions'> = namesOf('hostOptions');
 export const ComposeLabel: Names<'compose'> = namesOf('compose');
+export const VerbLabel: Names<'verbs'> = namesOf('verbs');
 export const disposableLabel: string = groups.imageVolumes.labels.disposable.name;
 export const filesLabel: string = groups.files.labels.files.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;

@@ -5,7 +5,7 @@ import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import { isPaused } from '../orchestrator/update/update-status.ts';
 import { volumeHoldOf } from '../volumes/rules/gate.ts';
 import { openCanary } from '../specs/open-canary.ts';
-import { replicasOf } from '../store/replicas.ts';
+import { isStopped, replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal, taskError, isPlaced, isRestarting } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -90,6 +90,7 @@ function starting(cause: ConditionCause, message: string, tasks: readonly TaskRo
 export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch): Condition {
   const tasks = view.tasksOfService(service.id);
   if (service.job !== undefined) return runCondition(view, service, tasks);
+  if (isStopped(service.current.spec)) return { ...ready, cause: 'scaled-to-zero' };
   const freshness = new Freshness(view, service);
   const isFresh = (task: TaskRow): boolean => !freshness.isStale(task);
   const slots = slotsOf(tasks).filter(

@@ -5,7 +5,7 @@ import { isHeldByRestore, isRehearsal } from '../store/cluster-restore.ts';
 import { dependenciesOf, dependentsKey, type Dependency } from '../store/dependency-label.ts';
 import type { StoreEvent } from '../store/events.ts';
 import { isJobSpec } from '../store/job.ts';
-import { isAsleep } from '../store/replicas.ts';
+import { isAsleep, isStopped } from '../store/replicas.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../store/rows.ts';
 import { isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
@@ -178,7 +178,8 @@ function holdFor(waits: readonly string[]): Hold | undefined {
 function unmet(view: StoreView, { name, condition }: Dependency): string | undefined {
   const service = serviceCalled(view, name);
   if (service === undefined) return `${name} to be created`;
-  if (condition !== 'completed' && isAsleep(service)) return undefined;
+  if (condition !== 'completed' && (isAsleep(service) || isStopped(service.current.spec)))
+    return undefined;
   if (condition === 'started') {
     const isStarted = view
       .tasksOfService(service.id)

@@ -118,6 +118,8 @@ export const featureLevel = {
   statusCodes: 4,
   /** A node waits for a task's ports, and the task's status says what it has seen. */
   readiness: 4,
+  /** The labels of `VerbLabel`: a stopped service, and an image that the next release looks up again. */
+  composeVerbs: 4,
   /** Labels take every form of a duration, such as `1d`. */
   durationForms: 4,
 } as const;

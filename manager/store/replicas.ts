@@ -1,3 +1,4 @@
+import { labelWord, VerbLabel } from '../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import type { ServiceRow } from './rows.ts';
 
@@ -10,10 +11,16 @@ import type { ServiceRow } from './rows.ts';
 export function replicasUnder(spec: ServiceSpec, row: ServiceRow | undefined): number | undefined {
   const mode = spec.mode?.mode;
   if (mode?.kind !== 'replicated') return undefined;
+  if (isStopped(spec)) return 0;
   if (spec.scaling === undefined) return mode.value.replicas;
   if (spec === row?.current.spec && isAsleep(row)) return 0;
   const { min, max } = spec.scaling;
   return Math.min(max, Math.max(1, min, row?.scale?.replicas ?? mode.value.replicas));
+}
+
+/** True after `shoal compose stop`: the service keeps its settings, and has no tasks. */
+export function isStopped({ labels }: ServiceSpec): boolean {
+  return labelWord(labels, VerbLabel.stopped) === 'true';
 }
 
 /** True while a service is scaled to zero for lack of requests. A new spec wakes it, so that a deploy sees the new version start. */

@@ -150,15 +150,18 @@ export const shoalRoutes = {
     stacks.RollbackRequest,
     stacks.ReleaseStart
   >,
-  /** Removes a stack with its releases. `volumes` deletes its data too, and needs the admin role. */
+  /** Removes a stack with its releases. `volumes` deletes its data too, except the comma-separated volumes of `keep`, and needs the admin role. */
   'DELETE /shoal/stacks/:name': operator as Route<
     stacks.StackRemoval,
-    { query?: { volumes?: boolean | undefined } }
+    { query?: { volumes?: boolean | undefined; keep?: string | undefined } }
   >,
   /** Finishes an interrupted removal. It is idempotent, and responds with 409 if the stack has anything that the body lacks. */
   'POST /shoal/stacks/:name/resume-removal': operator as Route<
     stacks.StackRemoval,
-    { query?: { volumes?: boolean | undefined }; body: stacks.StackContents }
+    {
+      query?: { volumes?: boolean | undefined; keep?: string | undefined };
+      body: stacks.StackContents;
+    }
   >,
 
   /** Which of these file trees must be uploaded. The cluster keeps the others for at least another half hour. */

@@ -81,6 +81,13 @@ export interface SpecComparison {
   readonly summary: readonly string[];
 }
 
+export interface RemovalOptions {
+  /** What the stack had before the interrupted removal that this one finishes. */
+  readonly resumed?: http.StackContents | undefined;
+  /** The volumes that stay although the others are removed. */
+  readonly spared?: readonly string[];
+}
+
 /** Stacks and their releases. The routes of `/shoal/stacks` describe each method. */
 export interface StackApi {
   list(context: RequestContext): Promise<readonly http.StackSummary[]>;
@@ -104,6 +111,6 @@ export interface StackApi {
     caller: ReleaseCaller,
     stack: string,
     withVolumes: boolean,
-    resumed?: http.StackContents,
+    options?: RemovalOptions,
   ): Promise<http.StackRemoval>;
 }

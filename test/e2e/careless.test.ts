@@ -15,6 +15,7 @@ import { readySteps } from './careless/ready-steps.ts';
 import { scalingSteps } from './careless/scaling-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
 import { backendStep, verdictSteps } from './careless/verdict-steps.ts';
+import { verbSteps } from './careless/verb-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
@@ -50,4 +51,8 @@ describe('verdicts by what clients see', () => {
 
 describe('scaling', () => {
   scalingSteps(cluster);
+});
+
+describe('the verbs of Compose', () => {
+  verbSteps(cluster);
 });

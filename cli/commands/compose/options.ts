@@ -1,6 +1,8 @@
 import type { Command } from 'commander';
 
 import type { ComposeConfigFlags } from './project.ts';
+import { addRefusals } from './refusal-options.ts';
+import { addProjectVerbs } from './verb-options.ts';
 import type { CommandContext } from '../context.ts';
 import { choiceOption, collect, type VerbPorts } from '../../verbs.ts';
 
@@ -27,12 +29,14 @@ export function addComposeOptions(command: Command): Command {
 /** Adds `compose`. Each verb reads the flags of `addComposeOptions` with `compose.opts()`. */
 export function addComposeVerbs(
   program: Command,
-  { lazy, ...output }: Pick<CommandContext, 'out' | 'err'> & VerbPorts,
+  { run, lazy, ...output }: Pick<CommandContext, 'out' | 'err'> & VerbPorts,
 ): void {
   const compose = program.command('compose').description('the verbs of Docker Compose, on a stack');
   lazy.add(program, compose, () => {
     addComposeOptions(compose);
+    addProjectVerbs(compose, run);
     addConfigVerb(compose, output);
+    addRefusals(compose);
   });
 }
 

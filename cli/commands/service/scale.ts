@@ -2,7 +2,7 @@ import { ScaleLabel } from '../../../common/pure/labels.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
-import { readService } from '../../render/views.ts';
+import { hasStopMark, readService } from '../../render/views.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
 import { apiPath, getService, printWarnings } from '../resources.ts';
 import { editMode } from './spec/mode.ts';
@@ -94,6 +94,8 @@ async function scaleService(
       `scale can only be used with replicated services and jobs, and this one is ${mode}`,
     );
   }
+  if (hasStopMark(current?.Spec))
+    throw new ScaleError('the service is stopped: run "shoal compose start" first');
   if (current?.Autoscaling) {
     throw new ScaleError(
       `the service is autoscaled: change its labels ${ScaleLabel.min} and ${ScaleLabel.max}, or remove all shoal.scale.* labels`,

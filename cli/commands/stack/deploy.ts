@@ -1,5 +1,6 @@
 import type { DeployRequest, Stack, StackPlan } from '../../../proto/http/stacks.ts';
 import type { ComposeOptions } from '../../compose/load/discover.ts';
+import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { renderPlan } from './render/stacks.ts';
@@ -15,6 +16,9 @@ import { callRoute } from '../shoal-api.ts';
 import { followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
 import { importLargeData, planLargeData } from './large-data.ts';
+import { dependenciesOf, namedIn, withDependencies } from '../compose/selection.ts';
+import { onlyServices } from './partial.ts';
+import { checkMeantAsStack } from './service-hint.ts';
 import { acceptPlan, timeoutSeconds } from './plan.ts';
 import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
@@ -32,22 +36,27 @@ export interface DeployArgs {
   readonly disk: ProjectDisk;
   readonly archives: ArchiveHost;
   readonly docker: DockerHost;
+  /** False to release `flags.services` without their dependencies. */
+  readonly withDependencies?: boolean;
 }
 
-/** `shoal deploy`. Nothing changes in the cluster until the whole plan is accepted. */
+/** `shoal deploy`, of all services or of `flags.services`. Nothing changes in the cluster until the whole plan is accepted. */
 export async function runDeploy(
   context: CommandContext,
-  { stack, flags, host, disk, archives, docker }: DeployArgs,
+  args: DeployArgs,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<StackPlan> {
+  const { stack, flags, host, disk, archives, docker } = args;
   const { projectName = stack } = flags;
   if (stack !== undefined && stack !== projectName)
     throw usageError('the stack and --project-name differ: give only one');
   const TimeoutSeconds = timeoutSeconds(flags);
   const project = loadProject(context, { ...flags, projectName }, host);
   const { name } = project.model;
+  if (stack !== undefined && stack in project.model.services && flags.file?.includes('-') !== true)
+    await checkMeantAsStack(context, { stack, flags, host }, signal);
   const { PathClasses, Volumes } = await remembered(context, name, signal);
-  const prepared = prepareProject(project, disk, PathClasses);
+  const prepared = prepareChosen(project, args, PathClasses);
   const { request, paths, recipes } = prepared;
   const body: DeployRequest = {
     ...request,
@@ -71,7 +80,7 @@ export async function runDeploy(
     { name, body: { ...body, ...pending } },
     signal,
   );
-  const plan = await images.withHints(planned, signal);
+  const plan = await images.withHints(withoutLeftOut(planned, project), signal);
   const offer = new SnapshotOffer(context, { plan, paths, flags });
   printPlan(context, plan, { ...prepared, offers: await offer.find(signal) }, flags);
   const consent = await acceptAndUpload(
@@ -79,7 +88,7 @@ export async function runDeploy(
     { plan, paths, flags, locate, archives, images, offer },
     signal,
   );
-  if (consent === undefined) return;
+  if (consent === undefined) return plan;
   const accepted = {
     name,
     body: { ...body, ...consent, Basis: plan.Basis },
@@ -92,6 +101,27 @@ export async function runDeploy(
   ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
   await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
   await offer.afterRelease(Volumes, signal);
+  return plan;
+}
+
+function prepareChosen(
+  project: ComposeProject,
+  { flags: { services = [] }, disk, withDependencies: hasDependencies = true }: DeployArgs,
+  classes: Stack['PathClasses'],
+): PreparedProject {
+  const named = namedIn(project.model, services);
+  const whole = prepareProject(project, disk, classes);
+  if (services.length === 0) return whole;
+  const dependencies = dependenciesOf(hasDependencies ? project.model : undefined);
+  return onlyServices(whole, withDependencies(dependencies, named));
+}
+
+/** The manager takes the services that a partial release leaves out for orphans. */
+function withoutLeftOut(plan: StackPlan, { model }: ComposeProject): StackPlan {
+  const Services = plan.Services.filter(
+    ({ Name, Action }) => Action !== 'orphan' || !(Name in model.services),
+  );
+  return { ...plan, Services };
 }
 
 interface PlannedDeploy

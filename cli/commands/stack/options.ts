@@ -35,13 +35,10 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
         const { projectDisk: disk } = await import('./platform/project-disk.ts');
         const { archiveHost: archives } = await import('../volume/platform/archive-host.ts');
         const { dockerHost } = await import('../../platform/docker-host.ts');
-        await run((context, signal) =>
-          runDeploy(
-            context,
-            { stack, flags, host: composeHost(), disk, archives, docker: dockerHost() },
-            signal,
-          ),
-        );
+        const args = { stack, flags, host: composeHost(), disk, archives, docker: dockerHost() };
+        await run(async (context, signal) => {
+          await runDeploy(context, args, signal);
+        });
       });
   });
   const stack = program.command('stack').description('list, roll back and remove stacks');

@@ -15,21 +15,29 @@ export interface StackRmFlags {
   readonly yes?: boolean;
 }
 
+interface StackRmArgs {
+  readonly name: string;
+  readonly flags: StackRmFlags;
+  /** The volumes that stay despite `--volumes`. */
+  readonly spared?: readonly string[];
+}
+
 /** `stack rm` */
 export async function runStackRm(
   context: CommandContext,
-  { name, flags }: { readonly name: string; readonly flags: StackRmFlags },
+  { name, flags, spared = [] }: StackRmArgs,
   signal: AbortSignal,
 ): Promise<void> {
   const stack = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
-  if (flags.volumes === true && stack.Volumes.length > 0) {
-    const consequences = stack.Volumes.map(
+  const doomed = stack.Volumes.filter((volume) => !spared.includes(volume));
+  if (flags.volumes === true && doomed.length > 0) {
+    const consequences = doomed.map(
       (volume) => `The volume ${volume} and its data will be deleted.`,
     );
     const question = `Remove stack ${name}?`;
     await confirm(context, { consequences, question, yes: flags.yes }, signal);
   }
-  const removal = await remove(context, stack, flags, signal);
+  const removal = await remove(context, stack, { ...flags, spared }, signal);
   const lines = [
     ...removal.Services.map((service) => `removed service ${service}`),
     ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),
@@ -44,12 +52,12 @@ export async function runStackRm(
 async function remove(
   context: CommandContext,
   { Name: name, Services, Contents }: Stack,
-  { volumes }: StackRmFlags,
+  { volumes, spared }: StackRmFlags & { readonly spared: readonly string[] },
   signal: AbortSignal,
 ): Promise<StackRemoval> {
   const advice = (): string =>
     'The stack may be partly removed: see "shoal stack ls". Running the command again removes all that the stack then has.';
-  const target = { name, query: { volumes } };
+  const target = { name, query: { volumes, keep: spared.join(',') || undefined } };
   const first = callRoute(context, 'DELETE /shoal/stacks/:name', target, signal);
   if (Contents === undefined) return await first.catch(adviseOnOutage(advice()));
   try {
@@ -64,7 +72,7 @@ async function remove(
     if (untilMs === undefined) return { result: await first };
     const route = 'POST /shoal/stacks/:name/resume-removal';
     const rest = await callRoute(context, route, { ...target, body: Contents }, signal);
-    const isLeft = volumes === true && rest.KeptVolumes.length > 0;
+    const isLeft = volumes === true && rest.KeptVolumes.some((one) => !spared.includes(one));
     if (isLeft && context.clock.nowMs() < untilMs) return { result: undefined };
     return { result: { ...rest, Services: Services.map(({ Name }) => Name) } };
   };

@@ -35,6 +35,8 @@ export async function runExec(
   const tty = options.tty ?? (isShell && terminal.isInteractive());
   if (tty && hasInput && !terminal.isInteractive())
     throw usageError('standard input is not a terminal; leave out --tty');
+  if (!hasInput && terminal.isRedirected?.() === true)
+    context.err('WARNING: the command does not get standard input; pass -i to send it\n');
   const container = await containerOf(context, options.target, signal);
   const body = {
     Cmd: isShell ? ['sh'] : options.command,

@@ -6,6 +6,7 @@ import { balancingOf } from '../../specs/balancing-labels.ts';
 import { canaryShareOf, openCanary, trialVersion } from '../../specs/open-canary.ts';
 import { servedRoute } from '../../specs/routes.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
+import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { servesTraffic } from '../../specs/serving.ts';
@@ -38,7 +39,7 @@ export function endpointSetOf(
     addressedPorts: ports.filter(({ addresses }) => addresses.length > 0),
     route,
     endpoints: ingress === undefined ? [] : endpointsOf(view, service, ingress),
-    holdsRequests: service.current.spec.scaling?.min === 0,
+    holdsRequests: service.current.spec.scaling?.min === 0 && !isStopped(service.current.spec),
     trialVersion: route === undefined ? 0 : trialVersion(service.lifecycle),
     balancing: balancingOf(service.current.spec.labels),
   });

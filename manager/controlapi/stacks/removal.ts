@@ -32,6 +32,8 @@ const lockPrefix = 'rm-';
 interface RemovalRequest {
   readonly stack: string;
   readonly withVolumes: boolean;
+  /** The volumes that stay despite `withVolumes`. */
+  readonly spared: readonly string[];
   /** What the stack had before the interrupted removal that this one finishes. */
   readonly resumed: StackContents | undefined;
 }
@@ -45,7 +47,7 @@ export interface RemovalParts extends StagingParts {
 export async function removeStack(
   parts: RemovalParts,
   caller: ReleaseCaller,
-  { stack, withVolumes, resumed }: RemovalRequest,
+  { stack, withVolumes, spared, resumed }: RemovalRequest,
 ): Promise<StackRemoval> {
   const { view } = parts.proposer;
   for (const { id } of servicesOfStack(view, stack)) await caller.authorizeRemoval(id);
@@ -72,14 +74,15 @@ export async function removeStack(
     await Promise.all(services.map(({ id }) => lock.write((now) => removeServiceChange(now, id))));
     for (const { kind, spec, removal } of objectsOfStack(view, stack))
       await remove(`the ${kind} ${spec.name}`, lock.write(removal));
-    if (withVolumes && volumes.length > 0) await awaitTasks(parts, stack, caller.context.signal);
-    for (const name of withVolumes ? volumes : []) {
+    const doomed = volumes.filter((name) => withVolumes && !spared.includes(name));
+    if (doomed.length > 0) await awaitTasks(parts, stack, caller.context.signal);
+    for (const name of doomed) {
       if (pendingSeed(view, name)) await lock.write((now) => endSeedChange(now, name));
     }
     const existing = volumes.filter((name) => isStored(view, name));
     const earlier = withVolumes && resumed ? resumed.StoredVolumes : [];
     const RemovedVolumes = earlier.filter((name) => !isStored(view, name));
-    for (const name of withVolumes ? existing : []) {
+    for (const name of existing.filter((one) => doomed.includes(one))) {
       const reason = whyKept(view, { stack, resumed }, name);
       if (reason !== undefined) Warnings.push(`the volume ${name} stays: ${reason}`);
       else if (await remove(`the volume ${name}`, removeVolume(parts, caller, name)))
@@ -89,15 +92,11 @@ export async function removeStack(
     for (const op of withVolumes ? forgetVolumes(view, stack, KeptVolumes) : [])
       await lock.write(() => stagingChange([op]));
     await lock.write((_, row) => {
-      const isGone = withVolumes && KeptVolumes.length === 0;
+      const left = volumes.filter((name) => KeptVolumes.includes(name) || !doomed.includes(name));
+      const isGone = withVolumes && left.length === 0;
       const pathClasses = isGone ? new Map<string, string>() : row.memory.pathClasses;
       const origin = isGone ? undefined : row.memory.origin;
-      const value = {
-        ...row.memory,
-        pathClasses,
-        origin,
-        volumes: withVolumes ? KeptVolumes : volumes,
-      };
+      const value = { ...row.memory, pathClasses, origin, volumes: left };
       const memory = putOp({ ...homeOf.stackMemory, key: stack }, { kind: 'stackMemory', value });
       const change = stagingChange([memory, putReleases(row, { lock: undefined })]);
       return { ...change, reason: reasonAs('stackRemove', stack) };
@@ -120,7 +119,7 @@ function forgetVolumes(view: StoreView, stack: string, kept: readonly string[]):
 
 function whyKept(
   view: StoreView,
-  { stack, resumed }: Omit<RemovalRequest, 'withVolumes'>,
+  { stack, resumed }: Pick<RemovalRequest, 'stack' | 'resumed'>,
   name: string,
 ): string | undefined {
   const owner = otherOwnerOf(view, stack, name);

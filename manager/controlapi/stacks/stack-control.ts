@@ -4,6 +4,7 @@ import { actorName } from '../../../common/ports/identity.ts';
 import type {
   Project,
   ReleaseCaller,
+  RemovalOptions,
   SpecComparison,
   SpecRange,
   StackApi,
@@ -35,6 +36,7 @@ import { nextOrigin } from './origin.ts';
 import { chooseImages } from './plan-images.ts';
 import { checkAcceptedPaths, newPathsOf } from './plan-paths.ts';
 import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } from './plan.ts';
+import { withPulls } from './pulls.ts';
 import { removeStack } from './removal.ts';
 import { goalOfRelease, rollbackTarget } from './rollback.ts';
 import {
@@ -166,12 +168,12 @@ export class StackControl implements StackApi {
     caller: ReleaseCaller,
     stack: string,
     withVolumes: boolean,
-    resumed?: http.StackContents,
+    { resumed, spared = [] }: RemovalOptions = {},
   ): Promise<http.StackRemoval> {
     const staging = await this.#staging(caller.context, stack);
     if (resumed === undefined) await this.get(caller.context, stack);
     const parts = { ...staging, volumes: this.#cluster.volumes, clock: this.#parts.ca.clock };
-    return await removeStack(parts, caller, { stack, withVolumes, resumed });
+    return await removeStack(parts, caller, { stack, withVolumes, spared, resumed });
   }
 
   async #fresh({ signal }: RequestContext): Promise<StoreView> {
@@ -214,7 +216,7 @@ export class StackControl implements StackApi {
     const nodes = { view, signal, channelTo, clock: this.#parts.ca.clock };
     const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth) =>
       await withLocalCopies(nodes, image, await caller.lookUpImage(image, auth));
-    const images = await chooseImages(view, lookUp, { stack, project });
+    const images = await chooseImages(view, lookUp, { stack, project: withPulls(view, project) });
     const goalOf = (context: PlanContext): Goal => goalOfProject(context, project, images);
     return await this.#plan(
       staging,

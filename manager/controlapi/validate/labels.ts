@@ -8,10 +8,13 @@ import {
   MoveLabel,
   serviceLabels,
   GuardLabel,
+  VerbLabel,
 } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { balancingOf, isSameBalancing } from '../../specs/balancing-labels.ts';
 import { hasFeature, type Feature } from '../../store/levels.ts';
+import { isJobSpec } from '../../store/job.ts';
+import { isStopped } from '../../store/replicas.ts';
 import { asksToRebalance } from '../../specs/move-labels.ts';
 import { keepsLabels } from './dormant-labels.ts';
 
@@ -44,6 +47,10 @@ export function checkLabels(
     checkLabelLevel(context, mode, 'shoal.lb.* labels need');
   if (asksToRebalance(spec) && isChanged(MoveLabel.rebalance))
     checkLabelLevel(context, MoveLabel.rebalance);
+  for (const name of Object.values(VerbLabel))
+    if (labels.has(name) && isChanged(name)) checkLabelLevel(context, name);
+  if (isStopped(spec) && isJobSpec(spec) && isChanged(VerbLabel.stopped))
+    throw labelError(`a job cannot have the label ${VerbLabel.stopped}`);
 }
 
 /** @throws ShoalError `levelTooLow` while a manager that ignores the label could become the leader */

@@ -11,6 +11,7 @@ import {
 import { nodeMatcher } from '../../specs/constraint.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
+import { isStopped } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, type Step } from '../slot/chunks.ts';
@@ -102,7 +103,10 @@ interface Scope {
 function decideSlots(scope: Scope, now: DecideTime, budget: Budget): Decision {
   const { view, service, slots, firstId } = scope;
   budget.spend(scanCost(slots.length) + 1);
-  const matches = nodeMatcher(service.current.spec.task?.placement?.constraints ?? []);
+  const { spec } = service.current;
+  const matches = isStopped(spec)
+    ? () => false
+    : nodeMatcher(spec.task?.placement?.constraints ?? []);
   const freshness = new Freshness(view, service);
   const steps: Step[] = [];
   let more = false;

@@ -12,7 +12,7 @@ import {
 import type { StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
 import { deleteFacetOp, homeOf, putOp } from '../../store/ops.ts';
-import { isAsleep, replicasOf } from '../../store/replicas.ts';
+import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { readScale, readServiceSpec } from '../slot/drafts.ts';
@@ -78,6 +78,7 @@ export class ScaleDecider implements Decider {
       const off = { reason: 'autoscaling is off', scale: undefined };
       return { ...noDecision, sets: [draftOf(service, off)] };
     }
+    if (isStopped(service.current.spec)) return noDecision;
     budget.spend(1);
     const sleep = { ...time, ...this.#sources, view, service, idleMs: settings.idleMs };
     const awake = settings.min === 0 && replicas > 0 ? timeAwake(sleep) : undefined;

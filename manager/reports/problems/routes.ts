@@ -1,5 +1,5 @@
 import { servicesOfStack, stackOf } from '../../releases/stack.ts';
-import { isAsleep, replicasOf } from '../../store/replicas.ts';
+import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { FailingRoute } from '../../traffic/failing-routes.ts';
@@ -13,7 +13,7 @@ type Text = Pick<Finding, 'cause' | 'remedy'>;
 export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSources): Finding[] {
   return failingRoutes.flatMap((route): Finding[] => {
     const service = view.service(route.serviceId);
-    if (service === undefined) return [];
+    if (service === undefined || isStopped(service.current.spec)) return [];
     const text = withStopped(view, service, textOf(service.current.spec.name, route));
     const subject = serviceSubject(service);
     return [{ ...text, kind: 'route-failing', subject, sinceMs: nowMs - route.forMs }];
@@ -69,9 +69,11 @@ function withStopped(view: StoreView, service: ServiceRow, text: Text): Text {
   );
   if (stopped === undefined) return text;
   const { name } = stopped.current.spec;
-  const scale = `run "shoal service scale ${name}=1"`;
+  const [state, scale] = isStopped(stopped.current.spec)
+    ? ['stopped', 'run "shoal compose start"']
+    : ['scaled to 0', `run "shoal service scale ${name}=1"`];
   return {
-    cause: `${text.cause}; ${name} is scaled to 0`,
+    cause: `${text.cause}; ${name} is ${state}`,
     remedy:
       stopped === service
         ? `${scale}, or remove the route`

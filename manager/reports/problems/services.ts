@@ -17,7 +17,7 @@ import { updateHold } from '../../specs/dependencies.ts';
 import { latestRun } from '../../specs/job.ts';
 import { dependenciesOf } from '../../store/dependency-label.ts';
 import { isActiveRun, isJobSpec } from '../../store/job.ts';
-import { replicasOf } from '../../store/replicas.ts';
+import { isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { counted, taskName } from '../timeline/names.ts';
 import { repeatedCrashes } from './crashes.ts';
@@ -62,6 +62,7 @@ class ServiceChecker {
   findingsOf(service: ServiceRow): readonly Finding[] {
     const known = this.#known.get(service);
     if (known !== undefined) return known;
+    if (isStopped(service.current.spec)) return [];
     // The empty entry ends a cycle of dependencies.
     this.#known.set(service, []);
     const { view, nowMs: clusterMs } = this.#sources;

@@ -88,13 +88,14 @@ function removalRoutes(
   callerOf: (call: Call) => ReleaseCaller,
 ): readonly Route[] {
   const remove = (
-    call: Call & { readonly query: Query<'volumes'> },
+    call: Call & { readonly query: Query<'volumes' | 'keep'> },
     name: string,
     resumed?: StackContents,
   ): Promise<StackRemoval> => {
     const withVolumes = booleanParameter(call.query, 'volumes');
     if (withVolumes) requireRole(call.caller, 'admin', "removing a stack's volumes");
-    return stacks().remove(callerOf(call), name, withVolumes, resumed);
+    const spared = call.query.get('keep')?.split(',') ?? [];
+    return stacks().remove(callerOf(call), name, withVolumes, { resumed, spared });
   };
   return [
     shoalRoute('DELETE /shoal/stacks/:name', (call) => remove(call, call.params.name), slow),

@@ -10,7 +10,7 @@ async function deployed() {
   await rig.deploy({ app }, { volumes });
   const { Contents } = await rig.api.stacks.get(rig.caller.context, 'shop');
   const remove = async (withVolumes, resumed?) => {
-    const removal = await rig.api.stacks.remove(rig.caller, 'shop', withVolumes, resumed);
+    const removal = await rig.api.stacks.remove(rig.caller, 'shop', withVolumes, { resumed });
     rig.run();
     return removal;
   };

@@ -1,0 +1,168 @@
+/** `compose build` and `pull`. */
+import { VerbLabel } from '../../../common/pure/labels.ts';
+import { readRecipes } from '../../compose/build/recipes.ts';
+import { printable } from '../../render/text.ts';
+import { readService } from '../../render/views.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import type { DockerHost } from '../image/build/host.ts';
+import { getService } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { ProjectImages } from '../stack/images.ts';
+import { onlyServices } from '../stack/partial.ts';
+import { prepareProject } from '../stack/project.ts';
+import { noteText } from '../stack/render/stacks.ts';
+import { imageOf } from '../../compose/translate/service.ts';
+import {
+  type ChangeArgs,
+  editService,
+  findOwnStack,
+  requireCurrentManager,
+  withMark,
+} from './deployed.ts';
+import type { StackService } from './find-stack.ts';
+import { loadProject } from './project.ts';
+import { dependenciesOf, namedIn, withDependencies } from './selection.ts';
+
+export interface BuildFlags {
+  readonly cache: boolean;
+  readonly pull?: boolean;
+  readonly withDependencies?: boolean;
+  readonly quiet?: boolean;
+}
+
+/** Builds into the engine's cache, from which the next `up` takes the images and pushes them. */
+export async function runComposeBuild(
+  given: CommandContext,
+  {
+    options,
+    host,
+    disk,
+    docker,
+    services,
+    flags,
+  }: ChangeArgs & { readonly docker: DockerHost; readonly flags: BuildFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const project = loadProject(given, { ...options, services }, host);
+  const context = flags.quiet === true ? silenced(given) : given;
+  const { model } = project;
+  const named = namedIn(model, services);
+  const names =
+    flags.withDependencies === true
+      ? withDependencies(dependenciesOf(model), named)
+      : new Set(named);
+  const overrides = {
+    ...(!flags.cache && { no_cache: true }),
+    ...(flags.pull === true && { pull: true }),
+  };
+  const builds = Object.entries(model.services).flatMap(([service, { build, image, platform }]) =>
+    build && names.has(service)
+      ? {
+          service,
+          tag: imageOf(model.name, service, image),
+          platform,
+          build: { ...build, ...overrides },
+        }
+      : [],
+  );
+  const { recipes, findings } = readRecipes(project, builds, disk);
+  const refused = findings.filter(({ kind }) => kind === 'refused');
+  if (refused.length > 0)
+    throw new CliError(
+      refused
+        .map(({ path, message }) => printable(`${project.locate(path)}: ${message}`))
+        .join('\n'),
+    );
+  if (recipes.length === 0) context.err('no service to build\n');
+  const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
+  using images = new ProjectImages({ context, docker, disk, locate });
+  await images.build(recipes, signal);
+}
+
+export interface PullFlags {
+  readonly includeDeps?: boolean;
+  readonly ignorePullFailures?: boolean;
+  readonly quiet?: boolean;
+}
+
+/** Checks that the registries have the tags, and marks the services so that the next release looks them up again. */
+export async function runComposePull(
+  context: CommandContext,
+  args: ChangeArgs & { readonly flags: PullFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const { options, host, disk, services, flags } = args;
+  const project = loadProject(context, { ...options, services }, host);
+  const { model } = project;
+  const named = namedIn(model, services);
+  const found = await findOwnStack(context, args, signal);
+  requireCurrentManager(found, 'pull');
+  const wanted =
+    flags.includeDeps === true ? [...withDependencies(dependenciesOf(model), named)] : named;
+  const names = new Set(wanted.filter((name) => model.services[name]?.build === undefined));
+  if (names.size === 0) return;
+  const { request, paths } = onlyServices(
+    prepareProject(project, disk, found.stack?.PathClasses ?? {}),
+    names,
+  );
+  const body = {
+    ...request,
+    Services: request.Services.map((one) => ({ ...one, Pull: true })),
+    PendingTrees: paths.flatMap(({ tree }) => tree?.hash ?? []),
+  };
+  const plan = await callRoute(
+    context,
+    'POST /shoal/stacks/:name/plan',
+    { name: found.name, body },
+    signal,
+  );
+  const failures = plan.Errors.filter(({ MissingImage }) => MissingImage !== undefined);
+  for (const { Service = '' } of failures) names.delete(Service);
+  const deployed = (found.stack?.Services ?? []).filter(({ Name }) => names.has(Name));
+  const jobs = await markAllButJobs(context, deployed, signal);
+  const imageIn = ({ Name }: StackService): string | undefined => model.services[Name]?.image;
+  const marked = new Set(deployed.filter((one) => !jobs.includes(one)).map(imageIn));
+  for (const { Name } of jobs.filter((job) => !marked.has(imageIn(job)))) {
+    names.delete(Name);
+    context.err(
+      printable(
+        `WARNING: the job ${Name} keeps its image until "shoal compose up -d --pull always ${Name}"`,
+      ) + '\n',
+    );
+  }
+  if (flags.quiet !== true)
+    context.err(
+      [...names]
+        .map((name) => `${printable(name)}: the next "up" pulls its newest image\n`)
+        .join(''),
+    );
+  if (failures.length === 0) return;
+  const text = failures.map((note) => printable(noteText(note))).join('\n');
+  if (flags.ignorePullFailures !== true) throw new CliError(text);
+  context.err(`${text}\n`);
+}
+
+/** Returns the jobs. A new spec would run them. */
+async function markAllButJobs(
+  context: CommandContext,
+  services: readonly StackService[],
+  signal: AbortSignal,
+): Promise<readonly StackService[]> {
+  const jobs: StackService[] = [];
+  for (const service of services) {
+    if (readService(await getService(context, service.ID, signal)).mode.endsWith('job'))
+      jobs.push(service);
+    else
+      await editService(
+        context,
+        service.ID,
+        (spec) => withMark(spec, VerbLabel.pull, true),
+        signal,
+      );
+  }
+  return jobs;
+}
+
+function silenced(context: CommandContext): CommandContext {
+  return { ...context, err: () => {}, openScreen: () => undefined };
+}

@@ -1,0 +1,53 @@
+// Which services a verb acts on, and in which order.
+import type { ComposeDependency, ComposeModel } from '../../compose/model.ts';
+import { printable } from '../../render/text.ts';
+import { CliError } from '../context.ts';
+
+/** The `depends_on` of each service. */
+export type Dependencies = ReadonlyMap<string, Readonly<Record<string, ComposeDependency>>>;
+
+export function dependenciesOf(model: ComposeModel | undefined): Dependencies {
+  return new Map(
+    Object.entries(model?.services ?? {}).map(([name, { depends_on = {} }]) => [name, depends_on]),
+  );
+}
+
+/**
+ * The named services, or all of the project.
+ * @throws CliError if the project lacks one
+ */
+export function namedIn(model: ComposeModel, names: readonly string[]): readonly string[] {
+  const all = Object.keys(model.services);
+  const unknown = names.find((name) => !all.includes(name));
+  if (unknown === undefined) return names.length === 0 ? all : names;
+  throw new CliError(printable(`no such service: ${unknown}: the project has ${all.join(', ')}`));
+}
+
+export function withDependencies(all: Dependencies, names: readonly string[]): ReadonlySet<string> {
+  const found = new Set(names);
+  for (const name of found) for (const other of Object.keys(all.get(name) ?? {})) found.add(other);
+  return found;
+}
+
+/** Adds the services that depend on one of `names` with `restart: true`. */
+export function withRestarted(all: Dependencies, names: readonly string[]): ReadonlySet<string> {
+  const found = new Set(names);
+  for (const name of found)
+    for (const [other, on] of all) if (on[name]?.restart === true) found.add(other);
+  return found;
+}
+
+/** Groups services so that each comes after its dependencies. */
+export function inWaves<Service extends { readonly Name: string }>(
+  all: Dependencies,
+  services: readonly Service[],
+): readonly (readonly Service[])[] {
+  if (services.length === 0) return [];
+  const waits = ({ Name }: Service): boolean => {
+    const needed = withDependencies(all, [Name]);
+    return services.some((other) => other.Name !== Name && needed.has(other.Name));
+  };
+  const later = services.filter(waits);
+  if (later.length === services.length) return [services];
+  return [services.filter((one) => !later.includes(one)), ...inWaves(all, later)];
+}

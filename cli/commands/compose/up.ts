@@ -1,0 +1,120 @@
+/** `compose up` and `down`. */
+import { loadCompose } from '../../compose/load/load.ts';
+import { pathVolumeName } from '../../compose/translate/names.ts';
+import { printable } from '../../render/text.ts';
+import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
+import { runStackLogs } from '../service/logs.ts';
+import { type DeployArgs, runDeploy } from '../stack/deploy.ts';
+import { runStackRm, type StackRmFlags } from '../stack/remove.ts';
+import { type ChangeArgs, findOwnStack, requireCurrentManager } from './deployed.ts';
+import { getStack, type ProjectArgs } from './find-stack.ts';
+import { recreate } from './lifecycle.ts';
+
+export interface UpFlags {
+  readonly detach?: boolean;
+  readonly wait?: boolean;
+  readonly waitTimeout?: string;
+  readonly deps: boolean;
+  readonly pull?: 'always' | 'missing' | 'policy';
+  readonly removeOrphans?: boolean;
+  readonly forceRecreate?: boolean;
+  readonly dryRun?: boolean;
+  readonly timestamps?: boolean;
+  readonly yes?: boolean;
+}
+
+type UpArgs = ChangeArgs & Pick<DeployArgs, 'archives' | 'docker'> & { readonly flags: UpFlags };
+
+/** Releases the project, or some of its services. It waits for the verdict also with `--detach`. */
+export async function runComposeUp(
+  context: CommandContext,
+  { options, services, flags, ...ports }: UpArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  if (flags.removeOrphans === true && services.length > 0)
+    throw usageError('--remove-orphans needs the whole project: name no service');
+  if (!/^\d+$/.test(flags.waitTimeout ?? '0')) throw usageError('--wait-timeout takes seconds');
+  if (flags.removeOrphans === true) await checkOrphans(context, { options, ...ports }, signal);
+  const deploy = {
+    ...options,
+    services,
+    plan: flags.dryRun === true,
+    prune: flags.removeOrphans === true,
+    pull: flags.pull === 'always',
+    yes: flags.yes === true,
+    ...(Number(flags.waitTimeout) > 0 && { timeout: `${flags.waitTimeout}s` }),
+  };
+  const startMs = context.clock.nowMs();
+  const args = { ...ports, stack: undefined, flags: deploy, withDependencies: flags.deps };
+  const plan = await runDeploy(context, args, signal);
+  if (flags.dryRun === true) return;
+  const name = plan.Stack;
+  if (flags.forceRecreate === true) {
+    const kept = plan.Services.filter(
+      ({ Name, Action, Job, Downtime }) =>
+        !Job &&
+        (Action === 'unchanged' || (Action === 'update' && Downtime === 'none')) &&
+        (services.length === 0 || services.includes(Name)),
+    );
+    const deployed = (await getStack(context, name, signal))?.Services ?? [];
+    await recreate(
+      context,
+      kept.map(({ Name }) => deployed.filter((one) => one.Name === Name)),
+      signal,
+    );
+  }
+  if (flags.detach === true || flags.wait === true) return;
+  context.err('following the logs; Ctrl-C leaves the services running\n');
+  const since = `${Math.ceil((context.clock.nowMs() - startMs) / 1000)}s`;
+  const logs = { follow: true, since, taskIds: false, timestamps: flags.timestamps === true };
+  await runStackLogs(context, { name, services, flags: logs }, signal);
+}
+
+/** Compose keeps a service whose profile is off, but a release would prune it. */
+async function checkOrphans(
+  context: CommandContext,
+  { options, host }: ProjectArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  if (options.file?.includes('-') === true) return;
+  const enabled = loadCompose(options, host).project?.model;
+  const all = loadCompose({ ...options, profile: ['*'] }, host).project?.model;
+  if (enabled === undefined || all === undefined) return;
+  const deployed = (await getStack(context, all.name, signal))?.Services ?? [];
+  const off = deployed.find(({ Name }) => Name in all.services && !(Name in enabled.services));
+  if (off === undefined) return;
+  throw new CliError(
+    printable(
+      `--remove-orphans would remove ${off.Name}: to keep it, enable its profile with --profile`,
+    ),
+  );
+}
+
+/** Compose knows only the exit code 1 for a failure. */
+export function asComposeFailure(error: unknown): never {
+  const codes: readonly number[] = [exitCodes.rolledBack, exitCodes.stoppedHalfway];
+  throw error instanceof CliError && codes.includes(error.exitCode)
+    ? new CliError(error.message)
+    : error;
+}
+
+/** Removes the stack. As under Compose, `--volumes` leaves what is mounted from a path of the project. */
+export async function runComposeDown(
+  context: CommandContext,
+  args: ChangeArgs & { readonly flags: StackRmFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  if (args.services.length > 0)
+    throw usageError(
+      '"compose down" takes no service: use "shoal compose stop SERVICE", or "shoal service rm"',
+    );
+  const found = await findOwnStack(context, args, signal);
+  const { name, stack } = found;
+  if (stack === undefined) {
+    context.err(`the stack ${printable(name)} is not deployed\n`);
+    return;
+  }
+  if (args.flags.volumes === true) requireCurrentManager(found, 'down --volumes');
+  const spared = Object.keys(stack.PathClasses).map((path) => pathVolumeName(name, path));
+  await runStackRm(context, { name, flags: args.flags, spared }, signal);
+}

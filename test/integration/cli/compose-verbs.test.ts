@@ -1,0 +1,84 @@
+/** Shows what the verbs of the real `shoal compose` send and refuse. */
+import { mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { afterEach, beforeEach, expect, test } from 'vitest';
+
+import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
+import { runShoal } from './lib/run.ts';
+
+let daemon: FakeDaemon;
+let file: string;
+
+const lists = { Services: [], Creates: [], Questions: [], Errors: [], Warnings: [] };
+const plan = { Stack: 'shop', Basis: 'b1', Unchanged: true, ...lists };
+const Services = ['db', 'tool'].map((Name) => ({ Name, ID: Name, ServiceName: `shop_${Name}` }));
+const stack = { Name: 'shop', Services, PathClasses: {}, Volumes: [], Releases: [] };
+const planRoute = 'POST /shoal/stacks/shop/plan';
+
+beforeEach(async () => {
+  daemon = await FakeDaemon.start();
+  daemon.answer('GET /shoal/stacks/shop', { json: stack }).answer(planRoute, { json: plan });
+  file = join(daemon.folder, 'compose.yaml');
+  mkdirSync(join(daemon.folder, 'files'));
+  writeFileSync(join(daemon.folder, 'files/a'), 'a');
+  writeFileSync(
+    file,
+    `name: shop
+services:
+  db: { image: db }
+  web: { image: web, depends_on: [db] }
+  store: { image: store, volumes: [./files:/files], x-shoal: { mounts: { ./files: data } } }
+  tool: { image: tool, profiles: [tools] }
+`,
+  );
+});
+
+afterEach(async () => {
+  await daemon[Symbol.asyncDispose]();
+});
+
+const compose = (line: string) =>
+  runShoal(daemon.host, ['compose', '-f', file, ...line.split(' ')]);
+
+test.each([
+  ['web', ['db', 'web']],
+  ['--no-deps web', ['web']],
+  ['tool', ['tool']],
+])('up %s releases %j, and leaves the data of others to a later upload', async (words, names) => {
+  expect(await compose(`up --dry-run ${words}`)).toMatchObject({ code: 0 });
+  const [{ body }] = daemon.seen(planRoute);
+  expect(body.Services.map(({ Name }) => Name)).toEqual(names);
+  expect([body.PathClasses, body.PendingTrees, body.Prune]).toEqual([{}, [], false]);
+});
+
+test.each([
+  ['kill web', 2, 'Shoal has no "compose kill": use "shoal compose stop"'],
+  ['stop -t 30', 2, 'does not support --timeout: set stop_grace_period'],
+  ['up --no-start', 2, 'does not support --no-start'],
+  ['--ansi never ps', 2, 'does not support --ansi'],
+  ['down db', 2, 'takes no service'],
+  ['up --remove-orphans db', 2, 'needs the whole project'],
+  ['up --remove-orphans', 1, 'would remove tool'],
+  ['up -d nope', 1, 'no such service: nope'],
+  ['exec nope true', 1, 'no such service: nope'],
+  ['down -v --yes', 1, 'needs Shoal 0.4.0'],
+  ['stop', 1, 'needs Shoal 0.4.0'],
+])('refuses %s', async (line, code, text) => {
+  expect(await compose(line)).toMatchObject({ code, err: expect.stringContaining(text) });
+});
+
+test('pull fails for a tag that its registry lacks', async () => {
+  const Errors = [{ Service: 'db', Message: 'db not found', MissingImage: 'db' }];
+  daemon
+    .answer('GET /shoal/stacks/shop', { json: { ...stack, Contents: {} } })
+    .answer(planRoute, { json: { ...plan, Errors } });
+  expect(await compose('pull db')).toEqual({ code: 1, out: '', err: 'db: db not found\n' });
+});
+
+test('deploy names compose up when its stack is a deployed service', async () => {
+  daemon
+    .answer('GET /shoal/stacks/db', { status: 404, json: { message: 'stack db not found' } })
+    .answer('POST /shoal/stacks/db/plan', { json: plan });
+  const { code, err } = await runShoal(daemon.host, ['deploy', 'db', '-f', file, '--plan']);
+  expect([code, err]).toEqual([0, expect.stringContaining('run "shoal compose up -d db"')]);
+});

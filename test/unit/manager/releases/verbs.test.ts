@@ -1,0 +1,79 @@
+// What the manager does with the labels of `shoal compose stop` and `pull`.
+import { expect, it } from 'vitest';
+
+import { VerbLabel } from '../../../../common/pure/labels.ts';
+import { admitService } from '../../../../manager/controlapi/services/admission.ts';
+import { pendingSeed } from '../../../../manager/volumes/rules/file-trees.ts';
+import { serviceCondition } from '../../../../manager/releases/current-condition.ts';
+import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
+import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
+import { seedChange, uploadChange } from '../../../../manager/trees/tree-changes.ts';
+import { newSeed } from '../../../../proto/gen/objects.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+function mark(rig, name, label) {
+  const { id, current } = rig.named(name);
+  const spec = { ...current.spec, labels: new Map([...current.spec.labels, [label, 'true']]) };
+  const update = { kind: 'update', ref: id, version: current.version, spec };
+  rig.fixture.change(admitService(rig.view, update, {}));
+  rig.run(60_000);
+}
+
+function findings(rig) {
+  const steps = serviceFindings({ view: rig.view, nowMs: rig.fixture.wallMs });
+  for (;;) {
+    const { done, value } = steps.next();
+    if (done) return value;
+  }
+}
+
+it.each([
+  ['replicated', { replicas: 2 }, 2],
+  ['global', { mode: 'global' }, 2],
+  ['autoscaled', { labels: { 'shoal.scale.max': '3', 'shoal.scale.cpu': '70%' } }, 1],
+])('stops a %s service without a problem, until the next release', async (_, deploy, count) => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ web: { deploy } });
+  mark(rig, 'web', VerbLabel.stopped);
+  expect([rig.running(), findings(rig)]).toEqual([[], []]);
+  const condition = serviceCondition(rig.view, rig.named('web'), rig.fixture.wallMs);
+  expect(condition).toMatchObject({ State: 'ready', Wanted: 0 });
+  const failingRoutes = [{ serviceId: rig.named('web').id }];
+  expect(routeFindings({ view: rig.view, nowMs: 0, failingRoutes })).toEqual([]);
+  expect((await rig.deploy({ web: { deploy } })).State).toBe('succeeded');
+  expect(rig.running()).toHaveLength(count);
+});
+
+it('looks up a marked tag once, also for a job with that image', async () => {
+  const rig = new ReleasesRig();
+  const depends_on = { migrate: { condition: 'service_completed_successfully', required: true } };
+  const services = { db: {}, migrate: { image: 'web:1' }, web: { depends_on } };
+  const actions = async () =>
+    Object.fromEntries(
+      (await rig.deploy(services)).Plan.Services.map((one) => [one.Name, one.Action]),
+    );
+  await actions();
+  rig.registryGeneration += 1;
+  mark(rig, 'web', VerbLabel.pull);
+  expect(await actions()).toEqual({ db: 'unchanged', migrate: 'update', web: 'update' });
+  rig.registryGeneration += 1;
+  expect(await actions()).toEqual({ db: 'unchanged', migrate: 'unchanged', web: 'unchanged' });
+});
+
+it('keeps the seed and the class of a volume that a removal spares', async () => {
+  const rig = new ReleasesRig();
+  const hash = '1'.repeat(64);
+  rig.fixture.change(uploadChange(rig.view, { hash, nodeId: 'n1', wantedAtMs: 1 }));
+  rig.fixture.change(seedChange(rig.view, hash, newSeed({ volume: 'shop_data' })));
+  const volumes = [{ type: 'volume', source: 'data', target: '/data' }];
+  const PathClasses = { './data': 'data' };
+  await rig.deploy(
+    { db: { volumes, deploy: { replicas: 0 } } },
+    { volumes: { data: { name: 'shop_data' } }, options: { PathClasses } },
+  );
+  await rig.api.stacks.remove(rig.caller, 'shop', true, { spared: ['shop_data'] });
+  expect(pendingSeed(rig.view, 'shop_data')?.id).toBe(hash);
+  const stack = await rig.api.stacks.get(context, 'shop');
+  expect(stack).toMatchObject({ Volumes: ['shop_data'], PathClasses });
+});
