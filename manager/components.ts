@@ -59,6 +59,7 @@ import { seedsHandlers } from '../proto/rpc/trees.ts';
 import { volumeHandlers } from './rpc/volume-handlers.ts';
 import { LocationGuard } from './volumes/backup/location-guard.ts';
 import type { LeaderWriterParts } from './leader/leader-writer.ts';
+import { OneOffDecider } from './releases/driver/one-off-decider.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -477,6 +478,7 @@ export class Components {
       ...standard(traffic, this.#images),
       new CronDecider(calendar),
       releases,
+      new OneOffDecider(),
       scale,
     ];
     const names = deciders.map(({ name }) => name);

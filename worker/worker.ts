@@ -82,6 +82,7 @@ const capabilities = [
   Capability.traffic,
   Capability.routeGuards,
   Capability.heldRequests,
+  Capability.oneOffs,
 ];
 
 export interface WorkerParts extends VolumePorts {

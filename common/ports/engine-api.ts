@@ -276,6 +276,7 @@ export interface ContainerCreateBody {
   readonly StopSignal?: string;
   readonly Tty?: boolean;
   readonly OpenStdin?: boolean;
+  readonly StdinOnce?: boolean;
   readonly ExposedPorts?: Readonly<Record<string, Readonly<Record<string, never>>>>;
   readonly Healthcheck?: HealthConfigBody;
   readonly HostConfig?: HostConfigBody;

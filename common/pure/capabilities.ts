@@ -57,6 +57,8 @@ export const Capability = {
   routeGuards: 'route-guards',
   /** The node holds the requests for a sleeping service. No service sleeps while a node that serves routes lacks it. */
   heldRequests: 'held-requests',
+  /** The node attaches a client to a task's container, and closes the container's input with the client's. */
+  oneOffs: 'one-offs',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

@@ -31,8 +31,13 @@ export function stackOf({ labels }: { readonly labels: ReadonlyMap<string, strin
   return labels.get(stackNamespaceLabel) ?? '';
 }
 
+/** The stack's services without its one-offs, which belong to no release. */
 export function servicesOfStack(view: StoreView, stack: string): readonly ServiceRow[] {
-  return view.services().filter(({ current }) => stackOf(current.spec) === stack);
+  return view.services().filter(({ current: { spec } }) => stackOf(spec) === stack && !spec.oneOff);
+}
+
+export function oneOffsOfStack(view: StoreView, stack: string): readonly ServiceRow[] {
+  return view.services().filter(({ current: { spec } }) => stackOf(spec) === stack && spec.oneOff);
 }
 
 /** A service's name in the Compose file, as far as its name in the cluster tells. */

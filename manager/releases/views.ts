@@ -43,7 +43,8 @@ const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
 };
 
 export function listStacks(view: StoreView): readonly http.StackSummary[] {
-  const services = Map.groupBy(view.services(), ({ current }) => stackOf(current.spec));
+  const lasting = view.services().filter(({ current }) => current.spec.oneOff === undefined);
+  const services = Map.groupBy(lasting, ({ current }) => stackOf(current.spec));
   const releasing = view.rows(Table.stacks).filter((stack) => activeRelease(stack));
   return [...new Set([...services.keys(), ...releasing.map(({ id }) => id)])]
     .filter(Boolean)

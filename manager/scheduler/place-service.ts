@@ -15,6 +15,7 @@ import type { Failing } from './recent-failures.ts';
 import { isBetter, isLessLoaded, isNearlyFull, type NodeScore } from './node-score.ts';
 import { isSticky } from './sticky-node.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
+import { oneOffHold } from '../volumes/rules/one-offs.ts';
 
 interface Explained {
   readonly task: TaskRow;
@@ -80,7 +81,7 @@ export function placeService(
 /** True when tasks of the group may have to run on a particular node. */
 function mayBeTied({ view, service }: ServiceScope, group: UnplacedGroup, first: TaskRow): boolean {
   if (isSticky(service) || usesOfTask(view, first).length > 0) return true;
-  if (hasImageVolumes(view, first.revision.spec)) return true;
+  if (hasImageVolumes(view, first.revision.spec) || oneOffHold(view, first)) return true;
   const returns = (task: TaskRow): boolean => returnNodeOf(view, task) !== undefined;
   return writesLocally(first.revision.spec) && Iterator.from(group.tasks.rows()).some(returns);
 }

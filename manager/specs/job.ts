@@ -1,6 +1,9 @@
 import { JobRunState, TaskState, type JobRun } from '../../proto/gen/objects.ts';
-import { isJobSpec } from '../store/job.ts';
+import { isActiveRun, isJobSpec } from '../store/job.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
+
+/** An attached one-off is removed when the manager of its client has not renewed it for this long. */
+export const oneOffLeaseMs = 60_000;
 
 /** The newest run. Undefined for a service that is not a job, and for a cron job that has not run yet. */
 export function latestRun({ job }: ServiceRow): JobRun | undefined {
@@ -14,6 +17,11 @@ export function latestRun({ job }: ServiceRow): JobRun | undefined {
  */
 export function hasJobCompleted(service: ServiceRow): boolean {
   return latestRun(service)?.state === JobRunState.runComplete;
+}
+
+/** True for a one-off that only keeps its container and log. */
+export function isEndedOneOff(service: ServiceRow): boolean {
+  return service.current.spec.oneOff !== undefined && service.job?.runs.some(isActiveRun) !== true;
 }
 
 /** The slot number that users and containers see. Swarm mode numbers a replicated job's slots from 0. */

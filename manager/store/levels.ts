@@ -122,6 +122,8 @@ export const featureLevel = {
   composeVerbs: 4,
   /** Labels take every form of a duration, such as `1d`. */
   durationForms: 4,
+  /** The jobs of `shoal compose run`. */
+  oneOffs: 4,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -994,6 +994,8 @@ export interface Assignment {
   /** Present if the slot keeps its host name and its image's volumes. The node then reports a `FoundIdentity`. */
   readonly identity: AssignedIdentity | undefined;
   readonly readiness: ReadinessChecks | undefined;
+  /** The container's standard input closes with that of the first client that attaches. */
+  readonly closesStdin: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1026,6 +1028,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     inPlace: fields.inPlace,
     identity: fields.identity,
     readiness: fields.readiness,
+    closesStdin: fields.closesStdin ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1112,10 +1115,11 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writeReadinessChecks(writer, value.readiness);
     writer.finish(mark);
   }
+  if (value.closesStdin) writer.bool(4000, value.closesStdin);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 490];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 490, 500];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1144,6 +1148,7 @@ export function readAssignment(reader: Reader): Assignment {
     inPlace: undefined,
     identity: undefined,
     readiness: undefined,
+    closesStdin: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1257,6 +1262,9 @@ export function readAssignment(reader: Reader): Assignment {
         reader.leave(outerEnd);
         break;
       }
+      case 4000:
+        value.closesStdin = reader.bool('closesStdin');
+        break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);
     }

@@ -1153,6 +1153,8 @@ export interface ServiceSpec {
   readonly rollout: RolloutSettings | undefined;
   /** What the `shoal.scale.*` labels ask for. Only the control API sets it, so labels that an older release stored have no effect. */
   readonly scaling: ScaleSettings | undefined;
+  /** Present in the job of `shoal compose run`. Only the control API sets it. */
+  readonly oneOff: OneOff | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1175,6 +1177,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     fixedVips: fields.fixedVips ?? noEntries,
     rollout: fields.rollout,
     scaling: fields.scaling,
+    oneOff: fields.oneOff,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1243,10 +1246,15 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
     writeScaleSettings(writer, value.scaling);
     writer.finish(mark);
   }
+  if (value.oneOff !== undefined) {
+    const mark = writer.begin(4002);
+    writeOneOff(writer, value.oneOff);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95, 500];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1265,6 +1273,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     fixedVips: noEntries,
     rollout: undefined,
     scaling: undefined,
+    oneOff: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1342,8 +1351,75 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 4002: {
+        const outerEnd = reader.enter('oneOff');
+        value.oneOff = readOneOff(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface OneOff {
+  /** The task starts once a client has attached, and is removed when that client is gone. */
+  readonly isAttached: boolean;
+  /** The service is removed as soon as its task has ended. */
+  readonly isRemoved: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A OneOff of `fields`, with defaults for the rest. */
+export function newOneOff(fields: Partial<OneOff> = {}): OneOff {
+  const value: OneOff = {
+    isAttached: fields.isAttached ?? false,
+    isRemoved: fields.isRemoved ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeOneOff(value: OneOff): Uint8Array {
+  const writer = new Writer();
+  writeOneOff(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeOneOff(bytes: Uint8Array): OneOff {
+  return readOneOff(new Reader(bytes, 'OneOff'));
+}
+
+export function writeOneOff(writer: Writer, value: OneOff): void {
+  if (value.isAttached) writer.bool(8, value.isAttached);
+  if (value.isRemoved) writer.bool(16, value.isRemoved);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const oneOffFields: readonly number[] = [1, 2];
+
+export function readOneOff(reader: Reader): OneOff {
+  const value: Draft<OneOff> = {
+    isAttached: false,
+    isRemoved: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.isAttached = reader.bool('isAttached');
+        break;
+      case 16:
+        value.isRemoved = reader.bool('isRemoved');
+        break;
+      default:
+        unknown = reader.skip(tag, oneOffFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

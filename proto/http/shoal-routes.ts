@@ -13,6 +13,7 @@ import type { Job } from './jobs.ts';
 import type { LogSearch } from './log-search.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
 import type { NewNotifier, NotifierInfo, NotifierRequest } from './notifiers.ts';
+import type { OneOffCreated, OneOffStatus } from './one-offs.ts';
 import type { Problem } from './problems.ts';
 import type { Risk, RiskIds } from './risks.ts';
 import type * as routes from './routes.ts';
@@ -163,6 +164,13 @@ export const shoalRoutes = {
       body: stacks.StackContents;
     }
   >,
+
+  /** Creates a one-off: a job that runs the body's service once, without its ports, routes and names. */
+  'POST /shoal/stacks/:name/one-offs': admin as Post<stacks.DeployRequest, OneOffCreated>,
+  /** Streams the status of a one-off. One that is not detached is removed if this request ends before its command. */
+  'POST /shoal/one-offs/:id/follow': admin as Route<AsyncIterable<OneOffStatus>>,
+  /** With `Upgrade: tcp`, attaches to the container of a one-off's task as Docker's API does, and starts it. */
+  'POST /shoal/one-offs/tasks/:id/start': admin as Route<Uint8Array>,
 
   /** Which of these file trees must be uploaded. The cluster keeps the others for at least another half hour. */
   'POST /shoal/trees/missing': operator as Post<TreeHashes, TreeHashes>,

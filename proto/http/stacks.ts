@@ -1,3 +1,4 @@
+import type { OneOffOptions } from './one-offs.ts';
 import type { ReleaseRequest } from './release-request.ts';
 
 /** The options of everything that starts a release. */
@@ -34,6 +35,8 @@ export interface PlannedPath {
 export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   /** Removes the stack's other services once the release has succeeded. */
   readonly Prune?: boolean | undefined;
+  /** For a one-off and its plan, whose request has exactly one service. It needs the admin role. */
+  readonly OneOff?: OneOffOptions | undefined;
   readonly Origin?: StackOrigin | undefined;
   /** True if only the project's folder names the stack. The plan then asks if the stack has another origin. */
   readonly NamedByFolder?: boolean | undefined;

@@ -1,6 +1,7 @@
 import type { StackOrigin } from '../gen/objects.ts';
 import type { NetworkSpec, Platform, ServiceSpec } from '../gen/specs.ts';
 import type { ReleaseDependency } from '../http/release-request.ts';
+import type { OneOffCreated, OneOffOptions, OneOffStatus } from '../http/one-offs.ts';
 import type * as http from '../http/stacks.ts';
 import type { FileKind } from '../../common/pure/file-references.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
@@ -34,6 +35,8 @@ export interface Project {
   }[];
   readonly externalVolumes: readonly string[];
   readonly prune: boolean;
+  /** Present if the only service is to run as a one-off. */
+  readonly oneOff?: OneOffOptions | undefined;
   readonly origin?: StackOrigin | undefined;
   readonly isNamedByFolder?: boolean;
   readonly pathClasses: ReadonlyMap<string, string>;
@@ -102,6 +105,17 @@ export interface StackApi {
     project: Project,
     options: http.ReleaseOptions,
   ): Promise<http.ReleaseStart>;
+  /** `project.oneOff` must be set. */
+  createOneOff(
+    caller: ReleaseCaller,
+    stack: string,
+    project: Project,
+    options: http.ReleaseOptions,
+  ): Promise<OneOffCreated>;
+  /** Yields each new status, and keeps the one-off until the context's signal aborts. */
+  followOneOff(context: RequestContext, id: string): Promise<AsyncIterable<OneOffStatus>>;
+  /** Starts the container to which the caller has attached. */
+  startOneOff(context: RequestContext, taskId: string): Promise<void>;
   rollBack(
     caller: ReleaseCaller,
     stack: string,

@@ -11,6 +11,7 @@ import { imageSteps } from './careless/image-steps.ts';
 import { fetchSteps } from './careless/fetch-steps.ts';
 import { firstStartSteps } from './careless/first-start-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
+import { oneOffSteps } from './careless/one-off-steps.ts';
 import { readySteps } from './careless/ready-steps.ts';
 import { scalingSteps } from './careless/scaling-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
@@ -34,6 +35,10 @@ describe('ready means reachable', () => {
 
 describe('first starts', () => {
   firstStartSteps(cluster);
+});
+
+describe('one-offs', () => {
+  oneOffSteps(cluster);
 });
 
 describe('limits of the proxy', () => {

@@ -3,6 +3,7 @@ import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
 import { apiPath, listTasks } from '../resources.ts';
 import { parseCount } from '../service/spec/quantities.ts';
+import type { DeployArgs } from '../stack/deploy.ts';
 import { type ExecFlags, runExec } from '../task/exec.ts';
 import { findStack, type ProjectArgs, serviceOf } from './find-stack.ts';
 import { containerName } from './inspect.ts';
@@ -64,7 +65,7 @@ export interface CopyHost {
   unpack(archive: AsyncIterable<Uint8Array>, path: string, isContent: boolean): Promise<void>;
 }
 
-interface CpArgs extends ProjectArgs {
+interface CpArgs extends ProjectArgs, Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
   readonly source: string;
   readonly target: string;
   readonly files: CopyHost;
@@ -82,21 +83,38 @@ export async function runComposeCp(
   if (service === undefined || (from.service !== undefined && to.service !== undefined))
     throw usageError('one of the two paths must be SERVICE:PATH, and the other a local path');
   if (from.path === '' || to.path === '') throw usageError('a path is empty');
-  const containers = await runningContainers(
-    context,
-    { ...args, service, index: args.flags.index },
-    signal,
-  );
+  const replica = { ...args, service, index: args.flags.index };
   if (from.service === undefined) {
-    for (const container of containers)
+    for (const container of await runningContainers(context, replica, signal))
       await copyIn(context, { container, files: args.files, from: from.path, to: to.path }, signal);
     return;
   }
-  const path = apiPath('containers', containers[0], 'archive');
-  const query = { path: from.path.replace(/\/\.$/, '/') };
-  const archive = await context.api.stream({ method: 'GET', path, query }, signal);
-  if (to.path === '-') for await (const bytes of archive) await context.sinks.out.write(bytes);
-  else await args.files.unpack(archive, to.path, from.path.endsWith('/.'));
+  const copyOut = async (container: string): Promise<void> => {
+    const path = apiPath('containers', container, 'archive');
+    const query = { path: from.path.replace(/\/\.$/, '/') };
+    const archive = await context.api.stream({ method: 'GET', path, query }, signal);
+    if (to.path === '-') for await (const bytes of archive) await context.sinks.out.write(bytes);
+    else await args.files.unpack(archive, to.path, from.path.endsWith('/.'));
+  };
+  if (replica.index !== undefined || !(await isIdle(context, replica, signal)))
+    return await copyOut((await runningContainers(context, replica, signal))[0]);
+  context.err(
+    `${printable(service)} does not run: copying from a new container with its volumes\n`,
+  );
+  await (await import('./run.ts')).withIdleOneOff(context, replica, copyOut, signal);
+}
+
+/** True if the stack exists, and the service is stopped, has ended, or has only run as a one-off. */
+async function isIdle(
+  context: CommandContext,
+  args: ReplicaArgs,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { stack } = await findStack(context, args, signal);
+  if (stack === undefined) return false;
+  const id = stack.Services.find(({ Name }) => Name === args.service)?.ID;
+  const tasks = id === undefined ? [] : await listTasks(context, { service: [id] }, signal);
+  return !tasks.some(({ state }) => state === 'running');
 }
 
 /** As in `docker cp`, a local path with a colon starts with `/` or `.`. */

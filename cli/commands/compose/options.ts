@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { ComposeConfigFlags } from './project.ts';
 import { addRefusals } from './refusal-options.ts';
 import { addProjectVerbs } from './verb-options.ts';
+import { addRunVerb } from './run-options.ts';
 import type { CommandContext } from '../context.ts';
 import { choiceOption, collect, type VerbPorts } from '../../verbs.ts';
 
@@ -35,6 +36,7 @@ export function addComposeVerbs(
   lazy.add(program, compose, () => {
     addComposeOptions(compose);
     addProjectVerbs(compose, run);
+    addRunVerb(compose, run);
     addConfigVerb(compose, output);
     addRefusals(compose);
   });

@@ -69,6 +69,19 @@ const missingFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
     '-w, --watch': 'run the command again after a change',
   },
   down: { ...dryRun, ...timeout, '--rmi [kind]': 'the nodes remove unused images themselves' },
+  run: {
+    ...dryRun,
+    ...same(
+      'a one-off gets no traffic; "shoal port-forward" reaches its ports',
+      '-p, --publish [port]',
+      '-P, --service-ports',
+      '--use-aliases',
+    ),
+    ...same('redirect the output', '-q, --quiet', '--quiet-build'),
+    '-v, --volume [mount]': 'add the mount to the service, or use pipes or "shoal compose cp"',
+    '--env-from-file [file]': "use -e, or the service's env_file",
+    '--remove-orphans': 'use "shoal compose up -d --remove-orphans"',
+  },
   exec: {
     ...dryRun,
     '-d, --detach': 'run "sh -c \'COMMAND >/dev/null 2>&1 &\'"',

@@ -197,7 +197,13 @@ function addContainerVerbs(compose: Command, runner: Runner): void {
     .option('--index <number>', 'the replica; else from the first, or to all')
     .action(async (source: string, target: string, flags: { index?: string }) => {
       const { copyHost: files } = await import('./platform/copy-host.ts');
+      const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
+      const { archiveHost: archives } = await import('../volume/platform/archive-host.ts');
+      const { dockerHost } = await import('../../platform/docker-host.ts');
       await runner.read((await import('./containers.ts')).runComposeCp, {
+        disk,
+        archives,
+        docker: dockerHost(),
         source,
         target,
         files,

@@ -133,7 +133,7 @@ interface PlannedDeploy
 }
 
 /** Asks the plan's questions, and puts the data, images and files in place. Returns undefined with `--plan`. */
-async function acceptAndUpload(
+export async function acceptAndUpload(
   context: CommandContext,
   { plan, paths: all, flags, locate, archives, images, offer }: PlannedDeploy,
   signal: AbortSignal,

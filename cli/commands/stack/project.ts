@@ -3,6 +3,7 @@ import { isShoalError } from '../../../common/pure/errors.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { readRecipes, type Recipe } from '../../compose/build/recipes.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
+import type { ComposeMount } from '../../compose/model.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { readProjectPaths, type ProjectPath } from '../../compose/paths/project-paths.ts';
 import type { Finding } from '../../compose/translate/findings.ts';
@@ -18,6 +19,8 @@ export interface PreparedProject extends Pick<Translation, 'request'> {
   readonly recipes: readonly Recipe[];
   readonly paths: readonly ProjectPath[];
   readonly classes: Readonly<Record<string, string>>;
+  /** True for a service's mount of a project path. */
+  readonly isInProject: (service: string, mount: ComposeMount) => boolean;
   /** The keys that are changed or ignored, as `FILE:LINE: KEY: MESSAGE`. */
   readonly notes: readonly string[];
   /** The same, with one line for all notes that say the same about the same key. */
@@ -51,7 +54,9 @@ export function prepareProject(
   const foldedNotes = [...Map.groupBy(all, topicOf).values()].flatMap(([first, ...rest]) =>
     first === undefined ? [] : text(first) + printable(repeatsText(rest)),
   );
-  return { request, recipes, paths, classes, notes: all.map(text), foldedNotes };
+  const isInProject: PreparedProject['isInProject'] = (service, mount) =>
+    mount.type === 'bind' && projectMount(service, mount) !== undefined;
+  return { request, recipes, paths, classes, isInProject, notes: all.map(text), foldedNotes };
 }
 
 /** A finding without the name of its service, network or volume, and without positions in lists. */

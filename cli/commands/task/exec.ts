@@ -59,7 +59,7 @@ export async function runExec(
       body: { Tty: tty },
     } as const;
     const output = await api.attach(start, input?.bytes, signal);
-    using _ = tty ? followSize(context, id, signal) : undefined;
+    using _ = tty ? followSize(context, ['exec', id], signal) : undefined;
     if (tty) for await (const bytes of output) await context.sinks.out.write(bytes);
     else await printFrames(context, output);
   }
@@ -95,15 +95,15 @@ function variableOf(context: CommandContext, entry: string): readonly string[] {
   return value === undefined ? [] : [`${entry}=${value}`];
 }
 
-function followSize(
+export function followSize(
   { api, terminal, clock }: CommandContext,
-  id: string,
+  [kind, id]: readonly [kind: 'exec' | 'containers', id: string],
   signal: AbortSignal,
 ): Disposable {
   return terminal.watchSize((rows, columns) => {
     const query = { h: String(rows), w: String(columns) };
     const resize = (): Promise<unknown> =>
-      api.call({ method: 'POST', path: apiPath('exec', id, 'resize'), query }, signal);
+      api.call({ method: 'POST', path: apiPath(kind, id, 'resize'), query }, signal);
     // The engine refuses while the process starts, and after it has ended.
     resize()
       .catch(() => clock.sleep(exitPollMs, signal).then(resize))
@@ -111,7 +111,7 @@ function followSize(
   });
 }
 
-async function printFrames(
+export async function printFrames(
   { sinks }: CommandContext,
   output: AsyncIterable<Uint8Array>,
 ): Promise<void> {

@@ -47,6 +47,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     reportsImageVolumes: isDeployed(view, spec),
     rotatesLogs: rotation === 'all' || (isDeployed(view, spec) && rotation !== 'none'),
     waitsForHealth: hasBehaviour(spec, ComposeLabel.healthStartup),
+    closesStdin: spec.oneOff?.isAttached === true,
     checksEarly: spec.scaling?.min === 0,
     readiness: readinessChecksOf(view, task),
     requestDrain: requestDrainOf(view, task),

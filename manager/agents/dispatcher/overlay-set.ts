@@ -131,7 +131,9 @@ function hostNamesOf(view: StoreView, task: TaskRow): string[] {
   const shortId = /^[\da-f]{64}$/.test(task.containerId)
     ? task.containerId.slice(0, shortIdLength)
     : '';
-  return [hostnameOf(view, task), shortId].filter((name) => name !== '');
+  // A one-off has its service's host name, and must not get that service's connections.
+  const hostname = task.revision.spec.oneOff === undefined ? hostnameOf(view, task) : '';
+  return [hostname, shortId].filter((name) => name !== '');
 }
 
 /** The host name that the task's node gives the container; empty when the engine chooses it. */

@@ -9,7 +9,7 @@ import { hasFeature } from '../../store/levels.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceUpdateReason } from '../../reports/timeline/reasons.ts';
-import { newJobWarnings } from './job.ts';
+import { newJobWarnings, refuseOneOff } from './job.ts';
 import { checkRouteSecret } from '../routes/route-secret.ts';
 import { secretReads } from '../secrets/secret.ts';
 import { withBackups } from './backups.ts';
@@ -129,6 +129,7 @@ function subjectOf(
   if (request.kind === 'create')
     return { id: request.id, given: completeSpec(view, request.spec, parts) };
   const row = findService(view, request.ref);
+  refuseOneOff(row);
   if (row.current.version !== request.version)
     throw new ShoalError('outOfSequence', 'update out of sequence');
   const given =

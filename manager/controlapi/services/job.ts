@@ -48,6 +48,7 @@ export function runJobChange(service: ServiceRow, replace: boolean): Change<numb
   const { spec } = service.current;
   if (service.job === undefined)
     throw new ShoalError('invalidArgument', `service ${spec.name} is not a job`);
+  refuseOneOff(service);
   const overlap = replace ? 'replace' : (cronOf(spec)?.overlap ?? 'skip');
   const before = overlap === 'replace' ? withRunsReplaced(service.job) : service.job;
   const active = before.runs.filter(isActiveRun);
@@ -65,4 +66,11 @@ export function runJobChange(service: ServiceRow, replace: boolean): Change<numb
     ops: [putJob(service, job)],
     result: job.runs.at(-1)?.iteration ?? 0,
   };
+}
+
+/** A second run would have no client, and the mounts that were safe for the first. @throws ShoalError `failedPrecondition` */
+export function refuseOneOff({ current: { spec } }: ServiceRow): void {
+  if (spec.oneOff === undefined) return;
+  const message = `${spec.name} is a one-off, which cannot be changed or repeated: use "shoal compose run"`;
+  throw new ShoalError('failedPrecondition', message);
 }

@@ -10,6 +10,7 @@ import {
   keptReleases,
   latestRelease,
   managedLabel,
+  oneOffsOfStack,
   putReleases,
   readReleases,
   servicesOfStack,
@@ -90,6 +91,8 @@ export function nextCleanup(view: StoreView, stack: StackRow, nowMs: number): Dr
     };
   const remembered = releases.history.length + memory.pathClasses.size + memory.volumes.length;
   if (remembered + imageVolumesOfStack(view, stack.id).length > 0) return undefined;
+  // Without the row, nothing would remove the networks and secrets of a one-off.
+  if (oneOffsOfStack(view, stack.id).length > 0) return undefined;
   return { ...draft, ops: [deleteOp(Table.stacks, stack.id)] };
 }
 

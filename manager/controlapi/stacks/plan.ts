@@ -60,6 +60,8 @@ export interface Goal {
   /** The names of the services in the cluster that must stay although they are not planned. */
   readonly spared: readonly string[];
   readonly prune: boolean;
+  /** True for a one-off, whose plan does not concern the stack's services. */
+  readonly isAlone?: boolean;
 }
 
 /** A plan with what is needed to stage its release. */
@@ -132,7 +134,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const wanted = inDependencyOrder(goal.services, draft.errors);
   const names = new Set(wanted.map(({ spec }) => spec.name.toLowerCase()));
   const absent = servicesOfStack(stored, draft.stack)
-    .filter(({ current }) => !names.has(current.spec.name.toLowerCase()))
+    .filter(({ current }) => goal.isAlone !== true && !names.has(current.spec.name.toLowerCase()))
     .map((row) => planOther(draft.stack, row, goal));
   const handovers = new Handovers(stored, absent);
   const members = planMembers(context, wanted, handovers);

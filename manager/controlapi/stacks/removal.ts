@@ -10,7 +10,13 @@ import { copiesOf, isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { otherOwnerOf, volumesOfStack } from '../../releases/stack-volumes.ts';
-import { putReleases, servicesOfStack, shortName, stackOf } from '../../releases/stack.ts';
+import {
+  oneOffsOfStack,
+  putReleases,
+  servicesOfStack,
+  shortName,
+  stackOf,
+} from '../../releases/stack.ts';
 import { deleteOp, homeOf, putOp } from '../../store/ops.ts';
 import { stackKey, type StackRow } from '../../store/tables/stacks.ts';
 import { isOver } from '../../store/task-state.ts';
@@ -71,7 +77,8 @@ export async function removeStack(
         () => true,
         (error: unknown) => noteKept(Warnings, what, error),
       );
-    await Promise.all(services.map(({ id }) => lock.write((now) => removeServiceChange(now, id))));
+    const all = [...services, ...oneOffsOfStack(view, stack)];
+    await Promise.all(all.map(({ id }) => lock.write((now) => removeServiceChange(now, id))));
     for (const { kind, spec, removal } of objectsOfStack(view, stack))
       await remove(`the ${kind} ${spec.name}`, lock.write(removal));
     const doomed = volumes.filter((name) => withVolumes && !spared.includes(name));

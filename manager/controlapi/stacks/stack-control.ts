@@ -10,9 +10,10 @@ import type {
   StackApi,
 } from '../../../proto/ports/stack-api.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import { ReleaseState, Table } from '../../../proto/gen/objects.ts';
+import type { OneOffCreated, OneOffStatus } from '../../../proto/http/one-offs.ts';
 import type * as http from '../../../proto/http/stacks.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
 import { afterFailure, faultWith } from '../../releases/progress.ts';
@@ -32,6 +33,9 @@ import { contentsOf } from './contents.ts';
 import { PlanDraft } from './draft.ts';
 import { unreportedLosses } from '../volumes/empty-start.ts';
 import { withLocalCopies } from './local-images.ts';
+import { followOneOff, startChange } from './one-off-client.ts';
+import { storeOneOff } from './one-off-staging.ts';
+import { goalOfOneOff } from './plan-one-off.ts';
 import { nextOrigin } from './origin.ts';
 import { chooseImages } from './plan-images.ts';
 import { checkAcceptedPaths, newPathsOf } from './plan-paths.ts';
@@ -50,6 +54,13 @@ import {
 
 const timeoutSecondsDefault = 600;
 const keyBytes = 32;
+const nothingPending: Pick<Project, 'pendingImages' | 'pendingTrees'> = {
+  pendingImages: new Map(),
+  pendingTrees: [],
+};
+/** One-offs that start together wait for each other's lock. */
+const oneOffAttempts = 20;
+const oneOffRetryMs = 100;
 
 export interface StackParts extends SubmitParts {
   readonly ca: CaParts;
@@ -119,12 +130,11 @@ export class StackControl implements StackApi {
     options: http.ReleaseOptions,
   ): Promise<http.ReleaseStart> {
     const staging = await this.#staging(caller.context, stack);
-    const stored = { ...project, pendingImages: new Map<string, string>(), pendingTrees: [] };
     const checked = await this.#planProject(
       staging,
       caller,
       { stack, accepted: options.HostPaths },
-      stored,
+      { ...project, ...nothingPending, oneOff: undefined },
     );
     const { pathClasses } = project;
     const origin = hasFeature(staging.proposer.view, 'stackOrigins') ? project.origin : undefined;
@@ -134,6 +144,43 @@ export class StackControl implements StackApi {
       { ...checked, pathClasses, origin, rollbackTo: 0 },
       options,
     );
+  }
+
+  async createOneOff(
+    caller: ReleaseCaller,
+    stack: string,
+    project: Project,
+    { Answers, HostPaths }: http.ReleaseOptions,
+  ): Promise<OneOffCreated> {
+    for (let attempt = 1; ; attempt += 1) {
+      const staging = await this.#staging(caller.context, stack);
+      const stored = { ...project, ...nothingPending };
+      const checked = await this.#planProject(
+        staging,
+        caller,
+        { stack, accepted: HostPaths },
+        stored,
+      );
+      checkAccepted(checked, { Answers });
+      checkAcceptedPaths(checked.plan, HostPaths);
+      try {
+        return await storeOneOff({ ...this.#parts, ...staging }, caller.context, checked, project);
+      } catch (error) {
+        if (!isShoalError(error, 'conflict') || attempt === oneOffAttempts) throw error;
+      }
+      await this.#parts.ca.clock.sleep(oneOffRetryMs, caller.context.signal);
+    }
+  }
+
+  async followOneOff(context: RequestContext, ref: string): Promise<AsyncIterable<OneOffStatus>> {
+    const { id, current } = findService(await this.#fresh(context), ref);
+    const { oneOff, name } = current.spec;
+    if (oneOff === undefined) throw new ShoalError('invalidArgument', `${name} is no one-off`);
+    return followOneOff({ ...this.#parts, clock: this.#parts.ca.clock }, context, id, oneOff);
+  }
+
+  startOneOff(context: RequestContext, taskId: string): Promise<void> {
+    return submitChange(this.#parts, context, (view) => startChange(view, taskId));
   }
 
   async rollBack(
@@ -217,7 +264,10 @@ export class StackControl implements StackApi {
     const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth) =>
       await withLocalCopies(nodes, image, await caller.lookUpImage(image, auth));
     const images = await chooseImages(view, lookUp, { stack, project: withPulls(view, project) });
-    const goalOf = (context: PlanContext): Goal => goalOfProject(context, project, images);
+    const goalOf = (context: PlanContext): Goal => {
+      const goal = goalOfProject(context, project, images);
+      return project.oneOff ? goalOfOneOff(context, goal, project.oneOff) : goal;
+    };
     return await this.#plan(
       staging,
       caller,

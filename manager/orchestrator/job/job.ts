@@ -191,9 +191,10 @@ function* stepsOfRun(
       service,
       slot: { ...slot, jobIteration: run.iteration },
       clusterMs,
-      desired: isWaiting
-        ? { state: TaskState.ready, delaySinceMs: clusterMs }
-        : { state: TaskState.running },
+      desired:
+        isWaiting || service.current.spec.oneOff?.isAttached === true
+          ? { state: TaskState.ready, delaySinceMs: clusterMs }
+          : { state: TaskState.running },
     });
     nextId += 1;
     yield { ops: [create], reads: [...readSlotNode(view, slot), ...slot.tasks.map(readDesired)] };

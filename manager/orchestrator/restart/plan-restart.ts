@@ -150,6 +150,11 @@ function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartSt
   // A global service's task cannot move to another node. The global decider decides whether it
   // stays.
   if (loss !== undefined && loss !== 'volume' && slot.nodeId !== '') return [];
+  // Only its client starts a one-off, and its command never runs twice.
+  if (task.revision.spec.oneOff !== undefined)
+    return needsReplacement(view, task)
+      ? [{ kind: 'restart', task, loss, replacement: undefined }]
+      : [];
   if (loss === undefined && !isTerminal(task)) {
     if (task.desiredState !== TaskState.ready) return [];
     const isNeedless = hasJobSlotCompleted(slot);

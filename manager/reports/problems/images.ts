@@ -16,7 +16,7 @@ export function missingImageFindings({ view }: ProblemSources): readonly Finding
   if (view.rows(Table.pushedImages).length === 0 || isRestoring(view)) return [];
   return view
     .services()
-    .filter(({ current }) => lostImage(view, current.spec) === undefined)
+    .filter(({ current }) => !current.spec.oneOff && lostImage(view, current.spec) === undefined)
     .flatMap((service) => findingOf(view, service) ?? []);
 }
 

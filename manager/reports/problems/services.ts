@@ -45,7 +45,8 @@ export function* serviceFindings(sources: ProblemSources): Steps<readonly Findin
   const found = yield* mapInSteps(sources.view.eachService(), ({ id }) => {
     // The service may have changed since the first step, and must match its tasks.
     const service = sources.view.service(id);
-    return service === undefined ? [] : checker.findingsOf(service);
+    // The client of a one-off gets its result.
+    return service === undefined || service.current.spec.oneOff ? [] : checker.findingsOf(service);
   });
   return found.flat();
 }

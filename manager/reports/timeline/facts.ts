@@ -32,6 +32,7 @@ const noise: ReadonlySet<string> = new Set([
   'file tree upload',
   'image copied',
   'network allocated',
+  'one-off progress',
   'outdated before it started; the update replaces it',
   'rebalance progress',
   'release staging',

@@ -35,6 +35,7 @@ const features: Readonly<Record<Capability, string>> = {
   traffic: 'traffic reports',
   'route-guards': 'route guards',
   'held-requests': 'scale to zero',
+  'one-offs': 'one-off tasks',
 };
 
 /** The capabilities that a node needs to run a task of `spec`. Published ports need none. */
@@ -67,7 +68,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
       view.row(kind === 'secret' ? Table.secrets : Table.configs, id)?.spec.templating,
   );
   if (isTemplated || needsFullTemplates(container, spec.labels)) needed.push(Capability.templates);
-  return needed;
+  return spec.oneOff === undefined ? needed : [...needed, Capability.oneOffs];
 }
 
 /** Filter that accepts nodes that advertise `capability`. */

@@ -221,6 +221,7 @@ function specLevel(spec: ServiceSpec): number {
     jobs: isJobSpec(spec),
     legacyNetworks: spec.hasLegacyNetworks,
     networks: hasNewPort === true,
+    oneOffs: spec.oneOff !== undefined,
     pushedImages: spec.task?.container?.pushedImage === true,
     referenceBuckets: referencesOf(spec).length > 0,
     routeGuards: spec.route?.guards !== undefined,

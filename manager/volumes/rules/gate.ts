@@ -26,6 +26,7 @@ import {
   usesOfTask,
   type VolumeUse,
 } from './mounts.ts';
+import { oneOffHold } from './one-offs.ts';
 import { describeVolume, isHostPath } from './policy.ts';
 import { tasksMounting, volumeRow } from './users.ts';
 
@@ -60,6 +61,7 @@ export function gateOf(view: StoreView, task: TaskRow): Gate {
     splitHold(view, rows) ??
     firstOf(rows, (row) => closedHomeHold(view, row)) ??
     replicaHold(view, task) ??
+    oneOffHold(view, task) ??
     firstOf(uses, (use) => predecessorHold(view, task, use));
   const emptyCopy = firstOf(homeless, ({ adoption }) =>
     adoption.kind === 'new' ? adoption.preferred : undefined,

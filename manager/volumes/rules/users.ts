@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import { shownSlot } from '../../specs/job.ts';
+import { isEndedOneOff, shownSlot } from '../../specs/job.ts';
 import { mountsKey } from '../../store/buckets.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -20,11 +20,11 @@ export function volumeRow(view: StoreView, name: string): VolumeRow | undefined 
   return view.row(Table.volumes, name);
 }
 
-/** The services whose current spec has a volume or bind mount, or whose image declares a volume. */
+/** The services whose current spec has a volume or bind mount, or whose image declares a volume. One-offs are left out. */
 export function servicesWithMounts(view: StoreView): readonly ServiceRow[] {
   return [
     ...new Set([...view.rowsBy(Table.services, mountsKey), ...servicesWithImageVolumes(view)]),
-  ];
+  ].filter(({ current }) => current.spec.oneOff === undefined);
 }
 
 /**
@@ -48,7 +48,9 @@ function usesIn(view: StoreView, service: ServiceRow, slot: number): SlotUses {
 
 /** The services that may mount the volume, by their spec or for their image. */
 export function possibleUsers(view: StoreView, name: string): readonly ServiceRow[] {
-  const bySpec = view.rowsBy(Table.services, mountsKey).filter((one) => mayMount(one, name));
+  const bySpec = view
+    .rowsBy(Table.services, mountsKey)
+    .filter((one) => mayMount(one, name) && !isEndedOneOff(one));
   const owner = slotOfImageVolume(view, name)?.service;
   return owner === undefined || mayMount(owner, name) ? bySpec : [...bySpec, owner];
 }

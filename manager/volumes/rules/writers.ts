@@ -120,6 +120,6 @@ function databaseBySpec({ task }: ServiceSpec, { target }: Mount): string | unde
   return databaseAtPath(target, env) ?? byImage;
 }
 
-function directoryOf({ source, volumeSubpath }: Mount): string {
+export function directoryOf({ source, volumeSubpath }: Mount): string {
   return cleanPath(`${source}/${volumeSubpath}`);
 }

@@ -155,6 +155,7 @@ const serviceRules: Rules<ServiceSpec> = {
   fixedVips: true,
   scaling: true,
   rollout: true,
+  oneOff: true,
 };
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */

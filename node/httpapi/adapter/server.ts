@@ -295,11 +295,12 @@ export class ApiServer implements AsyncDisposable {
   }
 }
 
-/** True for a port forward, and for the start of an exec in a task. */
+/** True for a port forward, and for the start of a one-off or of an exec in a task. */
 function isServedUpgrade({ method, url = '' }: http.IncomingMessage): boolean {
   const { path } = requestTarget(url);
   const id = /^\/exec\/(\w+)\/start$/.exec(path)?.[1] ?? '';
-  return method === 'POST' && (path === '/shoal/port-forward' || splitExecId(id) !== undefined);
+  const isOwn = /^\/shoal\/(?:port-forward|one-offs\/tasks\/\w+\/start)$/.test(path);
+  return method === 'POST' && (isOwn || splitExecId(id) !== undefined);
 }
 
 const internalError = 'internal error; the daemon log has the details';

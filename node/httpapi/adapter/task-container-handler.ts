@@ -81,7 +81,9 @@ async function relay(
   const headers = {
     host: 'docker',
     ...(contentType === '' ? {} : { 'content-type': contentType }),
-    ...(operation === 'execStart' ? { connection: 'Upgrade', upgrade: 'tcp' } : {}),
+    ...(operation === 'execStart' || operation === 'attach'
+      ? { connection: 'Upgrade', upgrade: 'tcp' }
+      : {}),
   };
   const path = enginePath(request, engine.apiVersion());
   // A pooled connection may be dead, so this asks for a new one.

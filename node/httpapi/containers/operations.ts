@@ -22,6 +22,8 @@ export type OperationName =
   | 'stats'
   | 'top'
   | 'kill'
+  | 'attach'
+  | 'resize'
   | 'statPath'
   | 'copyOut'
   | 'copyIn'
@@ -44,6 +46,9 @@ export const containerOperations: Readonly<Record<OperationName, ContainerOperat
   stats: { method: 'GET', path: '/containers/:id/stats', role: 'monitor', isStreamed: true },
   top: { method: 'GET', path: '/containers/:id/top', role: 'admin' },
   kill: { method: 'POST', path: '/containers/:id/kill', role: 'admin' },
+  // Only the route that starts a one-off uses it.
+  attach: { method: 'POST', path: '/containers/:id/attach', role: 'admin' },
+  resize: { method: 'POST', path: '/containers/:id/resize', role: 'admin' },
   statPath: { method: 'HEAD', path: '/containers/:id/archive', role: 'admin', worksOnEnded: true },
   copyOut: {
     method: 'GET',

@@ -17,6 +17,7 @@ import { lookUpImage } from '../release-images.ts';
 import { readProject, readReleaseOptions } from '../shapes/release-reader.ts';
 import { specDifference } from '../shapes/spec-difference.ts';
 import { rawShoalRoute, shoalRoute } from '../shoal-route.ts';
+import { oneOffRoutes } from './one-offs.ts';
 
 /** A plan waits for registries, and a removal for tasks to stop. The CLI waits a little longer. */
 const slow = { deadlineMs: 55_000 };
@@ -37,6 +38,7 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
     );
     if (project.networks.some(({ spec }) => spec && (!isOverlay(spec) || spec.ingress)))
       requireRole(call.caller, 'admin', 'creating an ingress network, or one that is no overlay');
+    if (project.oneOff !== undefined) requireRole(call.caller, 'admin', 'running a one-off');
     return project;
   };
   return [
@@ -80,6 +82,7 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
       });
     }),
     ...removalRoutes(stacks, callerOf),
+    ...oneOffRoutes(parts, callerOf, projectOf),
   ];
 }
 

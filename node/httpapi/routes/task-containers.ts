@@ -21,6 +21,7 @@ import { localContainerView, remoteContainerView } from './container-views.ts';
 export function taskContainerRoutes(parts: ApiParts, engine: EngineCalls): readonly Route[] {
   return Object.keys(containerOperations)
     .filter(isOperationName)
+    .filter((operation) => operation !== 'attach')
     .map((operation) => {
       const { method, path, role } = containerOperations[operation];
       const handle = async (call: Call): Promise<Response | undefined> => {

@@ -65,12 +65,23 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     files: [...each('Secrets', fileReader('secret')), ...each('Configs', fileReader('config'))],
     externalVolumes: body.texts('ExternalVolumes'),
     prune: body.flag('Prune'),
+    oneOff: readOneOff(body.child('OneOff'), names.size),
     origin: readOrigin(body.child('Origin')),
     isNamedByFolder: body.flag('NamedByFolder'),
     pathClasses: readPathClasses(body),
     pendingImages: new Map(pending.map((image) => [image.text('Tag'), image.text('ID')])),
     pendingTrees: body.texts('PendingTrees'),
     errors,
+  };
+}
+
+function readOneOff(fields: JsonFields | undefined, services: number): Project['oneOff'] {
+  if (fields === undefined) return undefined;
+  if (services !== 1) throw new ShoalError('invalidArgument', 'a one-off has exactly one service');
+  return {
+    Name: fields.text('Name'),
+    Detach: fields.flag('Detach'),
+    Remove: fields.flag('Remove'),
   };
 }
 

@@ -61,11 +61,41 @@ test.each([
   ['up --remove-orphans', 1, 'would remove tool'],
   ['up -d nope', 1, 'no such service: nope'],
   ['exec nope true', 1, 'no such service: nope'],
+  ['run nope true', 1, 'no such service: nope'],
+  ['run --rm -p 80:80 web', 2, 'does not support --publish: a one-off gets no traffic'],
+  ['run -it web', 2, 'standard input is not a terminal'],
   ['down -v --yes', 1, 'needs Shoal 0.4.0'],
   ['stop', 1, 'needs Shoal 0.4.0'],
 ])('refuses %s', async (line, code, text) => {
   expect(await compose(line)).toMatchObject({ code, err: expect.stringContaining(text) });
 });
+
+test.each([false, true])(
+  'run applies its flags, and starts no dependency that works (open status stream: %s)',
+  async (endless) => {
+    const pieces = [Buffer.from('{"State":"ended","Message":"no image"}\n')];
+    const create = 'POST /shoal/stacks/shop/one-offs';
+    daemon
+      .answer('GET /shoal/conditions', { json: [{ ID: 'db', State: 'ready', Working: 1 }] })
+      .answer(create, { json: { ID: 'o1', Name: 'once' } })
+      .answer('POST /shoal/one-offs/o1/follow', { pieces, endless });
+    const flags = '--rm -T --interactive=false -e A=b=c -u 7 -w /w --entrypoint sh';
+    const result = await compose(`run ${flags} web -p -f x`);
+    expect(result).toEqual({ code: 1, out: '', err: 'once has failed: no image\n' });
+    const [{ body }] = daemon.seen(create);
+    expect(body.OneOff).toEqual({ Remove: true });
+    expect(body.Services.map(({ Spec }) => Spec.TaskTemplate.ContainerSpec)).toMatchObject([
+      {
+        Command: ['sh'],
+        Args: ['-p', '-f', 'x'],
+        Env: ['A=b=c'],
+        User: '7',
+        Dir: '/w',
+        OpenStdin: false,
+      },
+    ]);
+  },
+);
 
 test('pull fails for a tag that its registry lacks', async () => {
   const Errors = [{ Service: 'db', Message: 'db not found', MissingImage: 'db' }];

@@ -5,6 +5,7 @@ import { systemCalendar } from '../../../common/platform/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { ControlApi } from '../../../manager/controlapi/control-api.ts';
 import { ReleaseDecider } from '../../../manager/releases/driver/release-decider.ts';
+import { OneOffDecider } from '../../../manager/releases/driver/one-off-decider.ts';
 import { standardDeciders } from '../../../manager/deciders.ts';
 import { assignmentOf } from '../../../manager/agents/dispatcher/assignment.ts';
 import { identityChange } from '../../../manager/agents/dispatcher/slot-identity.ts';
@@ -220,6 +221,7 @@ export class ReleasesRig extends DeciderRig {
     this.#deciders = [
       ...standardDeciders(traffic, this.images),
       new ReleaseDecider({ calendar: systemCalendar }, this.traffic, this.images),
+      new OneOffDecider(),
     ];
     this.#events();
     this.#timers = this.#deciders.flatMap((decider) =>

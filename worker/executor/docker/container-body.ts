@@ -50,6 +50,7 @@ export function containerBody(
   return {
     Image: container.pushedImage ? digestOf(container.image) : container.image,
     ...command,
+    ...(assignment.closesStdin ? { StdinOnce: true } : {}),
     Env: [...(command.Env ?? []), ...resourceEnv(assignment.genericResources)],
     Labels: labelsOf(assignment, container, node.nodeId),
     ...(container.stopSignal === '' ? {} : { StopSignal: container.stopSignal }),

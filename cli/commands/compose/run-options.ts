@@ -1,0 +1,48 @@
+import { type Command, Option } from 'commander';
+
+import type { RunFlags } from './run.ts';
+import { choiceOption, collect, type RunBody, yesOption } from '../../verbs.ts';
+
+/** Adds `compose run`. */
+export function addRunVerb(compose: Command, run: RunBody): void {
+  const command = compose
+    .enablePositionalOptions()
+    .command('run')
+    .description("run a command once, with a service's settings and data; exits with its code")
+    .argument('<service>', "the service's name in the Compose file")
+    .argument('[command...]', "replaces the service's command")
+    .option('--rm', 'remove it when it ends; otherwise its log stays for a day')
+    .option('-d, --detach', 'run it without a client, and print its name')
+    .option('--name <name>', 'name of the one-off')
+    .option('-T, --no-tty', 'no terminal; the default unless input and output are one')
+    .option('-t, --tty', 'require a terminal')
+    .option('-i, --interactive', 'send standard input to the command (default)')
+    .option('--interactive=false', 'do not read standard input')
+    .option('--entrypoint <command>', "replace the image's entrypoint")
+    .option('-e, --env <name=value>', 'set a variable; repeatable', collect)
+    .option('-l, --label <name=value>', 'set a label of the container; repeatable', collect)
+    .option('-u, --user <user>', 'run as NAME or UID[:GID]')
+    .option('-w, --workdir <directory>', 'run in this directory')
+    .option('--cap-add <capability>', 'add a Linux capability; repeatable', collect)
+    .option('--cap-drop <capability>', 'drop a Linux capability; repeatable', collect)
+    .option('--no-deps', 'do not start the services that it depends on')
+    .option('--build', "accepted for Compose's sake: it always builds")
+    .addOption(
+      choiceOption('--pull <policy>', 'look its tag up again', ['always', 'missing', 'policy']),
+    )
+    .option('--quiet-pull', 'do not say what it waits for')
+    .addOption(yesOption())
+    .passThroughOptions()
+    .action(async (service: string, words: string[], flags: RunFlags) => {
+      const { runOneOff } = await import('./run.ts');
+      const { composeHost } = await import('./platform/compose-host.ts');
+      const { projectDisk: disk } = await import('../stack/platform/project-disk.ts');
+      const { archiveHost } = await import('../volume/platform/archive-host.ts');
+      const { dockerHost } = await import('../../platform/docker-host.ts');
+      const ports = { host: composeHost(), disk, archives: archiveHost, docker: dockerHost() };
+      const args = { ...ports, options: compose.opts(), service, flags };
+      const given = words[0] === '--' ? words.slice(1) : words;
+      await run((context, signal) => runOneOff(context, { ...args, command: given }, signal));
+    });
+  command.addOption(new Option('--no-TTY').hideHelp().implies({ tty: false }));
+}

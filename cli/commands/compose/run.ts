@@ -1,0 +1,208 @@
+// `shoal compose run`: starts the missing dependencies, and creates the one-off.
+import { containerPathOf } from '../../../common/pure/image-volumes.ts';
+import { disposableLabel } from '../../../common/pure/labels.ts';
+import type { OneOffCreated } from '../../../proto/http/one-offs.ts';
+import type { Stack } from '../../../proto/http/stacks.ts';
+import type { ComposeProject } from '../../compose/load/load.ts';
+import type { ComposeService } from '../../compose/model.ts';
+import { printable } from '../../render/text.ts';
+import { CliError, type CommandContext, isRefusal, usageError } from '../context.ts';
+import { adviseOnOutage } from '../outage.ts';
+import { parseEnv, splitWords } from '../service/spec/shell-words.ts';
+import { callRoute } from '../shoal-api.ts';
+import type { DeployArgs } from '../stack/deploy.ts';
+import { followRelease } from '../stack/follow.ts';
+import { onlyServices } from '../stack/partial.ts';
+import { prepareProject, type PreparedProject } from '../stack/project.ts';
+import { withLostData } from '../stack/upload-trees.ts';
+import { getStack, type ProjectArgs } from './find-stack.ts';
+import { loadProject } from './project.ts';
+import { attachOneOff, awaitStart, holdOneOff } from './run-attach.ts';
+import { shipServices } from './run-ship.ts';
+import { dependenciesOf, withDependencies } from './selection.ts';
+import { asComposeFailure } from './up.ts';
+
+export interface RunFlags {
+  readonly rm?: boolean;
+  readonly detach?: boolean;
+  readonly name?: string;
+  readonly tty?: boolean;
+  readonly 'interactive=false'?: boolean;
+  readonly entrypoint?: string;
+  readonly env?: readonly string[];
+  readonly label?: readonly string[];
+  readonly user?: string;
+  readonly workdir?: string;
+  readonly capAdd?: readonly string[];
+  readonly capDrop?: readonly string[];
+  readonly deps: boolean;
+  readonly pull?: string;
+  readonly quietPull?: boolean;
+  readonly yes?: boolean;
+}
+
+interface RunArgs extends ProjectArgs, Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
+  readonly service: string;
+  readonly command: readonly string[];
+  readonly flags: RunFlags;
+}
+
+/** A project in which the one-off stands in for its service. */
+interface Loaded extends RunArgs {
+  readonly project: ComposeProject;
+  readonly prepared: PreparedProject;
+  readonly stack: Stack | undefined;
+}
+
+/** @throws CliError with the command's exit code, unless that is 0 */
+export async function runOneOff(
+  context: CommandContext,
+  args: RunArgs,
+  signal: AbortSignal,
+): Promise<void> {
+  const { flags } = args;
+  const streams = streamsOf(context, flags);
+  const { created, loaded } = await createOneOff(context, args, streams, signal);
+  context.err(fetchHint(loaded));
+  const oneOff = { ...created, ...streams, isQuiet: flags.quietPull === true };
+  await (flags.detach === true ? awaitStart : attachOneOff)(context, oneOff, signal);
+}
+
+/** Calls `work` with a container that has the service's mounts, and that never starts. */
+export async function withIdleOneOff(
+  context: CommandContext,
+  args: Omit<RunArgs, 'command' | 'flags'>,
+  work: (container: string) => Promise<void>,
+  signal: AbortSignal,
+): Promise<void> {
+  const streams = { tty: false, hasInput: false };
+  const idle = { ...args, command: ['true'], flags: { rm: true, deps: false } };
+  const { created } = await createOneOff(context, idle, streams, signal);
+  await holdOneOff(context, { ...created, ...streams, isQuiet: false }, work, signal);
+}
+
+async function createOneOff(
+  context: CommandContext,
+  args: RunArgs,
+  { tty, hasInput }: ReturnType<typeof streamsOf>,
+  signal: AbortSignal,
+): Promise<{ readonly created: OneOffCreated; readonly loaded: Loaded }> {
+  const { service, flags } = args;
+  const given = loadProject(context, { ...args.options, services: [service] }, args.host);
+  const { name, services } = given.model;
+  const own = Object.hasOwn(services, service) ? services[service] : undefined;
+  if (own === undefined) throw new CliError(printable(`no such service: ${service}`));
+  const changed = { ...withFlags(context, own, args), tty, stdin_open: hasInput };
+  const model = { ...given.model, services: { ...services, [service]: changed } };
+  const project = { ...given, model };
+  // Standard output belongs to the command.
+  const quiet = { ...context, out: context.err };
+  const read = async (): Promise<Loaded> => {
+    const stack = await getStack(context, name, signal);
+    const classes = await withLostData(context, name, stack?.PathClasses ?? {}, signal);
+    return { ...args, project, stack, prepared: prepareProject(project, args.disk, classes) };
+  };
+  let loaded = await read();
+  // The release changes what the stack remembers about its paths.
+  if (flags.deps && (await startDependencies(quiet, loaded, signal))) loaded = await read();
+  const prepared = onlyServices(loaded.prepared, new Set([service]));
+  const Services = prepared.request.Services.map((one) =>
+    flags.pull === 'always' ? { ...one, Pull: true } : one,
+  );
+  const OneOff = { Name: flags.name, Detach: flags.detach, Remove: flags.rm };
+  const body = await shipServices(quiet, { ...loaded, prepared }, { Services, OneOff }, signal);
+  const created = await callRoute(
+    context,
+    'POST /shoal/stacks/:name/one-offs',
+    { name, body },
+    signal,
+  )
+    .catch(adviseOnOutage('The one-off may have been created: see "shoal job ls".'))
+    .catch((error: unknown) => {
+      if (!isRefusal(error, 'unknownRoute')) throw error;
+      throw new CliError('this manager cannot run one-offs: upgrade it to 0.4.0 or later');
+    });
+  return { created, loaded };
+}
+
+function streamsOf(
+  { terminal, sinks }: CommandContext,
+  flags: RunFlags,
+): Readonly<Record<'tty' | 'hasInput', boolean>> {
+  const hasInput = flags['interactive=false'] !== true;
+  if (flags.detach === true)
+    return { tty: flags.tty === true, hasInput: hasInput && flags.tty === true };
+  if (flags.tty === true && hasInput && !terminal.isInteractive())
+    throw usageError('standard input is not a terminal; leave out --tty');
+  return { tty: flags.tty ?? (terminal.isInteractive() && sinks.out.isTerminal), hasInput };
+}
+
+function withFlags(
+  context: CommandContext,
+  service: ComposeService,
+  { command, flags }: RunArgs,
+): ComposeService {
+  const pairs = (entries: readonly string[]): Record<string, string> =>
+    Object.fromEntries(
+      entries.map((entry) => entry.split(/=(.*)/s)).map(([key = '', value = '']) => [key, value]),
+    );
+  const { entrypoint, capAdd = [], capDrop = [] } = flags;
+  // As under Compose, it gets anonymous volumes of its own.
+  const anonymous = (service.volumes ?? [])
+    .filter(({ type, source }) => type === 'volume' && !source)
+    .map(({ target }) => containerPathOf(target));
+  const disposable = anonymous.length === 0 ? {} : { [disposableLabel]: anonymous.join(',') };
+  // A proxy that reads the labels of containers must not send it requests.
+  const labels = Object.entries(service.labels ?? {}).filter(([key]) => key.startsWith('shoal.'));
+  return {
+    ...service,
+    ...(entrypoint === undefined ? {} : { entrypoint: splitWords('--entrypoint', entrypoint) }),
+    ...(entrypoint === undefined && command.length === 0 ? {} : { command }),
+    ...(flags.user === undefined ? {} : { user: flags.user }),
+    ...(flags.workdir === undefined ? {} : { working_dir: flags.workdir }),
+    environment: { ...service.environment, ...pairs(parseEnv(flags.env ?? [], context.variable)) },
+    labels: { ...Object.fromEntries(labels), ...disposable, ...pairs(flags.label ?? []) },
+    cap_add: [...(service.cap_add ?? []).filter((one) => !capDrop.includes(one)), ...capAdd],
+    cap_drop: [...(service.cap_drop ?? []).filter((one) => !capAdd.includes(one)), ...capDrop],
+  };
+}
+
+/** Releases the dependencies that do not work yet, and leaves the others as they are. Returns false if there are none. */
+async function startDependencies(
+  context: CommandContext,
+  loaded: Loaded,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const { service, project, stack } = loaded;
+  // An optional dependency may belong to a profile that is not active.
+  const others = new Set(Object.keys(project.model.services).filter((one) => one !== service));
+  const needed = others.intersection(withDependencies(dependenciesOf(project.model), [service]));
+  if (needed.size === 0) return false;
+  const conditions = await callRoute(context, 'GET /shoal/conditions', { query: {} }, signal);
+  for (const { ID, State, Working } of conditions)
+    if (State === 'done' || (State === 'ready' && Working > 0))
+      needed.delete(stack?.Services.find((one) => one.ID === ID)?.Name ?? '');
+  if (needed.size === 0) return false;
+  const { name } = project.model;
+  const prepared = onlyServices(loaded.prepared, needed);
+  const body = await shipServices(context, { ...loaded, prepared }, {}, signal);
+  const { Plan, Release } = await callRoute(
+    context,
+    'POST /shoal/stacks/:name/releases',
+    { name, body },
+    signal,
+  ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
+  await followRelease(context, { plan: Plan, number: Release }, {}, signal).catch(asComposeFailure);
+  return true;
+}
+
+/** Under Compose, these files would appear in the project's directory. */
+function fetchHint({ project, prepared, service }: Loaded): string {
+  return (project.model.services[service]?.volumes ?? [])
+    .filter((mount) => mount.read_only !== true && prepared.isInProject(service, mount))
+    .map(({ target }) => {
+      const fetch = `"shoal compose cp ${service}:${target} DIRECTORY" fetches it`;
+      return `${printable(`Note: what the command writes to ${target} stays in the cluster; ${fetch}`)}\n`;
+    })
+    .join('');
+}
