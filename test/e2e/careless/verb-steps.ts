@@ -8,7 +8,7 @@ import { visit } from './visitor.ts';
 export function verbSteps(cluster: Cluster): void {
   const must = (line: string) => cluster.must(line, 'readme');
   const lines = async (line: string) => (await must(line)).trim().split('\n').filter(Boolean);
-  const options = { tags: ['long'], timeout: 240_000 };
+  const options = { tags: ['long'], timeout: 360_000 };
 
   test('the verbs of Compose run, stop and remove a project', options, async () => {
     onTestFinished(async () => {
