@@ -12,7 +12,7 @@ import { shortList } from '../../proto/http/doctor-report.ts';
 import type * as http from '../../proto/http/stacks.ts';
 import { lostGuardsText } from '../specs/lost-guards.ts';
 import { publishedTargets } from '../specs/readiness.ts';
-import { isServing } from '../specs/serving.ts';
+import { hasHealthCheck, isServing } from '../specs/serving.ts';
 import { hasFeature, nodeHasFeature } from '../store/levels.ts';
 import { compareText } from '../store/order.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
@@ -133,6 +133,7 @@ export function releaseStatus(
   }
   const Services = summary.Kept
     ? progressOf(view, release, nowMs).map((one) => ({
+        ...untriedWarning(release, one),
         ...closedPortWarning(view, one),
         ...succeeded(one),
       }))
@@ -161,6 +162,19 @@ function succeeded(progress: PartProgress): http.ServiceProgress {
   if (!progress.isNeeded) return advancing(progress);
   const State = progress.condition?.state === 'done' ? 'done' : 'ready';
   return { ...advancing(progress), State, Message: '' };
+}
+
+/** Without a health check, only clients show whether a routed service works. */
+function untriedWarning(release: Release, { part, service }: PartProgress): { Warning?: string } {
+  const { traffic } = service?.lifecycle ?? {};
+  if (release.state !== ReleaseState.releaseSucceeded || !service || !traffic) return {};
+  const { served = 0, failed = 0, unanswered = 0 } = traffic.tally ?? {};
+  const isUntried =
+    traffic.startedAtMs >= release.startedAtMs && served + failed + unanswered === 0;
+  if (!isUntried || hasHealthCheck(service.current.spec)) return {};
+  return {
+    Warning: `${part.spec.name} had no request during its update and has no health check, so only its port was checked`,
+  };
 }
 
 /** A release cannot fail for this, because a port may be published for a debugger that is not running. */

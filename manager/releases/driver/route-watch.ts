@@ -2,6 +2,7 @@
 import type { Release, ReleaseFault } from '../../../proto/gen/objects.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { maxErrorsDefault } from '../../specs/rollout-labels.ts';
+import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { hasAttempts, looksWorse, type Sample } from '../../traffic/error-shares.ts';
@@ -61,7 +62,7 @@ export class RouteWatch {
     { nowMs, isLate }: { readonly nowMs: number; readonly isLate: boolean },
   ): ReleaseFault | 'wait' | undefined {
     const watched = this.#stacks.get(stack);
-    if (watched === undefined) return undefined;
+    if (watched === undefined || all.some(isTurnedOff)) return undefined;
     watched.settledAtMs ??= nowMs;
     const sinceMs = Math.max(1, nowMs - watched.settledAtMs);
     const isOver = isLate || sinceMs >= warmUpMs;
@@ -100,6 +101,12 @@ export class RouteWatch {
     const query = { serviceId: id, nowMs, windowMs: activeMs };
     return nowMs - (this.#traffic.read(view, query).lastActiveMs ?? -Infinity) < activeMs;
   }
+}
+
+/** Whoever stops a service expects its clients to fail. */
+function isTurnedOff({ part, service }: PartProgress): boolean {
+  if (part.step === undefined || service === undefined) return false;
+  return isStopped(service.current.spec) || (replicasOf(service) === 0 && !isAsleep(service));
 }
 
 function faultFor(name: string, sample: Sample, changed: readonly PartProgress[]): ReleaseFault {

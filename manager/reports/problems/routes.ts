@@ -1,4 +1,6 @@
 import { servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { upSinceMs } from '../../specs/exits.ts';
+import { servesTraffic } from '../../specs/serving.ts';
 import { isAsleep, isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -14,7 +16,8 @@ export function routeFindings({ view, nowMs, failingRoutes = [] }: ProblemSource
   return failingRoutes.flatMap((route): Finding[] => {
     const service = view.service(route.serviceId);
     if (service === undefined || isStopped(service.current.spec)) return [];
-    const text = withStopped(view, service, textOf(service.current.spec.name, route));
+    const plain = textOf(service.current.spec.name, route);
+    const text = withStopped(view, service, withNewcomer(view, service, plain));
     const subject = serviceSubject(service);
     return [{ ...text, kind: 'route-failing', subject, sinceMs: nowMs - route.forMs }];
   });
@@ -59,6 +62,19 @@ function failuresText({ errors, abandoned, taskless, missing }: FailureStreak): 
     [taskless, 'found no running task'],
   ] as const;
   return listed(kinds.filter(([count]) => count > 0).map((kind) => kind.join(' ')));
+}
+
+/** Adds a possible cause: a service of the stack is younger than a task, which may know its name by a former address. */
+function withNewcomer(view: StoreView, service: ServiceRow, text: Text): Text {
+  const { spec } = service.current;
+  const starts = view.tasksOfService(service.id).filter(servesTraffic).map(upSinceMs);
+  const newcomer = (stackOf(spec) === '' ? [] : servicesOfStack(view, stackOf(spec))).find((one) =>
+    starts.some((atMs) => atMs < one.createdAtMs),
+  );
+  if (newcomer === undefined) return text;
+  const why = `${newcomer.current.spec.name} was created after ${spec.name} had started`;
+  const restart = `if ${spec.name} looks names up only once, as nginx does, run "shoal service update --force ${spec.name}"`;
+  return { cause: `${text.cause}; ${why}`, remedy: `${restart}; otherwise ${text.remedy}` };
 }
 
 /** Adds the likely cause: the service, or another of its stack, is scaled to 0. */

@@ -2,6 +2,7 @@
 import { expect, test } from 'vitest';
 
 import { conditionOf } from '../../../../manager/releases/condition.ts';
+import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { TaskState } from '../../../../proto/gen/objects.ts';
 import { TrafficMeter } from '../../../../worker/dataplane/http/traffic-meter.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
@@ -13,13 +14,13 @@ const site = (tag) => ({
 });
 
 /** Releases `app:2` while a client asks the proxy every two seconds. `statusAt` gets the seconds since the release began. */
-async function release(statusAt) {
+async function release(statusAt, next = site(2)) {
   const rig = new ReleasesRig();
   await rig.deploy(site(1));
   const meter = new TrafficMeter(() => undefined);
   let started;
   for (let second = -20; ; second += 1) {
-    if (second === 0) started = await rig.start(site(2));
+    if (second === 0) started = await rig.start(next);
     const code = second % 2 === 0 ? statusAt(second) : undefined;
     if (code !== undefined) meter.counter(rig.named('proxy').id, 1).answered(code, 5);
     rig.traffic.record({ nodeId: 'n1', source: rig }, meter.take(rig.nowMs, false), rig.nowMs);
@@ -51,6 +52,37 @@ test.each([
   expect(State).toBe('succeeded');
   expect(second).toBeGreaterThanOrEqual(earliest);
   expect(second).toBeLessThanOrEqual(latest);
+});
+
+test('a release that scales the backend to 0 succeeds', async () => {
+  const next = { ...site(1), app: { image: 'app:1', scale: 0 } };
+  expect(await release((second) => (second >= 0 ? 502 : 200), next)).toMatchObject({
+    State: 'succeeded',
+  });
+});
+
+test('the verdict says that a routed service had no request', async () => {
+  const next = { ...site(1), proxy: { image: 'proxy:2', deploy: { labels } } };
+  const warnings = async (statusAt) =>
+    (await release(statusAt, next)).Services.flatMap((one) => one.Warning ?? []);
+  expect(await warnings(() => undefined)).toEqual([
+    expect.stringContaining('proxy had no request'),
+  ]);
+  expect(await warnings(() => 200)).toEqual([]);
+});
+
+test('a failing route names a service that is younger than its task', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ proxy: site(1).proxy });
+  await rig.deploy(site(1));
+  const streak = { errors: 3, abandoned: 0, taskless: 0, missing: 0 };
+  const failingRoutes = [{ serviceId: rig.named('proxy').id, forMs: 0, streak }];
+  expect(routeFindings({ view: rig.view, nowMs: 0, failingRoutes })).toMatchObject([
+    {
+      cause: expect.stringContaining('shop_app was created after shop_proxy had started'),
+      remedy: expect.stringContaining('shoal service update --force shop_proxy'),
+    },
+  ]);
 });
 
 test('a one-shot that exits with 0 replaces a version that is still running', async () => {
