@@ -103,7 +103,11 @@ function awaitEnd(
     const isUp = status.Services.every(({ State }) => State === 'ready' || State === 'done');
     upSinceMs =
       isUp && status.State === 'running' ? (upSinceMs ?? context.clock.nowMs()) : undefined;
-    if (context.clock.nowMs() - (upSinceMs ?? Infinity) >= silenceMs && !shown.has(routesLine)) {
+    if (
+      upSinceMs !== undefined &&
+      context.clock.nowMs() - upSinceMs >= silenceMs &&
+      !shown.has(routesLine)
+    ) {
       context.err(`${routesLine}\n`);
       shown.add(routesLine);
     }
