@@ -29,14 +29,14 @@ export function labelWarnings(
 }
 
 /**
- * Finds the known label that is closest to a mistyped one. The last segment counts twice, so that
+ * Finds the known label that is closest to a mistyped one. The last segment counts most, so that
  * `shoal.privileged` matches although its middle is missing.
  */
 function nearestLabel(name: string): string {
   const given = name.toLowerCase();
   const distances = [...serviceLabels.keys()].map((known) => ({
     known,
-    distance: editDistance(given, known) + 2 * editDistance(lastPart(given), lastPart(known)),
+    distance: editDistance(given, known) + 3 * editDistance(lastPart(given), lastPart(known)),
   }));
   return distances.reduce((best, next) => (next.distance < best.distance ? next : best)).known;
 }
