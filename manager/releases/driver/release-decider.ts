@@ -167,7 +167,7 @@ function advance(scope: Scope, judgeRoutes: JudgeRoutes): Next {
     restoredAtMs(view) + release.timeoutMs,
   );
   if (first === undefined) {
-    // Whoever asks for a rollback may know that the site is broken either way.
+    // A requested rollback is not judged by the routes, because the user may know that both versions fail.
     const fault = release.rollbackTo === 0 ? judgeRoutes(all, nowMs >= deadlineMs) : undefined;
     if (fault !== undefined) return fault === 'wait' ? nowMs + routePollMs : fail(fault);
     return succeed({ ...scope, release: { ...release, tally: releaseTally(all) } });

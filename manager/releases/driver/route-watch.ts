@@ -103,7 +103,7 @@ export class RouteWatch {
   }
 }
 
-/** Whoever stops a service expects its clients to fail. */
+/** True if the release stops the service or scales it to 0, so failed requests are expected. */
 function isTurnedOff({ part, service }: PartProgress): boolean {
   if (part.step === undefined || service === undefined) return false;
   return isStopped(service.current.spec) || (replicasOf(service) === 0 && !isAsleep(service));
