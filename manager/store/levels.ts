@@ -124,6 +124,14 @@ export const featureLevel = {
   durationForms: 4,
   /** The jobs of `shoal compose run`. */
   oneOffs: 4,
+  /** Services that need each other run on one node, and move together. */
+  placementGroups: 4,
+  /** A container shares the namespaces or volumes of another, has no network, or has hooks. */
+  sharedContainers: 4,
+  /** Project paths keep their owners, and nested ones share a copy. */
+  composeMounts: 4,
+  /** An unchanged copy of a project's files gets a new home when its node is lost. */
+  copyFailover: 4,
 } as const;
 
 export type Feature = keyof typeof featureLevel;
