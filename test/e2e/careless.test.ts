@@ -12,6 +12,7 @@ import { fetchSteps } from './careless/fetch-steps.ts';
 import { firstStartSteps } from './careless/first-start-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
 import { oneOffSteps } from './careless/one-off-steps.ts';
+import { readmeSteps } from './careless/readme-steps.ts';
 import { readySteps } from './careless/ready-steps.ts';
 import { scalingSteps } from './careless/scaling-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
@@ -39,6 +40,10 @@ describe('first starts', () => {
 
 describe('one-offs', () => {
   oneOffSteps(cluster);
+});
+
+describe("a README's instructions", { tags: ['long'] }, () => {
+  readmeSteps(cluster);
 });
 
 describe('limits of the proxy', () => {

@@ -30,7 +30,7 @@ export class Cluster {
     const started = new AsyncDisposableStack();
     beforeAll(async () => {
       this.bed = started.use(await Testbed.start({ hosts: 3, withDaemons: false }));
-      await this.#pushImages(images);
+      await this.pushImages(images);
       await this.#form(release);
     });
     afterAll(() => started.disposeAsync());
@@ -127,7 +127,7 @@ export class Cluster {
     this.swarm = await Swarm.form(shoalSwarm, this.bed.hosts);
   }
 
-  async #pushImages(images: Images): Promise<void> {
+  async pushImages(images: Images): Promise<void> {
     const first = this.bed.host(1);
     await Promise.all(
       Object.entries(images).map(async ([name, load]) => {

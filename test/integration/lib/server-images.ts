@@ -83,3 +83,12 @@ export async function loadRedisImage(
     ],
   });
 }
+
+/** Loads the `traefik` of the PATH, which is linked statically. */
+export async function loadTraefikImage(socketPath: string, reference: string): Promise<void> {
+  await loadDebianImage(socketPath, reference, {
+    programs: ['/usr/bin/env'],
+    setup: 'strip -o traefik "$(command -v traefik)"',
+    changes: ['ENTRYPOINT ["/traefik"]'],
+  });
+}
