@@ -103,7 +103,7 @@ export function rivalryOf(spec: ServiceSpec, other: ServiceSpec): Rivalry | unde
 export function serversOf(
   spec: ServiceSpec,
 ): readonly (Rivalry & { readonly directory: string })[] {
-  if (isJobSpec(spec) || replicasAtMost(spec) === 0) return [];
+  if (isJobSpec(spec) || replicasAtMost(spec) === 0 || isDataContainer(spec)) return [];
   return commonMounts(spec).flatMap((mount) => {
     const database = databaseBySpec(spec, mount);
     if (database === undefined || database === 'SQLite' || mount.source.includes('{{')) return [];
@@ -112,6 +112,13 @@ export function serversOf(
     const directory = cleanPath(`${directoryOf(mount)}/${entry.slice(prefix.length)}`);
     return { volume: volumeOf(spec, mount), database, directory };
   });
+}
+
+/** True for a base image without a command, which only holds its mounts. */
+function isDataContainer({ task }: ServiceSpec): boolean {
+  const { image = '', command = [], args = [] } = task?.container ?? {};
+  const isBase = /^(?:docker\.io\/)?(?:library\/)?(?:busybox|alpine)(?:[:@][^/]*)?$/.test(image);
+  return isBase && command.length + args.length === 0;
 }
 
 function databaseBySpec({ task }: ServiceSpec, { target }: Mount): string | undefined {

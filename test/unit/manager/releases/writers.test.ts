@@ -121,6 +121,9 @@ describe('a known database', () => {
     expect(await errors(rig, { db, backup: at('/backup') })).toBe('');
     const cause = 'the service shop_db also writes to the PostgreSQL data';
     expect(await errors(rig, { db, twin: db })).toContain(cause);
+    const holder = { ...db, image: 'busybox' };
+    expect(await errors(rig, { db, holder })).toBe('');
+    expect(await errors(rig, { db, twin: { ...holder, command: ['/pg'] } })).toContain(cause);
     expect(await errors(rig, { db }, { ...project, name: 'crm' })).toContain(cause);
     expect(await errors(rig, { db, twin: { ...db, ...policy('shared') } })).toBe('');
     expect(await errors(rig, { renamed: db }, { ...project, options: { Prune: true } })).toBe('');
