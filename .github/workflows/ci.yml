@@ -1,0 +1,36 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+
+permissions:
+  contents: read
+
+concurrency:
+  group: ${{ github.workflow }}-${{ github.ref }}
+  cancel-in-progress: true
+
+jobs:
+  test:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 90
+    # The tests use Debian 12's packages, and start Docker Engines in network namespaces.
+    container:
+      image: node:24-bookworm
+      options: --privileged --init --cgroupns host
+      volumes:
+        # An engine's data cannot lie on the container's overlay file system.
+        - /tmp
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          # The upgrade tests run earlier releases from the history.
+          fetch-depth: 0
+          persist-credentials: false
+      - uses: mamba-org/setup-micromamba@v2
+        with:
+          init-shell: none
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: bash .ci/run
