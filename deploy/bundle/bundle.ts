@@ -5,9 +5,9 @@ import { fileURLToPath } from 'node:url';
 
 import { build, type Plugin, type RolldownOutput } from 'rolldown';
 
-import { packageCommit } from '../../common/platform/package-version.ts';
+import { packageCommit, packageVersion } from '../../common/platform/package-version.ts';
 import { bundleDashboard } from './dashboard/dashboard.ts';
-import { licenseNotices } from './licenses.ts';
+import { billOfMaterials, librariesOf, licenseNotices } from './libraries.ts';
 
 const root = resolve(import.meta.dirname, '..', '..');
 
@@ -31,7 +31,9 @@ export async function bundleAll(directory: string): Promise<void> {
     output.flatMap((file) => (file.type === 'chunk' ? file.moduleIds : [])),
   );
   modules.push(...(await writeDashboard(join(directory, 'dashboard'))));
-  await writeFile(join(directory, 'LICENSES.txt'), await licenseNotices(modules));
+  const libraries = await librariesOf(modules);
+  await writeFile(join(directory, 'LICENSES.txt'), licenseNotices(libraries));
+  await writeFile(join(directory, 'sbom.cdx.json'), billOfMaterials(libraries, packageVersion()));
   await writeFile(join(directory, 'COMMIT'), `${packageCommit() ?? ''}\n`);
 }
 

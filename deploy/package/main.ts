@@ -1,8 +1,9 @@
 // `npm run package [-- DIRECTORY]`: writes the npm tarball and the Debian package to DIRECTORY (default: release/).
+// `npm run release` passes --release, which first checks the checkout, and adds the bill of materials and the checksums.
 import { execFileSync } from 'node:child_process';
-import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { copyFile, mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
 import {
@@ -11,9 +12,30 @@ import {
   debianVersion,
 } from '../../cli/commands/cluster/platform/deb.ts';
 import { packageVersion } from '../../common/platform/package-version.ts';
+import { releaseErrors } from './release-checks.ts';
 
 const root = resolve(import.meta.dirname, '..', '..');
-const { positionals } = parseArgs({ allowPositionals: true });
+const { positionals, values } = parseArgs({
+  allowPositionals: true,
+  options: { release: { type: 'boolean', default: false } },
+});
+const version = packageVersion();
+
+if (values.release) {
+  const read = (name: string): Promise<string> => readFile(join(root, name), 'utf8');
+  const lock = JSON.parse(await read('package-lock.json')) as { readonly version: string };
+  const errors = releaseErrors({
+    version,
+    lockedVersion: lock.version,
+    changelog: await read('CHANGELOG.md'),
+    changes: execFileSync('git', ['status', '--porcelain'], { cwd: root, encoding: 'utf8' }),
+  });
+  if (errors.length > 0) {
+    console.error(errors.join('\n'));
+    process.exit(1);
+  }
+}
+
 const directory = resolve(positionals[0] ?? join(root, 'release'));
 await mkdir(directory, { recursive: true });
 
@@ -26,7 +48,6 @@ const pack = [
   directory,
 ];
 execFileSync('npm', pack, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] });
-const version = packageVersion();
 const tarball = join(directory, `shoal-${version}.tgz`);
 console.log(tarball);
 
@@ -36,3 +57,12 @@ const node = join(root, 'node_modules', `node-linux-${process.arch}`, 'bin', 'no
 const deb = join(directory, `shoal_${debianVersion(version)}_${debianArchitecture()}.deb`);
 await writeFile(deb, await buildDeb({ root: unpacked.path, node, version, compression: 6 }));
 console.log(deb);
+
+if (values.release) {
+  const bill = join(directory, `shoal-${version}.cdx.json`);
+  await copyFile(join(unpacked.path, 'build', 'sbom.cdx.json'), bill);
+  const names = [tarball, deb, bill].map((path) => basename(path));
+  const checksums = join(directory, 'SHA256SUMS');
+  await writeFile(checksums, execFileSync('sha256sum', names, { cwd: directory }));
+  console.log(`${bill}\n${checksums}`);
+}

@@ -3,6 +3,7 @@ import { existsSync } from 'node:fs';
 import { execFileSync } from 'node:child_process';
 import { join, posix } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { releases } from '../lib/releases.ts';
 import { folderOf, type CodeClass } from './layout.ts';
 import { readText, repositoryFiles, root, sourceFiles } from './repository.ts';
 
@@ -84,9 +85,12 @@ describe('texts', () => {
     expect(linkTargets('[a](b/c.md#d) [e](https://f) [g](#h)')).toEqual(['b/c.md']);
   });
 
-  test('the changelog has a place for what is not released, under the version of package.json', () => {
+  test('the changelog begins with the version of package.json, which is not a past release', () => {
     const { version } = JSON.parse(readText('package.json'));
-    expect(readText('CHANGELOG.md')).toContain(`## [${version}] - unreleased`);
+    const heading = /^## .*/m.exec(readText('CHANGELOG.md'))?.[0];
+    // The commit of a release has its date there.
+    expect(heading?.replace(/\d{4}-\d\d-\d\d$/, 'unreleased')).toBe(`## [${version}] - unreleased`);
+    expect(releases.map((release) => release.version)).not.toContain(version);
   });
 });
 

@@ -39,6 +39,7 @@ test('the tarball holds the built programs, which load without any other package
     'build/manager/ca/signer/thread/main.js',
     'build/manager/consensus/thread/main.js',
     'build/node/daemon/main.js',
+    'build/sbom.cdx.json',
     'build/shoal.1',
     'build/worker/proxy/process/http/password-thread/main.js',
     'build/worker/proxy/process/main.js',
@@ -79,6 +80,9 @@ test('the tarball holds the built programs, which load without any other package
   expect(run('cli/shoal', ['compose', 'config'], folder.path)).toContain('image: nginx');
   expect(readFileSync(join(folder.path, 'build/LICENSES.txt'), 'utf8')).toMatch(
     /^==== @grpc\/grpc-js /m,
+  );
+  expect(readFileSync(join(folder.path, 'build/sbom.cdx.json'), 'utf8')).toContain(
+    '"purl": "pkg:npm/%40grpc/grpc-js@',
   );
 
   const address = '127.0.0.74:24906';
