@@ -4,11 +4,11 @@ import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { loadCompose } from '../../compose/load/load.ts';
 import { printable } from '../../render/text.ts';
-import { hasStopMark, readService } from '../../render/views.ts';
+import { hasStopMark, readService, type TaskView } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
-import { getService, listNodes, listTasks } from '../resources.ts';
+import { getService, listTasks } from '../resources.ts';
 import { waitForService } from '../service/wait.ts';
-import { type Observation, waitFor } from '../waiter.ts';
+import { awaitStop } from './await-stop.ts';
 import {
   type ChangeArgs,
   editService,
@@ -42,7 +42,7 @@ export async function runComposeStop(
     hasStopMark(spec) ? undefined : withMark(spec, VerbLabel.stopped, true);
   for (const wave of inWaves(knownDependencies(args), services).toReversed()) {
     for (const { ID } of wave) await editService(context, ID, stop, signal);
-    await awaitStop(context, wave, signal);
+    await awaitStop(context, () => liveTasks(context, wave, signal), signal);
     report(context, wave, 'stopped');
   }
   if (services.length > 0) context.err(`a start creates ${newContainers}\n`);
@@ -97,7 +97,7 @@ export async function recreate(
 }
 
 /** Like Compose, these verbs also work if the project's files are missing or do not load. */
-function knownDependencies({ options, host, services }: ChangeArgs): Dependencies {
+export function knownDependencies({ options, host, services }: ChangeArgs): Dependencies {
   const hasOtherFiles = options.projectName !== undefined && options.file === undefined;
   const project = hasOtherFiles ? undefined : loadCompose({ ...options, services }, host).project;
   return dependenciesOf(project?.model);
@@ -156,27 +156,13 @@ async function bringUp(
   }
 }
 
-/** A node that is down cannot confirm the stop, so its tasks get a warning instead. */
-async function awaitStop(
+async function liveTasks(
   context: CommandContext,
   services: readonly StackService[],
   signal: AbortSignal,
-): Promise<void> {
-  const filters = { service: services.map(({ ID }) => ID) };
-  const observe = async (): Promise<Observation<readonly string[]>> => {
-    const live = (await listTasks(context, filters, signal)).filter(({ state }) =>
-      liveStates.has(state),
-    );
-    if (live.length === 0) return { result: [] };
-    const down = (await listNodes(context, signal)).filter(
-      ({ id, state }) => state === 'down' && live.some(({ nodeId }) => nodeId === id),
-    );
-    const isOver = live.every(({ nodeId }) => down.some(({ id }) => id === nodeId));
-    return { result: isOver ? down.map(({ hostname }) => hostname) : undefined };
-  };
-  const advice = (): string => 'The services still stop: see "shoal compose ps".';
-  for (const node of await waitFor(context, { observe, advice }, signal))
-    context.err(`WARNING: ${printable(node)} is down, and stops its containers when it returns\n`);
+): Promise<readonly TaskView[]> {
+  const tasks = await listTasks(context, { service: services.map(({ ID }) => ID) }, signal);
+  return tasks.filter(({ state }) => liveStates.has(state));
 }
 
 function report(context: CommandContext, services: readonly StackService[], outcome: string): void {

@@ -1,12 +1,10 @@
-/** `compose up` and `down`. */
+/** `compose up`. */
 import { loadCompose } from '../../compose/load/load.ts';
-import { pathVolumeName } from '../../compose/translate/names.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
 import { runStackLogs } from '../service/logs.ts';
 import { type DeployArgs, runDeploy } from '../stack/deploy.ts';
-import { runStackRm, type StackRmFlags } from '../stack/remove.ts';
-import { type ChangeArgs, findOwnStack, requireCurrentManager } from './deployed.ts';
+import type { ChangeArgs } from './deployed.ts';
 import { getStack, type ProjectArgs } from './find-stack.ts';
 import { recreate } from './lifecycle.ts';
 
@@ -96,25 +94,4 @@ export function asComposeFailure(error: unknown): never {
   throw error instanceof CliError && codes.includes(error.exitCode)
     ? new CliError(error.message)
     : error;
-}
-
-/** Removes the stack. As under Compose, `--volumes` leaves what is mounted from a path of the project. */
-export async function runComposeDown(
-  context: CommandContext,
-  args: ChangeArgs & { readonly flags: StackRmFlags },
-  signal: AbortSignal,
-): Promise<void> {
-  if (args.services.length > 0)
-    throw usageError(
-      '"compose down" takes no service: use "shoal compose stop SERVICE", or "shoal service rm"',
-    );
-  const found = await findOwnStack(context, args, signal);
-  const { name, stack } = found;
-  if (stack === undefined) {
-    context.err(`the stack ${printable(name)} is not deployed\n`);
-    return;
-  }
-  if (args.flags.volumes === true) requireCurrentManager(found, 'down --volumes');
-  const spared = Object.keys(stack.PathClasses).map((path) => pathVolumeName(name, path));
-  await runStackRm(context, { name, flags: args.flags, spared }, signal);
 }

@@ -93,15 +93,12 @@ function addUpAndDown(compose: Command, runner: Runner): void {
       const { dockerHost } = await import('../../platform/docker-host.ts');
       await runner.change(runComposeUp, { services, flags, archives, docker: dockerHost() });
     });
-  compose
-    .command('down')
-    .description('remove the stack, and keep its data')
-    .allowExcessArguments()
+  verbOn(compose, 'down', 'remove the stack, or services with their dependents, and keep the data')
     .option('-v, --volumes', 'also delete its named and anonymous volumes, but no data of a path')
     .addOption(yesOption())
-    .addOption(always('--remove-orphans', 'it always removes the whole stack'))
-    .action(async (flags: StackRmFlags, { args: services }: Command) => {
-      await runner.change((await import('./up.ts')).runComposeDown, { services, flags });
+    .addOption(always('--remove-orphans', 'they go with the stack'))
+    .action(async (services: string[], flags: StackRmFlags) => {
+      await runner.change((await import('./down.ts')).runComposeDown, { services, flags });
     });
 }
 

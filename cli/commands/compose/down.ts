@@ -1,0 +1,65 @@
+/** `compose down`. */
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import { pathVolumeName } from '../../compose/translate/names.ts';
+import { printable } from '../../render/text.ts';
+import type { TaskView } from '../../render/views.ts';
+import { type CommandContext, usageError } from '../context.ts';
+import { apiPath, askList, listTasks } from '../resources.ts';
+import { runStackRm, type StackRmFlags } from '../stack/remove.ts';
+import { awaitStop } from './await-stop.ts';
+import { type ChangeArgs, findOwnStack, requireCurrentManager } from './deployed.ts';
+import { serviceOf } from './find-stack.ts';
+import { knownDependencies } from './lifecycle.ts';
+import { inWaves, withDependencies } from './selection.ts';
+
+/**
+ * Removes the stack, or the named services with those that depend on them, and waits for the end of their tasks.
+ * As under Compose, `--volumes` leaves what is mounted from a path of the project.
+ */
+export async function runComposeDown(
+  context: CommandContext,
+  args: ChangeArgs & { readonly flags: StackRmFlags },
+  signal: AbortSignal,
+): Promise<void> {
+  const { services, flags } = args;
+  if (services.length > 0 && flags.volumes === true)
+    throw usageError(
+      '--volumes needs the whole project: name no service, or use "shoal volume rm" afterwards',
+    );
+  const found = await findOwnStack(context, args, signal);
+  const { name, stack } = found;
+  if (stack === undefined) {
+    context.err(`the stack ${printable(name)} is not deployed\n`);
+    return;
+  }
+  if (flags.volumes === true) requireCurrentManager(found, 'down --volumes');
+  const dependencies = knownDependencies(args);
+  for (const one of services) if (!dependencies.has(one)) serviceOf(found, one);
+  const going = stack.Services.filter(
+    ({ Name }) =>
+      services.length === 0 ||
+      !withDependencies(dependencies, [Name]).isDisjointFrom(new Set(services)),
+  );
+  const waves = inWaves(dependencies, going).toReversed();
+  if (services.length === 0) {
+    const spared = Object.keys(stack.PathClasses).map((path) => pathVolumeName(name, path));
+    await runStackRm(context, { name, flags, spared }, signal);
+  } else {
+    for (const { ID, Name } of waves.flat()) {
+      await context.api.call({ method: 'DELETE', path: apiPath('services', ID) }, signal);
+      context.out(`removed service ${printable(Name)}\n`);
+    }
+  }
+  await awaitStop(context, () => tasksOfRemoved(context, name, signal), signal);
+}
+
+async function tasksOfRemoved(
+  context: CommandContext,
+  stack: string,
+  signal: AbortSignal,
+): Promise<readonly TaskView[]> {
+  const filters = { label: [`${stackNamespaceLabel}=${stack}`] };
+  const tasks = await listTasks(context, filters, signal);
+  const services = await askList(context, '/services', filters, signal);
+  return tasks.filter(({ serviceId }) => !services.some((one) => one?.ID === serviceId));
+}
