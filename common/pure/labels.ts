@@ -239,6 +239,11 @@ const groups = {
       },
     },
   },
+  placementGroups: {
+    page: 'one-host.md#opting-out',
+    feature: 'placementGroups',
+    labels: { group: { name: 'shoal.placement.group', values: ['auto', 'none'], default: 'auto' } },
+  },
   verbs: {
     page: 'compose.md#what-the-cluster-remembers',
     feature: 'composeVerbs',
@@ -341,6 +346,7 @@ export const HostOptionLabel: Names<'hostOptions'> = namesOf('hostOptions');
 export const ComposeLabel: Names<'compose'> = namesOf('compose');
 export const VerbLabel: Names<'verbs'> = namesOf('verbs');
 export const disposableLabel: string = groups.imageVolumes.labels.disposable.name;
+export const groupLabel: string = groups.placementGroups.labels.group.name;
 export const filesLabel: string = groups.files.labels.files.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
 export const rebootLabel: string = groups.node.labels.reboot.name;

@@ -74,3 +74,11 @@ export const routesKey = 'routes';
 
 /** Index key of the services that have a mount. It is not a bucket. */
 export const mountsKey = 'mounts';
+
+/** Index key of the services that have a link of a placement group. It is not a bucket. */
+export const groupsKey = 'groups';
+
+/** Index key of the services that have this link. It is not a bucket. */
+export function linkKey(key: string): string {
+  return `link/${key}`;
+}

@@ -40,6 +40,33 @@ export function nodeAvailabilityName(nodeAvailability: number): string {
   }
 }
 
+export const LinkRole = {
+  linkMember: 0,
+  /** The others depend on this service, as on a proxy. */
+  linkHub: 1,
+  /** The link counts only while it has a hub, which may be in another stack. */
+  linkGuest: 2,
+  /** The containers share a namespace or mounts, and cannot start apart. */
+  linkRequired: 3,
+} as const;
+export type LinkRole = (typeof LinkRole)[keyof typeof LinkRole];
+
+/** Key of `linkRole` in `LinkRole`; the number itself when this version does not know it. */
+export function linkRoleName(linkRole: number): string {
+  switch (linkRole) {
+    case 0:
+      return 'linkMember';
+    case 1:
+      return 'linkHub';
+    case 2:
+      return 'linkGuest';
+    case 3:
+      return 'linkRequired';
+    default:
+      return String(linkRole);
+  }
+}
+
 /** How the tasks of a service relate to its local volumes; the values of the label `shoal.volumes`. */
 export const VolumePolicy = {
   /** Each node has its own volume of that name. */
@@ -1155,6 +1182,8 @@ export interface ServiceSpec {
   readonly scaling: ScaleSettings | undefined;
   /** Present in the job of `shoal compose run`. Only the control API sets it. */
   readonly oneOff: OneOff | undefined;
+  /** Why the service must share a node with others. Only a release sets it, and clients never see it. */
+  readonly group: GroupSettings | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1178,6 +1207,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     rollout: fields.rollout,
     scaling: fields.scaling,
     oneOff: fields.oneOff,
+    group: fields.group,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1251,10 +1281,15 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
     writeOneOff(writer, value.oneOff);
     writer.finish(mark);
   }
+  if (value.group !== undefined) {
+    const mark = writer.begin(4162);
+    writeGroupSettings(writer, value.group);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95, 500];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95, 500, 520];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1274,6 +1309,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     rollout: undefined,
     scaling: undefined,
     oneOff: undefined,
+    group: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1357,8 +1393,149 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 4162: {
+        const outerEnd = reader.enter('group');
+        value.group = readGroupSettings(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, serviceSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface GroupSettings {
+  readonly links: readonly GroupLink[];
+  /** The node that the plan chose. It decides during the release, when some members do not exist yet, and later only breaks a draw. */
+  readonly nodeId: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A GroupSettings of `fields`, with defaults for the rest. */
+export function newGroupSettings(fields: Partial<GroupSettings> = {}): GroupSettings {
+  const value: GroupSettings = {
+    links: fields.links ?? noItems,
+    nodeId: fields.nodeId ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeGroupSettings(value: GroupSettings): Uint8Array {
+  const writer = new Writer();
+  writeGroupSettings(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeGroupSettings(bytes: Uint8Array): GroupSettings {
+  return readGroupSettings(new Reader(bytes, 'GroupSettings'));
+}
+
+export function writeGroupSettings(writer: Writer, value: GroupSettings): void {
+  for (const item of value.links) {
+    const mark = writer.begin(10);
+    writeGroupLink(writer, item);
+    writer.finish(mark);
+  }
+  if (value.nodeId !== '') writer.string(18, value.nodeId);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const groupSettingsFields: readonly number[] = [1, 2];
+
+export function readGroupSettings(reader: Reader): GroupSettings {
+  const value: Draft<GroupSettings> = {
+    links: noItems,
+    nodeId: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10: {
+        const outerEnd = reader.enter('links');
+        value.links = reader.added('links', value.links, readGroupLink(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 18:
+        value.nodeId = reader.string('nodeId');
+        break;
+      default:
+        unknown = reader.skip(tag, groupSettingsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Services that have a link with the same key are in one placement group. */
+export interface GroupLink {
+  readonly key: string;
+  readonly role: LinkRole;
+  /** A sentence that says what works only on one node. */
+  readonly reason: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A GroupLink of `fields`, with defaults for the rest. */
+export function newGroupLink(fields: Partial<GroupLink> = {}): GroupLink {
+  const value: GroupLink = {
+    key: fields.key ?? '',
+    role: fields.role ?? LinkRole.linkMember,
+    reason: fields.reason ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeGroupLink(value: GroupLink): Uint8Array {
+  const writer = new Writer();
+  writeGroupLink(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeGroupLink(bytes: Uint8Array): GroupLink {
+  return readGroupLink(new Reader(bytes, 'GroupLink'));
+}
+
+export function writeGroupLink(writer: Writer, value: GroupLink): void {
+  if (value.key !== '') writer.string(10, value.key);
+  if (value.role !== LinkRole.linkMember) writer.int32(16, value.role, 'GroupLink.role');
+  if (value.reason !== '') writer.string(26, value.reason);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const groupLinkFields: readonly number[] = [1, 2, 3];
+
+export function readGroupLink(reader: Reader): GroupLink {
+  const value: Draft<GroupLink> = {
+    key: '',
+    role: LinkRole.linkMember,
+    reason: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.key = reader.string('key');
+        break;
+      case 16:
+        value.role = reader.int32('role') as LinkRole;
+        break;
+      case 26:
+        value.reason = reader.string('reason');
+        break;
+      default:
+        unknown = reader.skip(tag, groupLinkFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

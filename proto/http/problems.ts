@@ -19,6 +19,7 @@ export const problemKinds = {
   'node-warning': 'warning',
   'reboot-unfinished': 'warning',
   'allocation-failed': 'warning',
+  'group-split': 'warning',
   'service-degraded': 'warning',
   'service-crashing': 'warning',
   'clients-refused': 'warning',

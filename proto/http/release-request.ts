@@ -25,6 +25,28 @@ export interface ReleaseService {
   /** Looks the image's tag up again. Otherwise an unchanged tag keeps its digest. */
   readonly Pull?: boolean;
   readonly Volumes?: ReleaseVolumes | undefined;
+  /** If absent, the service stays in the placement group that it is in. */
+  readonly Group?: ReleaseGroup | undefined;
+}
+
+/** Why a service must share a node with others, which the request may lack. */
+export interface ReleaseGroup {
+  readonly Links: readonly ReleaseLink[];
+  /** The constraints of the project's other members. A node that meets them is preferred. */
+  readonly Constraints: readonly string[];
+  /** Their volumes and host paths. The home of these is preferred. */
+  readonly Volumes: readonly string[];
+}
+
+/** Services that have a link with the same `Key` run on one node. */
+export interface ReleaseLink {
+  readonly Key: string;
+  /** If set, the key is shared by all stacks on this network. Otherwise it belongs to the stack. */
+  readonly Network?: string | undefined;
+  /** The others depend on a `hub`. The link of a `guest` counts only while it has a hub. A `required` link is never split. */
+  readonly Role: 'member' | 'hub' | 'guest' | 'required';
+  /** A sentence that says what works only on one node. */
+  readonly Reason: string;
 }
 
 /** What only the client knows about a service's volumes. */

@@ -67,6 +67,7 @@ export interface StackPlan {
   readonly Unchanged: boolean;
   /** In the order of their dependencies, followed by the services that the request lacks. */
   readonly Services: readonly PlannedService[];
+  readonly Groups?: readonly PlannedGroup[] | undefined;
   /** For each volume that ties services to one node, the id of a node on which they fit. */
   readonly VolumeNodes?: Readonly<Record<string, string>> | undefined;
   /** The networks, secrets and configs that the release creates. */
@@ -102,6 +103,13 @@ export interface PlanNote {
   readonly Message: string;
   /** In a note about an image that its registry has not confirmed: the image, or empty if some nodes have it. */
   readonly MissingImage?: string | undefined;
+}
+
+/** Services that need each other on one node. Those of other stacks have their full names. */
+export interface PlannedGroup {
+  readonly Services: readonly string[];
+  readonly Node: string;
+  readonly Reasons: readonly string[];
 }
 
 export interface PlannedService {

@@ -1,6 +1,6 @@
 import type { StackOrigin } from '../gen/objects.ts';
 import type { NetworkSpec, Platform, ServiceSpec } from '../gen/specs.ts';
-import type { ReleaseDependency } from '../http/release-request.ts';
+import type { ReleaseGroup, ReleaseDependency } from '../http/release-request.ts';
 import type { OneOffCreated, OneOffOptions, OneOffStatus } from '../http/one-offs.ts';
 import type * as http from '../http/stacks.ts';
 import type { FileKind } from '../../common/pure/file-references.ts';
@@ -15,6 +15,7 @@ export interface ProjectService {
   readonly pull: boolean;
   /** Absent from a rollback, and from the request of a CLI before 0.4.0. */
   readonly volumeFacts?: VolumeFacts | undefined;
+  readonly groupFacts?: ReleaseGroup | undefined;
 }
 
 /** See `ReleaseVolumes`. */

@@ -155,7 +155,9 @@ function completeSpec(
   checkCron(spec, { calendar, nowMs: view.clusterMs, current });
   // Below its level, the networks are shown in the task template as before.
   const hasLegacyNetworks = spec.hasLegacyNetworks && hasFeature(view, 'legacyNetworks');
-  const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks }, role, current);
+  // Only a release knows the service's placement group.
+  const group = declaresPolicy === undefined ? current?.group : spec.group;
+  const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks, group }, role, current);
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
   const pinned = withPushedImage(view, withBehaviours(view, shipping, current));
   const routed = withRoute(view, withHostOptions(pinned, current), current);

@@ -53,6 +53,7 @@ function jobOf(context: PlanContext, service: WantedService, options: OneOffOpti
     task: spec.task && taskOf(spec.task, constraintsOf(view, spec, isShared)),
     mode: specs.newServiceMode({ mode: { kind: 'replicatedJob', value } }),
     endpoint: specs.newEndpointSpec({ mode: specs.EndpointMode.dnsrr }),
+    group: spec.group,
     oneOff: specs.newOneOff({ isAttached: !options.Detach, isRemoved: options.Remove === true }),
   });
 }

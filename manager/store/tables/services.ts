@@ -13,7 +13,15 @@ import {
   type PortConfig,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
-import { mountsKey, nameKey, portsKey, referencesOf, routesKey } from '../buckets.ts';
+import {
+  groupsKey,
+  linkKey,
+  mountsKey,
+  nameKey,
+  portsKey,
+  referencesOf,
+  routesKey,
+} from '../buckets.ts';
 import { dependenciesOf, dependentsKey } from '../dependency-label.ts';
 import { featureLevel, levelNeeded } from '../levels.ts';
 import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../plain-table.ts';
@@ -106,6 +114,7 @@ export const services: TableDescription<ServiceRow, Service> = {
     ...(row.current.spec.route === undefined ? [] : [routesKey]),
     ...((row.current.spec.task?.container?.mounts.length ?? 0) > 0 ? [mountsKey] : []),
     ...dependenciesOf(row.current.spec).map(({ name }) => dependentsKey(name)),
+    ...groupKeys(row.current.spec),
   ],
   create(message, at) {
     const { spec } = message;
@@ -146,6 +155,12 @@ export const services: TableDescription<ServiceRow, Service> = {
       ...(unknown && { unknown }),
     }),
 };
+
+/** A one-off follows its service's group, and has no say in where that runs. */
+function groupKeys({ group, oneOff }: ServiceSpec): readonly string[] {
+  if (group === undefined || oneOff !== undefined) return [];
+  return [groupsKey, ...group.links.map(({ key }) => linkKey(key))];
+}
 
 function serviceRow(
   message: Service,
@@ -222,6 +237,7 @@ function specLevel(spec: ServiceSpec): number {
     legacyNetworks: spec.hasLegacyNetworks,
     networks: hasNewPort === true,
     oneOffs: spec.oneOff !== undefined,
+    placementGroups: spec.group !== undefined,
     pushedImages: spec.task?.container?.pushedImage === true,
     referenceBuckets: referencesOf(spec).length > 0,
     routeGuards: spec.route?.guards !== undefined,

@@ -156,6 +156,7 @@ const serviceRules: Rules<ServiceSpec> = {
   scaling: true,
   rollout: true,
   oneOff: true,
+  group: true,
 };
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */

@@ -11,6 +11,7 @@ import { refuseUnsupportedService } from '../../../proto/http/unsupported.ts';
 import { readNetworkSpec } from './network-reader.ts';
 import { readSecretInput } from './secret.ts';
 import { readServiceSpec } from './service-spec-reader.ts';
+import { readGroup } from './group-reader.ts';
 
 /** Services, networks, secrets or configs of one release. One change set starts it, and one prunes. */
 const objectsMax = 200;
@@ -132,6 +133,7 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
     spec: readServiceSpec(new JsonFields(json)),
     dependsOn,
     pull: fields.flag('Pull'),
+    groupFacts: readGroup(fields.child('Group')),
     volumeFacts: volumes && {
       isDeclared: volumes.flag('Declared'),
       dataCopies: volumes.texts('DataCopies'),

@@ -1,5 +1,6 @@
 import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
 import type {
+  PlannedGroup,
   PlannedPath,
   PlannedService,
   PlanNote,
@@ -35,12 +36,19 @@ const downtimes: Readonly<Record<PlannedService['Downtime'], string>> = {
 };
 
 /** One line a service, then the plan's warnings. */
-export function renderPlan({ Services, Creates, HostPaths = [], Warnings }: StackPlan): string {
+export function renderPlan({
+  Services,
+  Groups = [],
+  Creates,
+  HostPaths = [],
+  Warnings,
+}: StackPlan): string {
   const width = Math.max(0, ...Services.map(({ Name }) => Name.length));
   const lines = [
     ...Services.map((one) => `${signs[one.Action]} ${one.Name.padEnd(width)}  ${serviceText(one)}`),
     ...Creates.map(({ Kind, Name }) => `+ ${Kind} ${Name}`),
     ...HostPaths.map(hostPathText),
+    ...Groups.flatMap(groupLines),
     ...folded(Warnings).map((warning) => `! ${noteText(warning)}`),
   ];
   return lines.map((line) => `${printable(line)}\n`).join('');
@@ -52,6 +60,13 @@ function folded(notes: readonly PlanNote[]): PlanNote[] {
     Service: [...new Set(same.flatMap(({ Service }) => Service ?? []))].join(', '),
     Message,
   }));
+}
+
+function groupLines({ Services, Node, Reasons }: PlannedGroup): string[] {
+  return [
+    `  together on ${Node}: ${Services.join(', ')}`,
+    ...Reasons.map((reason) => `    ${reason}`),
+  ];
 }
 
 function hostPathText({ Path, Node, State }: PlannedPath): string {
