@@ -198,6 +198,11 @@ export function readTask(value: Sparse<Task>): TaskView {
   };
 }
 
+/** True for a task of a stopped service whose container will start again. */
+export function isKeptStopped({ state, desiredState }: TaskView): boolean {
+  return state === 'shutdown' && desiredState === 'running';
+}
+
 /** Go's zero time lies in the year 1 and means "unknown", as a missing time does. */
 function timeMs(time: Sparse<string>): number {
   return Math.max(0, parseRfc3339(time ?? '') ?? 0);

@@ -249,6 +249,7 @@ const groups = {
     feature: 'composeVerbs',
     labels: {
       stopped: { name: 'shoal.stopped', values: ['false', 'true'], default: 'false' },
+      stopTimeout: { name: 'shoal.stop-timeout', values: 'seconds, from 0 to 999999' },
       pull: { name: 'shoal.pull', values: ['false', 'true'], default: 'false' },
     },
   },

@@ -7,7 +7,7 @@ import type {
 } from '../../proto/ports/cluster-api.ts';
 import { NodeState, TaskState } from '../../proto/gen/objects.ts';
 import { NodeRole } from '../../proto/gen/specs.ts';
-import { replicasOf, withReplicas } from '../store/replicas.ts';
+import { isStopped, replicasOf, withReplicas } from '../store/replicas.ts';
 import type { ClusterRow, NetworkRow, NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { shownStatus } from '../store/node-status.ts';
 import { previousRevision } from '../specs/previous-revision.ts';
@@ -95,7 +95,7 @@ export function serviceStatus(
   );
   return {
     runningTasks: running.length,
-    desiredTasks: replicasOf(row) ?? wanted.length,
+    desiredTasks: replicasOf(row) ?? (isStopped(row.current.spec) ? 0 : wanted.length),
     completedTasks: 0,
   };
 }

@@ -10,7 +10,7 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal, taskError, isPlaced, isRestarting } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { counted } from '../reports/timeline/names.ts';
-import { lastExitOf, upSinceMs } from '../specs/exits.ts';
+import { isStoppedForReboot, lastExitOf, upSinceMs } from '../specs/exits.ts';
 import { exitsSince } from '../../common/pure/restart-rules.ts';
 import { isDown } from '../volumes/rules/copies.ts';
 import { isInCrashLoop } from '../orchestrator/restart/backoff.ts';
@@ -130,7 +130,9 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (running.length >= missing && stale.length === 0) return steadiness(service, running, watch);
   const others = [...new Set(fresh).difference(new Set(running))];
   const count = `${running.length} of ${counted(missing, 'task')} running`;
-  const isStarted = stale.length === 0 && fresh.filter(hasStarted).length >= missing;
+  const isStarted =
+    stale.length === 0 &&
+    fresh.filter((task) => hasStarted(task) && !isStoppedForReboot(task)).length >= missing;
   const [cause, obstacle]: Obstacle =
     others.length === 0 && stale.length > 0 ? ['updating', ''] : obstacleOf(view, others);
   const why = crashes.length > 0 ? `the last one ${endingOf(crashes)}` : obstacle;

@@ -16,6 +16,7 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isUp } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { conditionOf, failed, ready, type Condition } from './condition.ts';
+import { isOfStopped } from '../specs/stopped.ts';
 
 export function serviceCondition(
   view: StoreView,
@@ -26,7 +27,9 @@ export function serviceCondition(
   const { lifecycle } = service;
   const { state, cause, taskIds } = currentCondition(view, service, nowMs);
   const tasks = isJobSpec(spec) ? [] : view.tasksOfService(service.id);
-  const wanted = tasks.filter((task) => isWanted(task) && !isParked(view, task));
+  const wanted = tasks.filter(
+    (task) => isWanted(task) && !isParked(view, task) && !isOfStopped(view, task),
+  );
   const working = wanted.filter((task) => isWorking(view, task, nowMs));
   const freshness = new Freshness(view, service);
   return {

@@ -32,6 +32,7 @@ export function awaitsRestart(task: TaskRow): boolean {
   return isRestarting(task) && task.restart?.phase === RestartPhase.restartWaiting;
 }
 
+/** True while the node keeps the container suspended, which it also does for a stopped service. */
 export function isStoppedForReboot(task: TaskRow): boolean {
   return awaitsRestart(task) && task.restart?.isSuspended === true;
 }

@@ -18,7 +18,7 @@ export function replicasUnder(spec: ServiceSpec, row: ServiceRow | undefined): n
   return Math.min(max, Math.max(1, min, row?.scale?.replicas ?? mode.value.replicas));
 }
 
-/** True after `shoal compose stop`: the service keeps its settings, and has no tasks. */
+/** True after `shoal compose stop`: the service keeps its settings, and runs no container. */
 export function isStopped({ labels }: ServiceSpec): boolean {
   return labelWord(labels, VerbLabel.stopped) === 'true';
 }

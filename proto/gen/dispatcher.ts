@@ -1450,8 +1450,10 @@ export interface InPlaceRestarts {
   readonly delayMs: number;
   /** Another node could run the task, so one without data ends if it keeps failing. */
   readonly mayLeave: boolean;
-  /** The node is drained for a reboot. It stops the container, and keeps it. */
+  /** The node stops the container, and keeps it. */
   readonly suspended: boolean;
+  /** The task's error while it is suspended. Empty if the node is drained for a reboot. */
+  readonly suspensionCause: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1463,6 +1465,7 @@ export function newInPlaceRestarts(fields: Partial<InPlaceRestarts> = {}): InPla
     delayMs: fields.delayMs ?? 0,
     mayLeave: fields.mayLeave ?? false,
     suspended: fields.suspended ?? false,
+    suspensionCause: fields.suspensionCause ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1484,10 +1487,11 @@ export function writeInPlaceRestarts(writer: Writer, value: InPlaceRestarts): vo
   if (value.delayMs !== 0) writer.uint64(16, value.delayMs, 'InPlaceRestarts.delayMs');
   if (value.mayLeave) writer.bool(24, value.mayLeave);
   if (value.suspended) writer.bool(32, value.suspended);
+  if (value.suspensionCause !== '') writer.string(42, value.suspensionCause);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const inPlaceRestartsFields: readonly number[] = [1, 2, 3, 4];
+const inPlaceRestartsFields: readonly number[] = [1, 2, 3, 4, 5];
 
 export function readInPlaceRestarts(reader: Reader): InPlaceRestarts {
   const value: Draft<InPlaceRestarts> = {
@@ -1495,6 +1499,7 @@ export function readInPlaceRestarts(reader: Reader): InPlaceRestarts {
     delayMs: 0,
     mayLeave: false,
     suspended: false,
+    suspensionCause: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1511,6 +1516,9 @@ export function readInPlaceRestarts(reader: Reader): InPlaceRestarts {
         break;
       case 32:
         value.suspended = reader.bool('suspended');
+        break;
+      case 42:
+        value.suspensionCause = reader.string('suspensionCause');
         break;
       default:
         unknown = reader.skip(tag, inPlaceRestartsFields, unknown);

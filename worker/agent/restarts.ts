@@ -23,7 +23,6 @@ const confirmationMs = 10_000;
 /** The shortest pause before a restart, so that a policy without a delay does not spin. */
 const pauseMsMin = 100;
 
-const suspended = { error: suspendedError, errorCode: 'reboot' };
 const wait: TaskStep = { report: undefined, action: 'none' };
 
 export interface RestartChange extends StateChange {
@@ -83,7 +82,7 @@ export class Restarts {
     const { state, error } = currentRun(status);
     const isSuspending = assignment.inPlace?.suspended === true && container.state === 'running';
     if (isSuspending && error === '') {
-      const report = { state: TaskState.starting, message: 'stopping', ...suspended };
+      const report = { state: TaskState.starting, message: 'stopping', ...suspension(assignment) };
       return { report: verdict(status, report), action: 'stop' };
     }
     const { report, action } = stepTask({ ...facts, state, unfit: error });
@@ -141,8 +140,15 @@ export class Restarts {
       return step.report?.state === TaskState.failed ? this.#stepEnded(task, step.report) : step;
     }
     if (assignment.inPlace?.suspended === true) {
-      const report = { state, message: restartDelayText, ...suspended };
-      return { report: errorCode === 'reboot' ? undefined : report, action: 'none' };
+      // A suspension ends the backoff of a crash loop.
+      this.#dueMs = undefined;
+      const report = {
+        state,
+        message: restartDelayText,
+        ...suspension(assignment),
+        restart: { ...restart, delayMs: 0 },
+      };
+      return { report: error === report.error ? undefined : report, action: 'none' };
     }
     const unconfirmedMs = this.#unconfirmedMs(task);
     if (unconfirmedMs === Infinity) return wait;
@@ -169,6 +175,10 @@ export function currentRun(status: TaskStatus): TaskStatus {
   return isStarting && status.state <= TaskState.running
     ? { ...status, state: TaskState.starting, error: '', errorCode: '' }
     : status;
+}
+
+function suspension({ inPlace }: Assignment): Pick<StateChange, 'error' | 'errorCode'> {
+  return { error: inPlace?.suspensionCause || suspendedError, errorCode: 'reboot' };
 }
 
 function isWaiting({ restart }: TaskStatus): boolean {

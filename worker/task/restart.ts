@@ -69,7 +69,7 @@ export function planRestart(
   const policy = spec?.restart;
   const { exitCode, error, atMs, runMs } = exit;
   const hasFailed = error !== '';
-  if (inPlace === undefined) return undefined;
+  if (inPlace === undefined || policy?.condition === RestartCondition.restartNone) return undefined;
   if (!hasFailed && policy?.condition === RestartCondition.restartOnFailure) return undefined;
   const attemptsMax = policy?.maxAttempts ?? 0;
   const attempts = inPlace.earlierAttempts + exitsSince(before, windowStartMs(policy, atMs));

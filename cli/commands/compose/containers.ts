@@ -7,10 +7,13 @@ import type { DeployArgs } from '../stack/deploy.ts';
 import { type ExecFlags, runExec } from '../task/exec.ts';
 import { findStack, type ProjectArgs, serviceOf } from './find-stack.ts';
 import { containerName } from './inspect.ts';
+import { isKeptStopped, type TaskView } from '../../render/views.ts';
 
 interface ReplicaArgs extends ProjectArgs {
   readonly service: string;
   readonly index: string | undefined;
+  /** Also the containers that `compose stop` has kept. */
+  readonly withStopped?: boolean;
 }
 
 /** The containers of a service's running tasks, by slot. @throws CliError if there is none */
@@ -22,16 +25,21 @@ async function runningContainers(
   const slot = parseCount('--index', args.index ?? '0', Number.MAX_SAFE_INTEGER);
   const service = serviceOf(await findStack(context, args, signal), args.service);
   const [first, ...others] = (await listTasks(context, { service: [service.ID] }, signal))
-    .filter(
-      ({ state, desiredState }) =>
-        state === 'running' && ['running', 'complete'].includes(desiredState),
-    )
+    .filter((task) => runs(task) || (args.withStopped === true && isKeptStopped(task)))
     .filter((task) => slot === 0 || task.slot === slot)
-    .toSorted((a, b) => a.slot - b.slot)
+    .toSorted(
+      (a, b) => Number(b.state === 'running') - Number(a.state === 'running') || a.slot - b.slot,
+    )
     .map((task) => containerName(service, task));
   if (first !== undefined) return [first, ...others];
   const what = slot === 0 ? 'is not running' : `has no running replica ${slot}`;
   throw new CliError(printable(`service "${service.Name}" ${what}; see "shoal compose ps -a"`));
+}
+
+/** As under Compose, a container counts before it is healthy. */
+function runs({ state, desiredState }: TaskView): boolean {
+  const hasProcess = state === 'running' || state === 'starting';
+  return hasProcess && ['running', 'complete'].includes(desiredState);
 }
 
 export interface ComposeExecFlags extends ExecFlags {
@@ -83,7 +91,7 @@ export async function runComposeCp(
   if (service === undefined || (from.service !== undefined && to.service !== undefined))
     throw usageError('one of the two paths must be SERVICE:PATH, and the other a local path');
   if (from.path === '' || to.path === '') throw usageError('a path is empty');
-  const replica = { ...args, service, index: args.flags.index };
+  const replica = { ...args, service, index: args.flags.index, withStopped: true };
   if (from.service === undefined) {
     for (const container of await runningContainers(context, replica, signal))
       await copyIn(context, { container, files: args.files, from: from.path, to: to.path }, signal);
@@ -104,7 +112,7 @@ export async function runComposeCp(
   await (await import('./run.ts')).withIdleOneOff(context, replica, copyOut, signal);
 }
 
-/** True if the stack exists, and the service is stopped, has ended, or has only run as a one-off. */
+/** True if the stack exists, and the service has ended, or has only run as a one-off. */
 async function isIdle(
   context: CommandContext,
   args: ReplicaArgs,
@@ -114,7 +122,7 @@ async function isIdle(
   if (stack === undefined) return false;
   const id = stack.Services.find(({ Name }) => Name === args.service)?.ID;
   const tasks = id === undefined ? [] : await listTasks(context, { service: [id] }, signal);
-  return !tasks.some(({ state }) => state === 'running');
+  return !tasks.some((task) => runs(task) || isKeptStopped(task));
 }
 
 /** As in `docker cp`, a local path with a colon starts with `/` or `.`. */

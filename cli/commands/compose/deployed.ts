@@ -64,8 +64,10 @@ export async function editService(
   }
 }
 
-/** Returns the spec with a label set to `true`, or without the label. */
-export function withMark(spec: Sparse<ServiceSpec>, label: string, isSet: boolean): object {
-  const others = Object.entries(spec?.Labels ?? {}).filter(([name]) => name !== label);
-  return { ...spec, Labels: Object.fromEntries(isSet ? [...others, [label, 'true']] : others) };
+/** Returns the spec with these labels. An undefined value removes its label. */
+export function withLabels(
+  spec: Sparse<ServiceSpec>,
+  labels: Readonly<Record<string, string | undefined>>,
+): object {
+  return { ...spec, Labels: { ...spec?.Labels, ...labels } };
 }

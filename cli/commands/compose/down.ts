@@ -9,7 +9,7 @@ import { runStackRm, type StackRmFlags } from '../stack/remove.ts';
 import { awaitStop } from './await-stop.ts';
 import { type ChangeArgs, findOwnStack, requireCurrentManager } from './deployed.ts';
 import { serviceOf } from './find-stack.ts';
-import { knownDependencies } from './lifecycle.ts';
+import { knownDependencies, type StopFlags, stopServices } from './lifecycle.ts';
 import { inWaves, withDependencies } from './selection.ts';
 
 /**
@@ -18,7 +18,7 @@ import { inWaves, withDependencies } from './selection.ts';
  */
 export async function runComposeDown(
   context: CommandContext,
-  args: ChangeArgs & { readonly flags: StackRmFlags },
+  args: ChangeArgs & { readonly flags: StackRmFlags & StopFlags },
   signal: AbortSignal,
 ): Promise<void> {
   const { services, flags } = args;
@@ -33,6 +33,7 @@ export async function runComposeDown(
     return;
   }
   if (flags.volumes === true) requireCurrentManager(found, 'down --volumes');
+  if (flags.timeout !== undefined) requireCurrentManager(found, 'down --timeout');
   const dependencies = knownDependencies(args);
   for (const one of services) if (!dependencies.has(one)) serviceOf(found, one);
   const going = stack.Services.filter(
@@ -41,10 +42,17 @@ export async function runComposeDown(
       !withDependencies(dependencies, [Name]).isDisjointFrom(new Set(services)),
   );
   const waves = inWaves(dependencies, going).toReversed();
+  // The removal stops all at once, but a service may need its dependencies until it has ended.
+  const prepare = async (): Promise<void> => {
+    if (stack.Contents === undefined) return;
+    for (const wave of flags.timeout === undefined ? waves.slice(0, -1) : waves)
+      await stopServices(context, wave, flags, signal);
+  };
   if (services.length === 0) {
     const spared = Object.keys(stack.PathClasses).map((path) => pathVolumeName(name, path));
-    await runStackRm(context, { name, flags, spared }, signal);
+    await runStackRm(context, { name, flags, spared, prepare }, signal);
   } else {
+    await prepare();
     for (const { ID, Name } of waves.flat()) {
       await context.api.call({ method: 'DELETE', path: apiPath('services', ID) }, signal);
       context.out(`removed service ${printable(Name)}\n`);

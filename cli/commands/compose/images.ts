@@ -17,7 +17,7 @@ import {
   editService,
   findOwnStack,
   requireCurrentManager,
-  withMark,
+  withLabels,
 } from './deployed.ts';
 import type { StackService } from './find-stack.ts';
 import { loadProject } from './project.ts';
@@ -156,7 +156,7 @@ async function markAllButJobs(
       await editService(
         context,
         service.ID,
-        (spec) => withMark(spec, VerbLabel.pull, true),
+        (spec) => withLabels(spec, { [VerbLabel.pull]: 'true' }),
         signal,
       );
   }

@@ -1,10 +1,10 @@
 /** `compose stop`, `start` and `restart`. */
-import { CronLabel, VerbLabel } from '../../../common/pure/labels.ts';
+import { filesLabel, CronLabel, VerbLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { loadCompose } from '../../compose/load/load.ts';
 import { printable } from '../../render/text.ts';
-import { hasStopMark, readService, type TaskView } from '../../render/views.ts';
+import { isKeptStopped, hasStopMark, readService, type TaskView } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { getService, listTasks } from '../resources.ts';
 import { waitForService } from '../service/wait.ts';
@@ -14,7 +14,7 @@ import {
   editService,
   findOwnStack,
   requireCurrentManager,
-  withMark,
+  withLabels,
 } from './deployed.ts';
 import { type FoundStack, serviceOf, type StackService } from './find-stack.ts';
 import {
@@ -24,34 +24,62 @@ import {
   withDependencies,
   withRestarted,
 } from './selection.ts';
+import { awaitServices } from './await-start.ts';
+import { callRoute } from '../shoal-api.ts';
+import { adviseOnOutage } from '../outage.ts';
 
-const newContainers =
-  'new containers, without the files that the old ones had outside their volumes';
+export interface StopFlags {
+  /** Seconds, in place of the services' grace periods. */
+  readonly timeout?: number;
+}
+
+type Waves = readonly (readonly StackService[])[];
+
+/** The same as for a release. */
+const startSeconds = 600;
 const liveStates: ReadonlySet<string> = new Set(['preparing', 'ready', 'starting', 'running']);
 
 /** Stops each service before its dependencies, and waits until its containers have ended. */
 export async function runComposeStop(
   context: CommandContext,
-  args: ChangeArgs,
+  args: ChangeArgs & { readonly flags: StopFlags },
   signal: AbortSignal,
 ): Promise<void> {
   const found = await findOwnStack(context, args, signal);
   requireCurrentManager(found, 'stop');
   const services = await chosen(context, { found, args, verb: 'stop' }, signal);
-  const stop = (spec: Sparse<ServiceSpec>): object | undefined =>
-    hasStopMark(spec) ? undefined : withMark(spec, VerbLabel.stopped, true);
   for (const wave of inWaves(knownDependencies(args), services).toReversed()) {
-    for (const { ID } of wave) await editService(context, ID, stop, signal);
-    await awaitStop(context, () => liveTasks(context, wave, signal), signal);
+    await stopServices(context, wave, args.flags, signal);
     report(context, wave, 'stopped');
   }
-  if (services.length > 0) context.err(`a start creates ${newContainers}\n`);
 }
 
-/** Starts the stopped services with their dependencies. */
+/** Leaves jobs alone. Ends when the services have only tasks whose container is stopped and kept. */
+export async function stopServices(
+  context: CommandContext,
+  services: readonly StackService[],
+  { timeout }: StopFlags,
+  signal: AbortSignal,
+): Promise<void> {
+  const marks = { [VerbLabel.stopped]: 'true', [VerbLabel.stopTimeout]: timeout?.toString() };
+  const service: string[] = [];
+  for (const { ID } of services) {
+    const edit = (Spec: Sparse<ServiceSpec>): object | undefined => {
+      if (readService({ Spec }).mode.endsWith('job')) return undefined;
+      service.push(ID);
+      return hasStopMark(Spec) ? undefined : withLabels(Spec, marks);
+    };
+    await editService(context, ID, edit, signal);
+  }
+  const remaining = async (): Promise<readonly TaskView[]> =>
+    (await listTasks(context, { service }, signal)).filter((task) => !isKeptStopped(task));
+  if (service.length > 0) await awaitStop(context, remaining, signal);
+}
+
+/** Starts the services that are stopped or have exited, with their dependencies. */
 export async function runComposeStart(
   context: CommandContext,
-  args: ChangeArgs,
+  args: ChangeArgs & { readonly flags: { readonly waitTimeout?: number } },
   signal: AbortSignal,
 ): Promise<void> {
   const found = await findOwnStack(context, args, signal);
@@ -62,38 +90,54 @@ export async function runComposeStart(
   const dependencies = knownDependencies(args);
   const names = withDependencies(dependencies, args.services);
   const services = await chosen(context, { found, args, names, verb: 'start' }, signal);
-  const edit = (spec: Sparse<ServiceSpec>): object | undefined =>
-    hasStopMark(spec) ? withMark(spec, VerbLabel.stopped, false) : undefined;
-  await bringUp(context, inWaves(dependencies, services), { edit, outcome: 'started' }, signal);
+  requireCurrentManager(found, 'start');
+  const conditions = await callRoute(context, 'GET /shoal/conditions', { query: {} }, signal);
+  const ended = conditions.filter(
+    ({ State, Cause, Working }) => Working === 0 && (State === 'done' || Cause === 'ended'),
+  );
+  const stopFirst = services.filter(({ ID }) => ended.some((one) => one.ID === ID));
+  await bringUp(context, inWaves(dependencies, services), { ...args.flags, stopFirst }, signal);
+  report(context, services, 'started');
 }
 
-/** Replaces the tasks, and starts the services that are stopped. */
+/** Stops and starts the services, each after its dependencies. */
 export async function runComposeRestart(
   context: CommandContext,
-  args: ChangeArgs & { readonly hasDependents: boolean },
+  args: ChangeArgs & { readonly flags: StopFlags & { readonly deps: boolean } },
   signal: AbortSignal,
 ): Promise<void> {
   const found = await findOwnStack(context, args, signal);
+  requireCurrentManager(found, 'restart');
   const dependencies = knownDependencies(args);
-  const names = withRestarted(args.hasDependents ? dependencies : new Map(), args.services);
+  const names = withRestarted(args.flags.deps ? dependencies : new Map(), args.services);
   const services = await chosen(context, { found, args, names, verb: 'restart' }, signal);
-  if (services.length > 0) context.err(`a restart creates ${newContainers}\n`);
-  await recreate(context, inWaves(dependencies, services), signal);
+  await bringUp(
+    context,
+    inWaves(dependencies, services),
+    { ...args.flags, stopFirst: services },
+    signal,
+  );
+  report(context, services, 'restarted');
 }
 
+/** Replaces the containers of one service after the other. */
 export async function recreate(
   context: CommandContext,
-  waves: readonly (readonly StackService[])[],
+  services: readonly StackService[],
   signal: AbortSignal,
 ): Promise<void> {
   const edit = (spec: Sparse<ServiceSpec>): object => ({
-    ...withMark(spec, VerbLabel.stopped, false),
+    ...spec,
     TaskTemplate: {
       ...spec?.TaskTemplate,
       ForceUpdate: Number(spec?.TaskTemplate?.ForceUpdate ?? 0) + 1,
     },
   });
-  await bringUp(context, waves, { edit, outcome: 'restarted' }, signal);
+  for (const service of services) {
+    await editService(context, service.ID, edit, signal);
+    await waitForService(context, service.ID, { flags: { quiet: true } }, signal);
+    report(context, [service], 'recreated');
+  }
 }
 
 /** Like Compose, these verbs also work if the project's files are missing or do not load. */
@@ -124,6 +168,10 @@ async function chosen(
     const current = await getService(context, service.ID, signal);
     if (!readService(current).mode.endsWith('job')) {
       services.push(service);
+      if (verb !== 'stop' && hasProjectFiles(current?.Spec))
+        context.err(
+          `Note: ${printable(service.Name)} keeps the project's files as they were deployed; "shoal compose up -d" applies local edits\n`,
+        );
       continue;
     }
     const command = `shoal ${verb === 'stop' ? 'service rm' : 'job run'} ${service.ServiceName}`;
@@ -142,27 +190,46 @@ async function chosen(
   return services;
 }
 
-async function bringUp(
-  context: CommandContext,
-  waves: readonly (readonly StackService[])[],
-  { edit, outcome }: { readonly edit: Parameters<typeof editService>[2]; readonly outcome: string },
-  signal: AbortSignal,
-): Promise<void> {
-  for (const wave of waves) {
-    for (const { ID } of wave) await editService(context, ID, edit, signal);
-    for (const { ID } of wave)
-      await waitForService(context, ID, { flags: { quiet: true } }, signal);
-    report(context, wave, outcome);
-  }
+function hasProjectFiles(spec: Sparse<ServiceSpec>): boolean {
+  const { Labels, Configs, Secrets } = spec?.TaskTemplate?.ContainerSpec ?? {};
+  return Boolean(
+    spec?.Labels?.[filesLabel] || Labels?.[filesLabel] || Configs?.length || Secrets?.length,
+  );
 }
 
-async function liveTasks(
+async function bringUp(
   context: CommandContext,
-  services: readonly StackService[],
+  waves: Waves,
+  options: StopFlags & {
+    readonly waitTimeout?: number;
+    readonly stopFirst: readonly StackService[];
+  },
   signal: AbortSignal,
-): Promise<readonly TaskView[]> {
-  const tasks = await listTasks(context, { service: services.map(({ ID }) => ID) }, signal);
-  return tasks.filter(({ state }) => liveStates.has(state));
+): Promise<void> {
+  const marks = { [VerbLabel.stopped]: undefined, [VerbLabel.stopTimeout]: undefined };
+  const edit = (spec: Sparse<ServiceSpec>): object | undefined =>
+    hasStopMark(spec) ? withLabels(spec, marks) : undefined;
+  let untilMs = context.clock.nowMs() + 1000 * (options.waitTimeout || startSeconds);
+  for (const services of waves) {
+    const stopMs = context.clock.nowMs();
+    try {
+      await stopServices(
+        context,
+        services.filter((one) => options.stopFirst.includes(one)),
+        options,
+        signal,
+      );
+    } finally {
+      // Ctrl-C during a restart must not leave a service stopped.
+      for (const { ID } of services)
+        await editService(context, ID, edit, new AbortController().signal).catch(
+          adviseOnOutage('A service may still be stopped: run "shoal compose start".'),
+        );
+    }
+    untilMs += context.clock.nowMs() - stopMs;
+    await awaitServices(context, { services, goal: 'up', untilMs }, signal);
+  }
+  await awaitServices(context, { services: waves.flat(), goal: 'ready', untilMs }, signal);
 }
 
 function report(context: CommandContext, services: readonly StackService[], outcome: string): void {

@@ -9,7 +9,7 @@ const missingVerbs: Readonly<Record<string, string>> = {
   events: 'use "shoal timeline"',
   export: 'use "shoal compose cp" or "shoal volume export"',
   images: 'use "shoal compose ps"',
-  kill: 'use "shoal compose stop"',
+  kill: 'use "shoal compose stop -t 0"',
   pause: 'use "shoal compose stop"',
   port: 'use "shoal compose ps" or "shoal port-forward"',
   publish: 'use "docker compose publish"',
@@ -26,7 +26,6 @@ const missingVerbs: Readonly<Record<string, string>> = {
 };
 
 const dryRun = { '--dry-run': 'only "shoal compose up --dry-run" prints a plan' };
-const timeout = { '-t, --timeout [seconds]': 'set stop_grace_period in the Compose file' };
 const inBuild = (key: string): string => `set build.${key} in the Compose file`;
 const same = (advice: string, ...flags: string[]): Record<string, string> =>
   Object.fromEntries(flags.map((flag) => [flag, advice]));
@@ -44,7 +43,7 @@ const missingFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
     ),
   },
   up: {
-    ...timeout,
+    '-t, --timeout [seconds]': 'set stop_grace_period in the Compose file',
     ...same(
       'use "shoal compose run" for a command whose exit code counts',
       '--abort-on-container-exit',
@@ -68,7 +67,7 @@ const missingFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
     '--scale [count]': 'set scale in the Compose file, or use "shoal service scale"',
     '-w, --watch': 'run the command again after a change',
   },
-  down: { ...dryRun, ...timeout, '--rmi [kind]': 'the nodes remove unused images themselves' },
+  down: { ...dryRun, '--rmi [kind]': 'the nodes remove unused images themselves' },
   run: {
     ...dryRun,
     ...same(
@@ -94,9 +93,9 @@ const missingFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
     '--orphans': 'leave it out: they are always listed',
   },
   ls: { ...dryRun, '--filter [filter]': 'use --quiet with grep' },
-  restart: { ...dryRun, ...timeout },
-  stop: { ...dryRun, ...timeout },
-  start: { ...dryRun, '--wait-timeout [seconds]': 'use "shoal compose up --wait-timeout"' },
+  restart: dryRun,
+  stop: dryRun,
+  start: dryRun,
   pull: { ...dryRun, '--policy [policy]': 'leave it out: "shoal compose up" pulls missing images' },
   build: {
     ...dryRun,

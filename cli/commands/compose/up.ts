@@ -57,7 +57,7 @@ export async function runComposeUp(
     const deployed = (await getStack(context, name, signal))?.Services ?? [];
     await recreate(
       context,
-      kept.map(({ Name }) => deployed.filter((one) => one.Name === Name)),
+      kept.flatMap(({ Name }) => deployed.filter((one) => one.Name === Name)),
       signal,
     );
   }

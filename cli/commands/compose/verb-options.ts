@@ -1,4 +1,4 @@
-import { type Command, Option } from 'commander';
+import { type Command, InvalidArgumentError, Option } from 'commander';
 
 import type { ComposeOptions } from '../../compose/load/discover.ts';
 import { choiceOption, collect, type CommandBody, type RunBody, yesOption } from '../../verbs.ts';
@@ -9,6 +9,7 @@ import type { ChangeArgs } from './deployed.ts';
 import type { ProjectArgs } from './find-stack.ts';
 import type { BuildFlags, PullFlags } from './images.ts';
 import type { ListFlags, LogsFlags, PsFlags } from './inspect.ts';
+import type { StopFlags } from './lifecycle.ts';
 import type { UpFlags } from './up.ts';
 
 type Verb<Args> = (context: CommandContext, args: Args, signal: AbortSignal) => Promise<void>;
@@ -94,33 +95,43 @@ function addUpAndDown(compose: Command, runner: Runner): void {
       await runner.change(runComposeUp, { services, flags, archives, docker: dockerHost() });
     });
   verbOn(compose, 'down', 'remove the stack, or services with their dependents, and keep the data')
+    .addOption(timeoutOption())
     .option('-v, --volumes', 'also delete its named and anonymous volumes, but no data of a path')
     .addOption(yesOption())
     .addOption(always('--remove-orphans', 'they go with the stack'))
-    .action(async (services: string[], flags: StackRmFlags) => {
+    .action(async (services: string[], flags: StackRmFlags & StopFlags) => {
       await runner.change((await import('./down.ts')).runComposeDown, { services, flags });
     });
 }
 
 function addLifecycle(compose: Command, runner: Runner): void {
-  verbOn(compose, 'stop', 'stop services until start, restart or up').action(
-    async (services: string[]) => {
-      await runner.change((await import('./lifecycle.ts')).runComposeStop, { services });
-    },
-  );
+  verbOn(compose, 'stop', 'stop containers, and keep them for start, restart or up')
+    .addOption(timeoutOption())
+    .action(async (services: string[], flags: StopFlags) => {
+      await runner.change((await import('./lifecycle.ts')).runComposeStop, { services, flags });
+    });
   verbOn(compose, 'start', 'start stopped services with their dependencies')
     .addOption(always('--wait', 'it always waits'))
-    .action(async (services: string[]) => {
-      await runner.change((await import('./lifecycle.ts')).runComposeStart, { services });
+    .option('--wait-timeout <seconds>', 'fail after this time (default 600)', parseSeconds)
+    .action(async (services: string[], flags: { waitTimeout?: number }) => {
+      await runner.change((await import('./lifecycle.ts')).runComposeStart, { services, flags });
     });
-  verbOn(compose, 'restart', 'replace the tasks of services')
+  verbOn(compose, 'restart', 'stop the containers of services, and start them again')
     .option('--no-deps', 'leave out the services that depend on them with restart: true')
-    .action(async (services: string[], { deps: hasDependents }: { deps: boolean }) => {
-      await runner.change((await import('./lifecycle.ts')).runComposeRestart, {
-        services,
-        hasDependents,
-      });
+    .addOption(timeoutOption())
+    .action(async (services: string[], flags: StopFlags & { deps: boolean }) => {
+      await runner.change((await import('./lifecycle.ts')).runComposeRestart, { services, flags });
     });
+}
+
+function timeoutOption(): Option {
+  const description = 'kill a container after this time; else after its stop_grace_period';
+  return new Option('-t, --timeout <seconds>', description).argParser(parseSeconds);
+}
+
+function parseSeconds(text: string): number {
+  if (/^\d{1,6}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('It must be a number of seconds, from 0 to 999999.');
 }
 
 function addLists(compose: Command, runner: Runner, run: RunBody): void {

@@ -20,15 +20,19 @@ interface StackRmArgs {
   readonly flags: StackRmFlags;
   /** The volumes that stay despite `--volumes`. */
   readonly spared?: readonly string[];
+  /** Runs once the user has agreed. */
+  readonly prepare?: () => Promise<void>;
 }
 
 /** `stack rm` */
 export async function runStackRm(
   context: CommandContext,
-  { name, flags, spared = [] }: StackRmArgs,
+  { name, flags, spared = [], prepare }: StackRmArgs,
   signal: AbortSignal,
 ): Promise<void> {
-  const stack = await callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+  const read = (): Promise<Stack> =>
+    callRoute(context, 'GET /shoal/stacks/:name', { name }, signal);
+  const stack = await read();
   const doomed = stack.Volumes.filter((volume) => !spared.includes(volume));
   if (flags.volumes === true && doomed.length > 0) {
     const consequences = doomed.map(
@@ -37,7 +41,10 @@ export async function runStackRm(
     const question = `Remove stack ${name}?`;
     await confirm(context, { consequences, question, yes: flags.yes }, signal);
   }
-  const removal = await remove(context, stack, { ...flags, spared }, signal);
+  await prepare?.();
+  // A removal is resumed only if the services still have these versions.
+  const current = prepare === undefined ? stack : await read();
+  const removal = await remove(context, current, { ...flags, spared }, signal);
   const lines = [
     ...removal.Services.map((service) => `removed service ${service}`),
     ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),

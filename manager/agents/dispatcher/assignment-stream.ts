@@ -8,6 +8,7 @@ import { assignmentOf } from './assignment.ts';
 import { batches } from './batches.ts';
 import type { Feed } from './feed.ts';
 import { NodeFiles } from './node-files.ts';
+import { withStopTimeout } from './in-place.ts';
 
 export interface AssignmentStream {
   /** Returns the current state of the store. */
@@ -72,7 +73,7 @@ function* changesOf(
       files.forget(taskId);
       if (!isHeld(taskId)) yield { kind: 'remove', taskId };
     } else if (isPlaced(task)) {
-      const wanted = assignmentOf(view(), task);
+      const wanted = withStopTimeout(view(), task, assignmentOf(view(), task));
       const assignment = isHeld(taskId) ? { ...wanted, desiredState: TaskState.running } : wanted;
       for (const file of files.need(view(), task)) yield { kind: 'file', file };
       yield { kind: 'assign', assignment };

@@ -10,7 +10,7 @@ import { concernsNode } from './assignment.ts';
 import type { StoreView } from '../../store/view.ts';
 import { tasksWithNewIdentity } from './slot-identity.ts';
 import { registryNeededBy } from './task-login.ts';
-import { changesInPlace } from './in-place.ts';
+import { tasksWithNewStop, changesInPlace } from './in-place.ts';
 
 /**
  * The keys of the objects that changed since a stream last sent an update. Each stream has its own
@@ -62,6 +62,7 @@ export function taskFeed(nodeId: NodeId, view: () => StoreView): Feed<TaskId> {
       for (const task of view().tasksOfNode(nodeId))
         if (keepsSlots(view(), task.revision.spec)) feed.add(task.id);
     }
+    for (const task of tasksWithNewStop(view(), event, nodeId)) feed.add(task.id);
     if (event.table === Table.registryLogins) {
       const registry = (event.after ?? event.before)?.spec.registry;
       for (const task of view().tasksOfNode(nodeId))

@@ -16,6 +16,7 @@ import { serviceNamed } from '../services/service.ts';
 import { withSharedCopies } from './plan-policy.ts';
 import type { WantedService } from './plan-service.ts';
 import type { Goal, PlanContext } from './plan.ts';
+import { isOfStopped } from '../../specs/stopped.ts';
 
 /** The other labels would give the one-off a route, a schedule, a backup or a name of its service. */
 const keptLabels: readonly string[] = [pathsLabel, filesLabel, ...hostOptionLabels];
@@ -98,7 +99,11 @@ function withDatabasesReadOnly(
   given: ServiceSpec,
 ): ServiceSpec {
   const { view, stack } = draft;
-  const running = new Set([...view.tasks()].filter(isLive).map(({ revision }) => revision.spec));
+  const running = new Set(
+    [...view.tasks()]
+      .filter((task) => isLive(task) && !isOfStopped(view, task))
+      .map(({ revision }) => revision.spec),
+  );
   let spec = given;
   for (const other of running) {
     for (const clash of clashesOf(view, spec, other)) {

@@ -25,6 +25,7 @@ import { scheduledJobWarning } from '../services/job.ts';
 import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { declaresPolicy, withSharedCopies } from './plan-policy.ts';
+import { isOfStopped } from '../../specs/stopped.ts';
 
 const unwatchedWarning =
   'without a health check or a route, Shoal does not notice a version that answers with errors';
@@ -236,7 +237,10 @@ function restartCauses(
 }
 
 function hasLiveTasks(view: StoreView, { id, job }: ServiceRow): boolean {
-  return job === undefined && view.tasksOfService(id).some(isLive);
+  return (
+    job === undefined &&
+    view.tasksOfService(id).some((task) => isLive(task) && !isOfStopped(view, task))
+  );
 }
 
 function downtimeOf(

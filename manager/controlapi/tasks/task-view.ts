@@ -10,6 +10,7 @@ import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { shownState } from '../../store/task-state.ts';
 import { isJobSpec } from '../../store/job.ts';
+import { isKeptStopped } from '../../specs/stopped.ts';
 
 /** A task as the API shows it. */
 export function taskView(task: TaskRow, view: StoreView): TaskView {
@@ -53,14 +54,15 @@ function shownAddresses(task: TaskRow, view: StoreView): readonly TaskAddress[] 
  * timestamps for NEW, PENDING and ASSIGNED match swarm mode's.
  */
 function shownStatus(task: TaskRow, view: StoreView): TaskStatus {
-  const state = shownState(task);
+  const isKept = isKeptStopped(view, task);
+  const state = isKept ? TaskState.shutdown : shownState(task);
   const implied = impliedMessage(task, state);
   return newTaskStatus({
     state,
     timestampMs: shownTimestampMs(task, state),
-    message: reportedMessage(task) || implied,
+    message: isKept ? task.error : reportedMessage(task) || implied,
     output: healthNoteOf(task),
-    error: shownError(task, view),
+    error: isKept ? '' : shownError(task, view),
     containerId: task.containerId,
     pid: task.pid,
     exitCode: task.exitCode,

@@ -17,6 +17,7 @@ import { isJobSpec } from '../../store/job.ts';
 import { isStopped } from '../../store/replicas.ts';
 import { asksToRebalance } from '../../specs/move-labels.ts';
 import { keepsLabels } from './dormant-labels.ts';
+import { stopTimeoutOf } from '../../specs/stopped.ts';
 
 /**
  * Validates the labels that have no parser of their own. An unchanged label passes, because an
@@ -49,6 +50,9 @@ export function checkLabels(
     checkLabelLevel(context, MoveLabel.rebalance);
   for (const name of Object.values(VerbLabel))
     if (labels.has(name) && isChanged(name)) checkLabelLevel(context, name);
+  const { stopTimeout } = VerbLabel;
+  if (labels.has(stopTimeout) && isChanged(stopTimeout) && stopTimeoutOf(spec) === undefined)
+    throw labelError(`label ${stopTimeout} must be a number of seconds, from 0 to 999999`);
   if (isStopped(spec) && isJobSpec(spec) && isChanged(VerbLabel.stopped))
     throw labelError(`a job cannot have the label ${VerbLabel.stopped}`);
 }

@@ -104,9 +104,8 @@ function decideSlots(scope: Scope, now: DecideTime, budget: Budget): Decision {
   const { view, service, slots, firstId } = scope;
   budget.spend(scanCost(slots.length) + 1);
   const { spec } = service.current;
-  const matches = isStopped(spec)
-    ? () => false
-    : nodeMatcher(spec.task?.placement?.constraints ?? []);
+  if (isStopped(spec)) return noDecision;
+  const matches = nodeMatcher(spec.task?.placement?.constraints ?? []);
   const freshness = new Freshness(view, service);
   const steps: Step[] = [];
   let more = false;

@@ -11,7 +11,7 @@ import {
 } from '../../store/decider.ts';
 import type { ServiceEvent, StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
-import { replicasOf } from '../../store/replicas.ts';
+import { isStopped, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { inChunks, scanCost, spendUpTo, type Step } from '../slot/chunks.ts';
@@ -64,7 +64,7 @@ export class ReplicatedDecider implements Decider {
     const service = view.service(serviceId);
     if (service === undefined) return removeAll(view.tasksOfService(serviceId), budget);
     const replicas = replicasOf(service);
-    if (replicas === undefined) return noDecision;
+    if (replicas === undefined || isStopped(service.current.spec)) return noDecision;
     budget.spend(1);
     const occupied = this.derivedIndex.of(view, serviceId);
     const missing = replicas - occupied.size;

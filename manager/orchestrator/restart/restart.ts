@@ -39,6 +39,9 @@ import { nodeLoss, readSilence } from './node-health.ts';
 import { isPlannedStop, needsReplacement, planRestart, type RestartStep } from './plan-restart.ts';
 import { isDown } from '../../volumes/rules/copies.ts';
 import { restartsInPlace } from '../../volumes/rules/in-place.ts';
+import { isStopped } from '../../store/replicas.ts';
+import { isOfStopped } from '../../specs/stopped.ts';
+import { clearStoppedSlot } from './stopped.ts';
 
 /**
  * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or
@@ -51,11 +54,14 @@ export class RestartDecider implements Decider {
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return slotsOnNode(event, view);
     if (event.table === Table.volumes) return slotsOfVolume(event, view);
-    if (event.table === Table.services) return slotsWithVolumes(event, view);
+    if (event.table === Table.services)
+      return [...slotsOfStopped(event, view), ...slotsWithVolumes(event, view)];
     if (event.table === Table.slots) return leavingSlots(view, tasksOfSlotRow(view, event.after));
     if (event.table !== Table.tasks) return [];
     const task = event.after ?? event.before;
-    return task !== undefined && concernsRestart(event, task) ? [slotKeyOf(task)] : [];
+    return task !== undefined && (concernsRestart(event, task) || isOfStopped(view, task))
+      ? [slotKeyOf(task)]
+      : [];
   }
 
   /**
@@ -64,7 +70,8 @@ export class RestartDecider implements Decider {
    */
   *allKeys(view: StoreView): Iterable<readonly string[]> {
     const mayChange = (task: TaskRow): boolean =>
-      isWanted(task) && (task.desiredState === TaskState.ready || needsReplacement(view, task));
+      isOfStopped(view, task) ||
+      (isWanted(task) && (task.desiredState === TaskState.ready || needsReplacement(view, task)));
     for (const tasks of taskPages(view)) yield slotKeysOf(tasks.filter(mayChange));
   }
 
@@ -75,6 +82,8 @@ export class RestartDecider implements Decider {
     if (service === undefined) return noDecision;
     const whole = slotIn(view, scope.serviceId, scope.slot);
     budget.spend(whole.tasks.length + 1);
+    if (isStopped(service.current.spec))
+      return { ...noDecision, sets: clearStoppedSlot(view, service, whole) };
     const freshness = new Freshness(view, service);
     const isUpdating = isInProgress(service.lifecycle);
     const sets: Draft[] = [];
@@ -125,6 +134,16 @@ function slotsOfVolume(
   const services = new Set(slotsBoundTo(view, key).map(({ service }) => service.id));
   const bound = [...services].flatMap((id) => view.tasksOfService(id));
   return leavingSlots(view, [...bound, ...tasksMounting(view, key, after?.home.nodeId ?? '')]);
+}
+
+/** A start concerns the tasks whose node was lost during the stop. */
+function slotsOfStopped(
+  { before, after, facets }: ServiceEvent,
+  view: StoreView,
+): readonly string[] {
+  if (after === undefined || !facets.includes(Facet.spec)) return [];
+  const isConcerned = [before, after].some((row) => row && isStopped(row.current.spec));
+  return isConcerned ? slotKeysOf(view.tasksOfService(after.id)) : [];
 }
 
 /** A service's volume policy and constraints apply to its running tasks. */

@@ -40,6 +40,7 @@ import { ProgressMemo } from './progress-memo.ts';
 import type { SlotProgress } from './slot-progress.ts';
 import type { UpdateStep } from './slot-steps.ts';
 import { TrafficJudge, type TrafficSource } from './traffic-judge.ts';
+import { isStopped } from '../../store/replicas.ts';
 
 /**
  * Decider for rolling updates. It replaces outdated tasks slot by slot, and pauses or rolls back
@@ -100,6 +101,7 @@ export class UpdateDecider implements Decider {
     const service = view.service(scope.serviceId);
     const kind = service?.current.spec.mode?.mode?.kind;
     if (service === undefined || (kind !== 'replicated' && kind !== 'global')) return noDecision;
+    if (isStopped(service.current.spec)) return noDecision;
     const tasks = view.tasksOfService(service.id);
     budget.spend(scanCost(tasks.length));
     const memo = this.derivedIndex;

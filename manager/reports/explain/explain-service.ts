@@ -29,6 +29,7 @@ import { maxExplainGroups, maxExplainTasks } from './limits.ts';
 import { isParked } from '../../volumes/rules/in-place.ts';
 import { isWorking, servesTraffic } from '../../specs/serving.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
+import { isOfStopped } from '../../specs/stopped.ts';
 
 /** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */
 export interface Waiting {
@@ -109,7 +110,7 @@ function currentSlots({ view, service }: WaitScope): readonly Slot[] {
     .filter((task) => task.jobIteration === iteration && task.desiredState !== TaskState.remove);
   // A global service keeps the history of nodes that are no longer eligible.
   const hasLeftNode = (slot: Slot): boolean => {
-    if (slot.tasks.some((task) => isParked(view, task))) return true;
+    if (slot.tasks.some((task) => isParked(view, task) || isOfStopped(view, task))) return true;
     const last = slot.tasks.at(-1);
     if (slot.nodeId === '' || last === undefined || slot.tasks.some(isWanted)) return false;
     return !isTerminal(last) || last.reportedState === TaskState.shutdown;

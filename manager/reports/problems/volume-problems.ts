@@ -44,6 +44,7 @@ import { isLive, isUnplaced, taskError } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { backupProblems } from './backup-problems.ts';
 import { writerFindings } from './writers.ts';
+import { isOfStopped } from '../../specs/stopped.ts';
 
 /** How long a failed move or restore that a person asked for stays a problem. */
 const failureShownMs = 3_600_000;
@@ -81,7 +82,9 @@ function findingsOfService(view: StoreView, service: ServiceRow): readonly Findi
   const homeless = slotUsesOf(view, service)
     .flatMap(({ uses }) => uses)
     .filter((use) => needsHome(use) && volumeRow(view, use.name) === undefined);
-  const tasks = view.tasksOfService(service.id).filter(isLive);
+  const tasks = view
+    .tasksOfService(service.id)
+    .filter((task) => isLive(task) && !isOfStopped(view, task));
   return [
     ...homeless.flatMap(({ name }) => ofHold(adoptionHold(name, adoptionOf(view, name)))),
     ...tasks.flatMap((task) => ofHold(volumeHoldOf(view, task) ?? refusedAtHome(view, task))),

@@ -23,6 +23,7 @@ import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../timeline/names.ts';
+import { isOfStopped } from '../../specs/stopped.ts';
 
 type Finding = Omit<VolumeProblem, 'Services'>;
 
@@ -38,7 +39,9 @@ export function writerFindings(
 ): readonly Finding[] {
   const all = services.map(({ id, current: { spec } }) => ({
     spec,
-    tasks: view.tasksOfService(id).filter((task) => isLive(task) && isPlaced(task)),
+    tasks: view
+      .tasksOfService(id)
+      .filter((task) => isLive(task) && isPlaced(task) && !isOfStopped(view, task)),
   }));
   const unasked = all.filter(({ spec }) => !allowsWriters(spec));
   const servers = unasked.flatMap((one) =>

@@ -1,4 +1,4 @@
-// Which tasks keep their container, and with it the files outside their volumes, across a crash or a reboot.
+// Which tasks keep their container, and with it the files outside their volumes, across a crash, a stop or a reboot.
 import { NodeAvailability, RestartCondition } from '../../../proto/gen/specs.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
@@ -16,6 +16,12 @@ import { deployedStack } from '../../specs/deployed.ts';
 
 /** True for a task of `shoal deploy` whose node starts the same container again when it ends. */
 export function restartsInPlace(view: StoreView, task: TaskRow): boolean {
+  const condition = task.revision.spec.task?.restart?.condition;
+  return condition !== RestartCondition.restartNone && keepsContainer(view, task);
+}
+
+/** True for a task whose node can suspend its container and start it again, whatever the restart policy. */
+export function keepsContainer(view: StoreView, task: TaskRow): boolean {
   const { spec } = task.revision;
   const stack = deployedStack(view, spec);
   if (stack === undefined || stack.releases.history.length === 0) return false;
@@ -26,7 +32,6 @@ export function restartsInPlace(view: StoreView, task: TaskRow): boolean {
     isLive(task) &&
     isPlaced(task) &&
     !isJobSpec(spec) &&
-    spec.task?.restart?.condition !== RestartCondition.restartNone &&
     tieOf(view, task) !== 'displaced'
   );
 }

@@ -1,7 +1,7 @@
 // A one-off writes beside its service, but never beside a database server.
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { MountType, type Mount, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import type { TaskRow } from '../../store/rows.ts';
+import type { SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isDown } from './copies.ts';
@@ -10,6 +10,9 @@ import { cleanPath, homedPaths } from './policy.ts';
 import { withImageMounts } from './slots.ts';
 import { commonMounts, databaseIn, directoryOf, isShipped, volumeOf } from './writers.ts';
 import { databaseAtPath } from '../../../common/pure/databases.ts';
+import { isOfStopped } from '../../specs/stopped.ts';
+import { isStoppedForReboot } from '../../specs/exits.ts';
+import { isEndedOneOff } from '../../specs/job.ts';
 
 /** A writable mount that reaches the directory of another task's database. */
 export interface Clash {
@@ -42,7 +45,7 @@ export function oneOffHold(view: StoreView, task: TaskRow): VolumeHold | undefin
   for (const other of view.tasks()) {
     const theirs = other.revision.spec;
     if (!(spec.oneOff ?? theirs.oneOff) || other.id === task.id) continue;
-    if (!isPlaced(other) || isTerminal(other) || isDown(view.node(other.nodeId))) continue;
+    if (!mayRun(view, other) || staysSuspended(view, other, task)) continue;
     const [oneOff, server] = spec.oneOff ? [spec, theirs] : [theirs, spec];
     const [clash] = clashesOf(view, oneOff, server);
     if (clash === undefined) continue;
@@ -51,6 +54,39 @@ export function oneOffHold(view: StoreView, task: TaskRow): VolumeHold | undefin
     return transientHold(volumeOf(oneOff, clash.mount), predicate);
   }
   return undefined;
+}
+
+/**
+ * Names a one-off that must end before a suspended database server starts again. The server keeps its node, so the scheduler cannot
+ * order the two: a one-off that was created before the start goes first.
+ */
+export function oneOffBeforeResume(view: StoreView, server: TaskRow): string | undefined {
+  const { spec } = server.revision;
+  if (!commonMounts(withImageMounts(view, spec)).some((mount) => serverIn(view, spec, mount)))
+    return undefined;
+  const earlier = view
+    .services()
+    .filter((one) => !isEndedOneOff(one) && isBeforeStart(view, one.current, server));
+  const placed = view.tasksOfNode(server.nodeId).filter((task) => mayRun(view, task));
+  return [
+    ...earlier.map(({ current }) => current.spec),
+    ...placed.map(({ revision }) => revision.spec),
+  ].find((other) => other.oneOff !== undefined && clashesOf(view, other, spec).length > 0)?.name;
+}
+
+function staysSuspended(view: StoreView, server: TaskRow, oneOff: TaskRow): boolean {
+  return (
+    isStoppedForReboot(server) &&
+    (isOfStopped(view, server) || isBeforeStart(view, oneOff.revision, server))
+  );
+}
+
+function isBeforeStart(view: StoreView, { version }: SpecRevisionRow, server: TaskRow): boolean {
+  return version < (view.service(server.serviceId)?.current.version ?? 0);
+}
+
+function mayRun(view: StoreView, task: TaskRow): boolean {
+  return isPlaced(task) && !isTerminal(task) && !isDown(view.node(task.nodeId));
 }
 
 /** SQLite has no server, and a stray dump among a project's files makes no database. */

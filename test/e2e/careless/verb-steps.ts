@@ -50,7 +50,8 @@ export function verbSteps(cluster: Cluster): void {
       'out/tree/sub/x',
     ]);
 
-    await must('shoal compose stop');
+    const before = await cluster.container('readme_db');
+    await must('shoal compose stop; shoal compose cp dump db:/kept');
     expect(await cluster.containers('readme_db')).toEqual([]);
     expect(await visit(cluster, 'readme')).toMatchObject({ status: 503 });
     expect(await lines('shoal compose ps -a --format "{{.Service}} {{.Status}}"')).toEqual([
@@ -61,11 +62,11 @@ export function verbSteps(cluster: Cluster): void {
     await must('shoal compose start web');
     expect(await visit(cluster, 'readme')).toMatchObject({ status: 200 });
 
-    const before = await cluster.container('readme_db');
-    await must('shoal compose restart db');
+    await must('shoal compose restart -t 0 db');
     const restarted = await cluster.container('readme_db');
-    expect(restarted.id).not.toBe(before.id);
-    await must('shoal compose pull; shoal compose up -d');
+    expect(restarted.id).toBe(before.id);
+    expect(await lines('shoal compose exec db cat /kept')).toEqual(['rows']);
+    await must('shoal compose stop; shoal compose pull; shoal compose up -d');
     expect((await cluster.container('readme_db')).id).toBe(restarted.id);
     await must('shoal compose up -d --force-recreate db');
     expect((await cluster.container('readme_db')).id).not.toBe(restarted.id);

@@ -52,8 +52,9 @@ test.each([
 });
 
 test.each([
-  ['kill web', 2, 'Shoal has no "compose kill": use "shoal compose stop"'],
-  ['stop -t 30', 2, 'does not support --timeout: set stop_grace_period'],
+  ['kill web', 2, 'Shoal has no "compose kill": use "shoal compose stop -t 0"'],
+  ['stop -t soon', 2, 'must be a number of seconds'],
+  ['up -t 30', 2, 'does not support --timeout: set stop_grace_period'],
   ['up --no-start', 2, 'does not support --no-start'],
   ['--ansi never ps', 2, 'does not support --ansi'],
   ['down -v db', 2, 'needs the whole project'],

@@ -18,9 +18,12 @@ import { FakeExecutor } from '../../../lib/fakes/fake-executor.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
-import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { requestOf, ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { servesTraffic } from '../../../../manager/specs/serving.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
+import { admitService } from '../../../../manager/controlapi/services/admission.ts';
+import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 
 let rig, clock, nodes;
 
@@ -509,3 +512,100 @@ test.each([
     State === 'succeeded' ? [expect.stringContaining('web is unchanged and was failing')] : [],
   );
 });
+
+async function setStopped(isStopped, seconds = 3) {
+  const { id, current } = rig.named('web');
+  const labels = new Map([...current.spec.labels, ['shoal.stopped', String(isStopped)]]);
+  const update = {
+    kind: 'update',
+    ref: id,
+    version: current.version,
+    spec: { ...current.spec, labels },
+  };
+  rig.fixture.change(admitService(rig.view, update, {}));
+  await pass(seconds);
+}
+
+const runningIds = () =>
+  nodes.flatMap(({ executor }) =>
+    [...executor.containers].filter(([, { state }]) => state === 'running').map(([id]) => id),
+  );
+
+test.each([{}, { restart: 'no' }, { deploy: { mode: 'global' } }, withData])(
+  'a stopped service keeps its containers for a start or a release: %j',
+  async (web) => {
+    await deploy(web);
+    const before = runningIds();
+    for (const start of [() => setStopped(false), () => deploy(web)]) {
+      await setStopped(true);
+      expect([runningIds(), problems()]).toEqual([[], '']);
+      expect(taskView(first(), rig.view).status).toMatchObject({
+        state: TaskState.shutdown,
+        error: '',
+      });
+      await start();
+      expect([runningIds(), servesTraffic(first())]).toEqual([before, true]);
+    }
+  },
+);
+
+test('a start does not give a service a restart policy', async () => {
+  await deploy({ restart: 'no' });
+  await setStopped(true);
+  await setStopped(false);
+  change({ state: 'exited', exitCode: 1 });
+  await pass(10);
+  expect([runningIds(), first().reportedState]).toEqual([[], TaskState.failed]);
+});
+
+test.each([{}, withData])(
+  'a new version replaces a stopped container without starting it: %j',
+  async (web) => {
+    await deploy(web);
+    await setStopped(true);
+    expect((await deploy({ ...web, image: 'web:2' })).State).toBe('succeeded');
+    expect([first().localRestarts, runningIds()]).toEqual([0, [tasks()[1].id]]);
+  },
+);
+
+test('a stopped container outlasts an outage of its node, and gives way to a drain', async () => {
+  await deploy();
+  const { id, nodeId } = first();
+  await setStopped(true);
+  for (const state of [NodeState.nodeDown, NodeState.nodeReady]) {
+    rig.nodeState(nodeId, state);
+    await pass(3);
+  }
+  expect(tasks().map((task) => task.id)).toEqual([id]);
+  rig.nodeSpec(nodeId, { availability: NodeAvailability.drain });
+  await pass(5);
+  expect([tasks(), runningIds()]).toEqual([[], []]);
+  await setStopped(false, 5);
+  expect(runningIds()).toHaveLength(1);
+});
+
+test.each([0, 5])(
+  'a one-off that is %d s old holds back the start of a stopped database',
+  async (seconds) => {
+    const web = { volumes: [{ type: 'volume', source: 'data', target: '/var/lib/mysql' }] };
+    await deploy(web);
+    const { id } = first();
+    await setStopped(true);
+    const options = { OneOff: { Detach: true, Name: 'repair' } };
+    const body = requestOf({ web }, { volumes: { data: { name: 'data' } }, options });
+    const { ID } = await rig.api.stacks.createOneOff(
+      rig.caller,
+      'shop',
+      readProject(new JsonFields(body), String),
+      {},
+    );
+    await pass(seconds);
+    await setStopped(false, 10);
+    const [oneOff] = rig.tasks(ID);
+    expect(runningIds()).toEqual([oneOff.id]);
+    expect(problems()).toContain('the one-off repair writes to its data');
+    node().executor.change(oneOff.id, { state: 'exited', exitCode: 0 });
+    await pass(3);
+    expect(runningIds()).toEqual([id]);
+  },
+);

@@ -1,0 +1,59 @@
+import type { ServiceCondition } from '../../../proto/http/conditions.ts';
+import { printable } from '../../render/text.ts';
+import { CliError, type CommandContext } from '../context.ts';
+import { listTasks } from '../resources.ts';
+import { callRoute } from '../shoal-api.ts';
+import { checkWith, type Observation, waitFor } from '../waiter.ts';
+import type { StackService } from './find-stack.ts';
+
+/** What a service waits for is shown only after this time. */
+const silentMs = 3000;
+
+interface Start {
+  readonly services: readonly StackService[];
+  /** `up` is enough for a dependent to start. `ready` includes the watch for a crash. */
+  readonly goal: 'up' | 'ready';
+  readonly untilMs: number;
+}
+
+/** Waits for services that were started outside a release. @throws CliError if one fails, or is late */
+export async function awaitServices(
+  context: CommandContext,
+  { services, goal, untilMs }: Start,
+  signal: AbortSignal,
+): Promise<void> {
+  const startMs = context.clock.nowMs();
+  const observe = async (): Promise<Observation<true>> => {
+    const conditions = await callRoute(context, 'GET /shoal/conditions', { query: {} }, signal);
+    const nowMs = context.clock.nowMs();
+    const lines = new Map<string, string>();
+    let result: true | undefined = true;
+    for (const { ID, Name } of services) {
+      const condition = conditions.find((one) => one.ID === ID);
+      if (condition === undefined) throw new CliError(printable(`${Name} was removed`));
+      const { State, Cause } = condition;
+      if (State === 'ready' || State === 'done' || (goal === 'up' && Cause === 'monitoring'))
+        continue;
+      result = undefined;
+      if (State === 'failed' || nowMs >= untilMs) {
+        const what = State === 'failed' ? 'has failed' : 'is not ready in time';
+        const why = await reasonOf(context, condition, signal);
+        throw new CliError(printable(`${Name} ${what}: ${why}; see "shoal compose logs ${Name}"`));
+      }
+      if (Cause !== 'monitoring' && nowMs - startMs >= silentMs)
+        lines.set(ID, `${Name}: ${await reasonOf(context, condition, signal)}`);
+    }
+    return { result, lines };
+  };
+  await waitFor(context, { observe, advice: () => checkWith('compose ps -a') }, signal);
+}
+
+async function reasonOf(
+  context: CommandContext,
+  { ID, TaskIDs, Cause }: ServiceCondition,
+  signal: AbortSignal,
+): Promise<string> {
+  const tasks = await listTasks(context, { service: [ID] }, signal);
+  const task = tasks.find(({ id }) => id === TaskIDs[0]);
+  return task?.error || task?.message || Cause;
+}
