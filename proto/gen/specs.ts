@@ -3464,6 +3464,10 @@ export interface ContainerSpec {
   readonly pushedImage: boolean;
   /** The entries of the label `shoal.files` that are in effect. Only the control API sets them. */
   readonly trees: readonly TreeMount[];
+  /** The `shoal.share.*` labels that are in effect. Only the control API sets them. */
+  readonly shares: readonly Share[];
+  /** The `shoal.hooks.*` labels that are in effect, in the order in which they run. Only the control API sets them. */
+  readonly hooks: readonly Hook[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3503,6 +3507,8 @@ export function newContainerSpec(fields: Partial<ContainerSpec> = {}): Container
     hostOptions: fields.hostOptions ?? noEntries,
     pushedImage: fields.pushedImage ?? false,
     trees: fields.trees ?? noItems,
+    shares: fields.shares ?? noItems,
+    hooks: fields.hooks ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3584,10 +3590,20 @@ export function writeContainerSpec(writer: Writer, value: ContainerSpec): void {
     writeTreeMount(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.shares) {
+    const mark = writer.begin(402);
+    writeShare(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.hooks) {
+    const mark = writer.begin(410);
+    writeHook(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const containerSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 36];
+const containerSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 26, 27, 28, 29, 30, 31, 36, 50, 51];
 
 export function readContainerSpec(reader: Reader): ContainerSpec {
   const value: Draft<ContainerSpec> = {
@@ -3623,6 +3639,8 @@ export function readContainerSpec(reader: Reader): ContainerSpec {
     hostOptions: noEntries,
     pushedImage: false,
     trees: noItems,
+    shares: noItems,
+    hooks: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3748,8 +3766,187 @@ export function readContainerSpec(reader: Reader): ContainerSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 402: {
+        const outerEnd = reader.enter('shares');
+        value.shares = reader.added('shares', value.shares, readShare(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 410: {
+        const outerEnd = reader.enter('hooks');
+        value.hooks = reader.added('hooks', value.hooks, readHook(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, containerSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Where a container gets a namespace or further volumes from. One of `service`, `container` and `mode` is set. */
+export interface Share {
+  /** `network`, `ipc`, `pid` or `volumes`. */
+  readonly kind: string;
+  /** The full name of a service. */
+  readonly service: string;
+  /** The container name of a service, or the name of a plain container on the task's node. */
+  readonly container: string;
+  /** `none`, `host` or `shareable`. */
+  readonly mode: string;
+  readonly readOnly: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Share of `fields`, with defaults for the rest. */
+export function newShare(fields: Partial<Share> = {}): Share {
+  const value: Share = {
+    kind: fields.kind ?? '',
+    service: fields.service ?? '',
+    container: fields.container ?? '',
+    mode: fields.mode ?? '',
+    readOnly: fields.readOnly ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeShare(value: Share): Uint8Array {
+  const writer = new Writer();
+  writeShare(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeShare(bytes: Uint8Array): Share {
+  return readShare(new Reader(bytes, 'Share'));
+}
+
+export function writeShare(writer: Writer, value: Share): void {
+  if (value.kind !== '') writer.string(10, value.kind);
+  if (value.service !== '') writer.string(18, value.service);
+  if (value.container !== '') writer.string(26, value.container);
+  if (value.mode !== '') writer.string(34, value.mode);
+  if (value.readOnly) writer.bool(40, value.readOnly);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const shareFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readShare(reader: Reader): Share {
+  const value: Draft<Share> = {
+    kind: '',
+    service: '',
+    container: '',
+    mode: '',
+    readOnly: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.kind = reader.string('kind');
+        break;
+      case 18:
+        value.service = reader.string('service');
+        break;
+      case 26:
+        value.container = reader.string('container');
+        break;
+      case 34:
+        value.mode = reader.string('mode');
+        break;
+      case 40:
+        value.readOnly = reader.bool('readOnly');
+        break;
+      default:
+        unknown = reader.skip(tag, shareFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A command that runs in the container. Its variables are entries of `ContainerSpec.env`: see common/pure/hook-env.ts. */
+export interface Hook {
+  /** `post_start` or `pre_stop`. */
+  readonly event: string;
+  readonly command: readonly string[];
+  readonly user: string;
+  readonly dir: string;
+  readonly privileged: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Hook of `fields`, with defaults for the rest. */
+export function newHook(fields: Partial<Hook> = {}): Hook {
+  const value: Hook = {
+    event: fields.event ?? '',
+    command: fields.command ?? noItems,
+    user: fields.user ?? '',
+    dir: fields.dir ?? '',
+    privileged: fields.privileged ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeHook(value: Hook): Uint8Array {
+  const writer = new Writer();
+  writeHook(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeHook(bytes: Uint8Array): Hook {
+  return readHook(new Reader(bytes, 'Hook'));
+}
+
+export function writeHook(writer: Writer, value: Hook): void {
+  if (value.event !== '') writer.string(10, value.event);
+  for (const item of value.command) writer.string(18, item);
+  if (value.user !== '') writer.string(26, value.user);
+  if (value.dir !== '') writer.string(34, value.dir);
+  if (value.privileged) writer.bool(40, value.privileged);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const hookFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readHook(reader: Reader): Hook {
+  const value: Draft<Hook> = {
+    event: '',
+    command: noItems,
+    user: '',
+    dir: '',
+    privileged: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.event = reader.string('event');
+        break;
+      case 18:
+        value.command = reader.added('command', value.command, reader.string('command'));
+        break;
+      case 26:
+        value.user = reader.string('user');
+        break;
+      case 34:
+        value.dir = reader.string('dir');
+        break;
+      case 40:
+        value.privileged = reader.bool('privileged');
+        break;
+      default:
+        unknown = reader.skip(tag, hookFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -121,6 +121,12 @@ const containerRules: Rules<ContainerSpec> = {
     ),
   privileges: (privileges) => violation(privilegeRules, privileges),
   hostOptions,
+  shares: (shares) => when(shares.length > 0, 'a shared namespace'),
+  hooks: (hooks) =>
+    when(
+      hooks.some(({ privileged }) => privileged),
+      'a privileged hook',
+    ),
 };
 
 const taskRules: Rules<TaskSpec> = {
