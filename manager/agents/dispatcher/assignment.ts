@@ -12,6 +12,7 @@ import { shownSlot } from '../../specs/job.ts';
 import type { NetworkRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { withComposeLabels } from './compose-labels.ts';
 import { withLogin } from './task-login.ts';
 import { volumesToSeed } from '../../volumes/rules/file-trees.ts';
 import { withIdentity } from './slot-identity.ts';
@@ -37,7 +38,10 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     desiredState: task.desiredState,
     spec:
       spec.task &&
-      withLogDriver(withLogin(view, task, spec.task), view.cluster()?.spec.taskLogDriver),
+      withLogDriver(
+        withLogin(view, task, withComposeLabels(view, spec, spec.task)),
+        view.cluster()?.spec.taskLogDriver,
+      ),
     serviceLabels: spec.labels,
     addresses: task.addresses,
     genericResources: task.genericResources,
