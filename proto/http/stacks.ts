@@ -42,6 +42,8 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   readonly NamedByFolder?: boolean | undefined;
   /** The class of each project path. The stack adds them to those that it remembers. */
   readonly PathClasses?: Readonly<Record<string, string>> | undefined;
+  /** For a part of a project: the `VolumeNodes` of the whole project's plan. New data gets its home there. */
+  readonly PreferredNodes?: Readonly<Record<string, string>> | undefined;
   /** For a plan only: the images that will be pushed first, each with its id if that is known. */
   readonly PendingImages?:
     | readonly { readonly Tag: string; readonly ID?: string | undefined }[]

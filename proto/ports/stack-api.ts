@@ -41,6 +41,8 @@ export interface Project {
   readonly origin?: StackOrigin | undefined;
   readonly isNamedByFolder?: boolean;
   readonly pathClasses: ReadonlyMap<string, string>;
+  /** Node ids, by volume or host path. */
+  readonly preferredNodes: ReadonlyMap<string, string>;
   /** The id, or an empty text, by tag. */
   readonly pendingImages: ReadonlyMap<string, string>;
   readonly pendingTrees: readonly string[];

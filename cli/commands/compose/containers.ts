@@ -61,8 +61,9 @@ export async function runComposeExec(
   const { flags, command } = args;
   const [target] = await runningContainers(context, { ...args, index: flags.index }, signal);
   const hasTerminal = context.terminal.isInteractive() && context.sinks.out.isTerminal;
-  const tty = hasTerminal && flags.tty !== false && flags.TTY !== false;
-  await runExec(context, { ...flags, interactive: true, tty, target, command }, signal);
+  const interactive = flags.detach !== true;
+  const tty = interactive && hasTerminal && flags.tty !== false && flags.TTY !== false;
+  await runExec(context, { ...flags, interactive, tty, target, command }, signal);
 }
 
 /** The client's side of a copy. Methods throw `CliError`s that name the path. */

@@ -8,7 +8,7 @@ import { apiPath, askList, listTasks } from '../resources.ts';
 import { runStackRm, type StackRmFlags } from '../stack/remove.ts';
 import { awaitStop } from './await-stop.ts';
 import { type ChangeArgs, findOwnStack, requireCurrentManager } from './deployed.ts';
-import { serviceOf } from './find-stack.ts';
+import { deployedOf } from './find-stack.ts';
 import { knownDependencies, type StopFlags, stopServices } from './lifecycle.ts';
 import { inWaves, withDependencies } from './selection.ts';
 
@@ -35,7 +35,7 @@ export async function runComposeDown(
   if (flags.volumes === true) requireCurrentManager(found, 'down --volumes');
   if (flags.timeout !== undefined) requireCurrentManager(found, 'down --timeout');
   const dependencies = knownDependencies(args);
-  for (const one of services) if (!dependencies.has(one)) serviceOf(found, one);
+  deployedOf(found, args);
   const going = stack.Services.filter(
     ({ Name }) =>
       services.length === 0 ||

@@ -1,6 +1,6 @@
 import type { Stack } from '../../../proto/http/stacks.ts';
 import type { ComposeOptions } from '../../compose/load/discover.ts';
-import { loadName } from '../../compose/load/load.ts';
+import { loadCompose, loadName } from '../../compose/load/load.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, isRefusal } from '../context.ts';
@@ -69,4 +69,22 @@ export function serviceOf({ name, stack }: FoundStack, short: string): StackServ
       ? `the stack ${name} is not deployed; "shoal compose up -d" deploys it`
       : `the stack ${name} has ${services.map(({ Name }) => Name).join(', ')}`;
   throw new CliError(printable(`no such service: ${short}: ${known}`));
+}
+
+/**
+ * The named services, or all. As under Compose, one that only the project's files have is left out.
+ * @throws CliError if they lack it too
+ */
+export function deployedOf(
+  found: FoundStack,
+  { options, host, services }: ProjectArgs & { readonly services: readonly string[] },
+): readonly StackService[] {
+  const all = found.stack?.Services ?? [];
+  if (services.length === 0) return all;
+  const isDeclared = (name: string): boolean =>
+    Object.hasOwn(loadCompose({ ...options, services }, host).project?.model.services ?? {}, name);
+  return services.flatMap(
+    (name) =>
+      all.find(({ Name }) => Name === name) ?? (isDeclared(name) ? [] : serviceOf(found, name)),
+  );
 }

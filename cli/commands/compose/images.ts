@@ -30,7 +30,7 @@ export interface BuildFlags {
   readonly quiet?: boolean;
 }
 
-/** Builds into the engine's cache, from which the next `up` takes the images and pushes them. */
+/** Builds the images and pushes them to the nodes, where `run` finds them. Services keep theirs until the next `up`. */
 export async function runComposeBuild(
   given: CommandContext,
   {
@@ -77,6 +77,7 @@ export async function runComposeBuild(
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
   using images = new ProjectImages({ context, docker, disk, locate });
   await images.build(recipes, signal);
+  await images.push(signal);
 }
 
 export interface PullFlags {

@@ -10,7 +10,7 @@ import { askList, listNodes, listTasks } from '../resources.ts';
 import { runStackLogs, type ServiceLogsFlags } from '../service/logs.ts';
 import { portsText } from '../service/render/service-list.ts';
 import { callRoute } from '../shoal-api.ts';
-import { findStack, type ProjectArgs, serviceOf, type StackService } from './find-stack.ts';
+import { findStack, type ProjectArgs, deployedOf, type StackService } from './find-stack.ts';
 
 export interface ListFlags {
   readonly all?: boolean;
@@ -34,7 +34,7 @@ interface Replica {
 }
 
 const psFields = ['Name', 'Image', 'Service', 'Node', 'State', 'Status', 'Ports'];
-const endedStates: ReadonlySet<string> = new Set([
+export const endedStates: ReadonlySet<string> = new Set([
   'complete',
   'failed',
   'rejected',
@@ -51,10 +51,7 @@ export async function runComposePs(
 ): Promise<void> {
   const { flags } = args;
   const found = await findStack(context, args, signal);
-  const services =
-    args.services.length > 0
-      ? args.services.map((name) => serviceOf(found, name))
-      : (found.stack?.Services ?? []);
+  const services = deployedOf(found, args);
   const shown = (await replicasOf(context, services, signal)).filter(
     ({ state }) => flags.status?.includes(state) ?? (flags.all === true || state !== 'exited'),
   );
@@ -176,8 +173,9 @@ export async function runComposeLogs(
   signal: AbortSignal,
 ): Promise<void> {
   const found = await findStack(context, args, signal);
-  const services = args.services.map((name) => serviceOf(found, name).Name);
-  if ((found.stack?.Services.length ?? 0) === 0) return;
+  const deployed = deployedOf(found, args).map(({ Name }) => Name);
+  if (deployed.length === 0) return;
+  const services = args.services.filter((name) => deployed.includes(name));
   const flags = { ...args.flags, taskIds: false, raw: !args.flags.logPrefix };
   await runStackLogs(context, { name: found.name, services, flags }, signal);
 }

@@ -16,7 +16,7 @@ import {
   requireCurrentManager,
   withLabels,
 } from './deployed.ts';
-import { type FoundStack, serviceOf, type StackService } from './find-stack.ts';
+import { deployedOf, type FoundStack, serviceOf, type StackService } from './find-stack.ts';
 import {
   type Dependencies,
   dependenciesOf,
@@ -161,7 +161,8 @@ async function chosen(
   { found, args, names = new Set(args.services), verb }: Choice,
   signal: AbortSignal,
 ): Promise<readonly StackService[]> {
-  for (const name of args.services) serviceOf(found, name);
+  if (verb === 'stop') deployedOf(found, args);
+  else for (const name of args.services) serviceOf(found, name);
   const services: StackService[] = [];
   for (const service of found.stack?.Services ?? []) {
     if (names.size > 0 && !names.has(service.Name)) continue;

@@ -77,13 +77,11 @@ const missingFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
       '--use-aliases',
     ),
     ...same('redirect the output', '-q, --quiet', '--quiet-build'),
-    '-v, --volume [mount]': 'add the mount to the service, or use pipes or "shoal compose cp"',
     '--env-from-file [file]': "use -e, or the service's env_file",
     '--remove-orphans': 'use "shoal compose up -d --remove-orphans"',
   },
   exec: {
     ...dryRun,
-    '-d, --detach': 'run "sh -c \'COMMAND >/dev/null 2>&1 &\'"',
     '--privileged': 'set privileged in the Compose file',
   },
   logs: { ...dryRun, '--index [number]': 'use "shoal service logs TASK"' },
@@ -101,7 +99,7 @@ const missingFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
     ...dryRun,
     '--build-arg [value]': `${inBuild('args')}, because "up" builds from that file`,
     '--ssh [key]': inBuild('ssh'),
-    '--push': '"shoal compose up" pushes built images to the nodes',
+    '--push': 'leave it out: the images go to the nodes, and to no registry',
     ...same(
       'use "docker compose build"',
       '--builder [name]',

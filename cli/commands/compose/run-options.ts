@@ -23,10 +23,15 @@ export function addRunVerb(compose: Command, run: RunBody): void {
     .option('-l, --label <name=value>', 'set a label of the container; repeatable', collect)
     .option('-u, --user <user>', 'run as NAME or UID[:GID]')
     .option('-w, --workdir <directory>', 'run in this directory')
+    .option(
+      '-v, --volume <mount>',
+      'mount a volume, or with :ro a copy of a local path; repeatable',
+      collect,
+    )
     .option('--cap-add <capability>', 'add a Linux capability; repeatable', collect)
     .option('--cap-drop <capability>', 'drop a Linux capability; repeatable', collect)
     .option('--no-deps', 'do not start the services that it depends on')
-    .option('--build', "accepted for Compose's sake: it always builds")
+    .option('--build', 'build the images even if the cluster has them')
     .addOption(
       choiceOption('--pull <policy>', 'look its tag up again', ['always', 'missing', 'policy']),
     )

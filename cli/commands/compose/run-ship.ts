@@ -1,4 +1,4 @@
-import type { DeployRequest } from '../../../proto/http/stacks.ts';
+import type { DeployRequest, Stack } from '../../../proto/http/stacks.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import { printable } from '../../render/text.ts';
 import type { CommandContext } from '../context.ts';
@@ -7,11 +7,17 @@ import { acceptAndUpload, type DeployArgs } from '../stack/deploy.ts';
 import { ProjectImages } from '../stack/images.ts';
 import type { PreparedProject } from '../stack/project.ts';
 import { SnapshotOffer } from '../stack/snapshot-offer.ts';
+import { preferredNodes } from '../stack/preferred-nodes.ts';
+import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { imageOf } from '../../compose/translate/service.ts';
 
 interface Shipment extends Pick<DeployArgs, 'disk' | 'archives' | 'docker'> {
   readonly project: ComposeProject;
   readonly prepared: PreparedProject;
-  readonly flags: { readonly yes?: boolean };
+  /** Prepares the project as `up` would. */
+  readonly whole: () => PreparedProject;
+  readonly stack: Stack | undefined;
+  readonly flags: { readonly yes?: boolean; readonly build?: boolean };
 }
 
 /**
@@ -25,7 +31,8 @@ export async function shipServices(
   signal: AbortSignal,
 ): Promise<DeployRequest> {
   const { project, disk, archives, docker } = shipment;
-  const { request, paths, recipes, classes } = shipment.prepared;
+  const { request, paths, classes } = shipment.prepared;
+  const part = { ...shipment, name: project.model.name, part: shipment.prepared };
   const flags = { yes: shipment.flags.yes === true };
   const body: DeployRequest = {
     ...request,
@@ -33,11 +40,12 @@ export async function shipServices(
     Origin: disk.origin(project.directory),
     NamedByFolder: project.isNamedByFolder,
     PathClasses: classes,
+    PreferredNodes: await preferredNodes(context, part, signal),
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
   using images = new ProjectImages({ context, docker, disk, locate });
   const pending = {
-    PendingImages: await images.build(recipes, signal),
+    PendingImages: await images.build(await dueRecipes(context, shipment, signal), signal),
     PendingTrees: paths.flatMap(({ tree }) => tree?.hash ?? []),
   };
   const input = { name: project.model.name, body: { ...body, ...pending } };
@@ -49,4 +57,22 @@ export async function shipServices(
     context.err(`! ${printable(note)}\n`);
   const parts = { plan, paths, flags, locate, archives, images, offer };
   return { ...body, ...(await acceptAndUpload(context, parts, signal)) };
+}
+
+/** As under Compose, an image is built only if it is missing, with `--build`, or with `pull_policy: build`. */
+async function dueRecipes(
+  context: CommandContext,
+  { project: { model }, prepared: { recipes }, flags }: Shipment,
+  signal: AbortSignal,
+): Promise<PreparedProject['recipes']> {
+  if (flags.build === true || recipes.length === 0) return recipes;
+  const pushed = await callRoute(context, 'GET /shoal/images', {}, signal);
+  const usable = new Set(
+    pushed
+      .filter(({ Current, Nodes }) => Current && Nodes.some(({ Down }) => !Down))
+      .map(({ Tag }) => Tag),
+  );
+  for (const [name, { image, pull_policy }] of Object.entries(model.services))
+    if (pull_policy === 'build') usable.delete(canonicalTag(imageOf(model.name, name, image)));
+  return recipes.filter(({ tags }) => !tags.every((tag) => usable.has(canonicalTag(tag))));
 }

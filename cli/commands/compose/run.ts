@@ -19,8 +19,9 @@ import { getStack, type ProjectArgs } from './find-stack.ts';
 import { loadProject } from './project.ts';
 import { attachOneOff, awaitStart, holdOneOff } from './run-attach.ts';
 import { shipServices } from './run-ship.ts';
-import { dependenciesOf, withDependencies } from './selection.ts';
+import { namedIn, dependenciesOf, withDependencies } from './selection.ts';
 import { asComposeFailure } from './up.ts';
+import { withMount } from './run-mounts.ts';
 
 export interface RunFlags {
   readonly rm?: boolean;
@@ -35,6 +36,8 @@ export interface RunFlags {
   readonly workdir?: string;
   readonly capAdd?: readonly string[];
   readonly capDrop?: readonly string[];
+  readonly volume?: readonly string[];
+  readonly build?: boolean;
   readonly deps: boolean;
   readonly pull?: string;
   readonly quietPull?: boolean;
@@ -51,6 +54,7 @@ interface RunArgs extends ProjectArgs, Pick<DeployArgs, 'disk' | 'archives' | 'd
 interface Loaded extends RunArgs {
   readonly project: ComposeProject;
   readonly prepared: PreparedProject;
+  readonly whole: () => PreparedProject;
   readonly stack: Stack | undefined;
 }
 
@@ -89,23 +93,35 @@ async function createOneOff(
 ): Promise<{ readonly created: OneOffCreated; readonly loaded: Loaded }> {
   const { service, flags } = args;
   const given = loadProject(context, { ...args.options, services: [service] }, args.host);
-  const { name, services } = given.model;
-  const own = Object.hasOwn(services, service) ? services[service] : undefined;
-  if (own === undefined) throw new CliError(printable(`no such service: ${service}`));
+  namedIn(given.model, [service]);
+  const { directory } = args.host;
+  const mounted = (flags.volume ?? []).reduce(
+    (one, text) => withMount(one, { service, text, directory }),
+    given,
+  );
+  const { name, services } = mounted.model;
+  const own = services[service] ?? {};
   const changed = { ...withFlags(context, own, args), tty, stdin_open: hasInput };
-  const model = { ...given.model, services: { ...services, [service]: changed } };
-  const project = { ...given, model };
+  const model = { ...mounted.model, services: { ...services, [service]: changed } };
+  const project = { ...mounted, model };
   // Standard output belongs to the command.
   const quiet = { ...context, out: context.err };
   const read = async (): Promise<Loaded> => {
     const stack = await getStack(context, name, signal);
     const classes = await withLostData(context, name, stack?.PathClasses ?? {}, signal);
-    return { ...args, project, stack, prepared: prepareProject(project, args.disk, classes) };
+    const whole = (): PreparedProject => prepareProject(given, args.disk, classes);
+    return {
+      ...args,
+      project,
+      stack,
+      whole,
+      prepared: prepareProject(project, args.disk, classes),
+    };
   };
   let loaded = await read();
   // The release changes what the stack remembers about its paths.
   if (flags.deps && (await startDependencies(quiet, loaded, signal))) loaded = await read();
-  const prepared = onlyServices(loaded.prepared, new Set([service]));
+  const prepared = partOfOneOff(loaded);
   const Services = prepared.request.Services.map((one) =>
     flags.pull === 'always' ? { ...one, Pull: true } : one,
   );
@@ -123,6 +139,15 @@ async function createOneOff(
       throw new CliError('this manager cannot run one-offs: upgrade it to 0.4.0 or later');
     });
   return { created, loaded };
+}
+
+/** The stack must not remember a class for a path that only `--volume` mounts. */
+function partOfOneOff({ prepared, service, flags, whole }: Loaded): PreparedProject {
+  const part = onlyServices(prepared, new Set([service]));
+  if (flags.volume === undefined) return part;
+  const declared = whole().classes;
+  const classes = Object.entries(part.classes).filter(([path, one]) => declared[path] === one);
+  return { ...part, classes: Object.fromEntries(classes) };
 }
 
 function streamsOf(
@@ -179,12 +204,13 @@ async function startDependencies(
   const needed = others.intersection(withDependencies(dependenciesOf(project.model), [service]));
   if (needed.size === 0) return false;
   const conditions = await callRoute(context, 'GET /shoal/conditions', { query: {} }, signal);
-  for (const { ID, State, Working } of conditions)
-    if (State === 'done' || (State === 'ready' && Working > 0))
+  for (const { ID, State, Cause, Working } of conditions)
+    if (State === 'done' || Cause === 'monitoring' || (State === 'ready' && Working > 0))
       needed.delete(stack?.Services.find((one) => one.ID === ID)?.Name ?? '');
   if (needed.size === 0) return false;
   const { name } = project.model;
-  const prepared = onlyServices(loaded.prepared, needed);
+  // The flags of the one-off must not change the specs of other services.
+  const prepared = onlyServices(loaded.whole(), needed);
   const body = await shipServices(context, { ...loaded, prepared }, {}, signal);
   const { Plan, Release } = await callRoute(
     context,

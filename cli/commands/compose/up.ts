@@ -7,6 +7,10 @@ import { type DeployArgs, runDeploy } from '../stack/deploy.ts';
 import type { ChangeArgs } from './deployed.ts';
 import { getStack, type ProjectArgs } from './find-stack.ts';
 import { recreate } from './lifecycle.ts';
+import { listTasks } from '../resources.ts';
+import { endedStates } from './inspect.ts';
+
+const activePollMs = 1000;
 
 export interface UpFlags {
   readonly detach?: boolean;
@@ -62,10 +66,37 @@ export async function runComposeUp(
     );
   }
   if (flags.detach === true || flags.wait === true) return;
-  context.err('following the logs; Ctrl-C leaves the services running\n');
+  const follow = await isAnyActive(context, name, services, signal);
+  if (follow) context.err('following the logs; Ctrl-C leaves the services running\n');
   const since = `${Math.ceil((context.clock.nowMs() - startMs) / 1000)}s`;
-  const logs = { follow: true, since, taskIds: false, timestamps: flags.timestamps === true };
-  await runStackLogs(context, { name, services, flags: logs }, signal);
+  const logs = { follow, since, taskIds: false, timestamps: flags.timestamps === true };
+  const over = new AbortController();
+  const both = AbortSignal.any([signal, over.signal]);
+  const printed = runStackLogs(context, { name, services, flags: logs }, both);
+  if (!follow) return await printed;
+  const ended = async (): Promise<void> => {
+    // The logs end by themselves if the manager is lost. The last pause lets their last lines arrive.
+    for (let isActive = true; isActive; await context.clock.sleep(activePollMs, both))
+      isActive = await isAnyActive(context, name, services, both).catch(() => true);
+  };
+  await Promise.race([printed, ended()]).finally(() => over.abort());
+}
+
+/** False once the services, or all of the stack, have exited for good or are stopped. */
+async function isAnyActive(
+  context: CommandContext,
+  name: string,
+  services: readonly string[],
+  signal: AbortSignal,
+): Promise<boolean> {
+  const deployed = (await getStack(context, name, signal))?.Services ?? [];
+  const service = deployed
+    .filter(({ Name }) => services.length === 0 || services.includes(Name))
+    .map(({ ID }) => ID);
+  const tasks = service.length === 0 ? [] : await listTasks(context, { service }, signal);
+  return tasks.some(({ state, desiredState }) =>
+    desiredState === 'running' ? state !== 'shutdown' : !endedStates.has(state),
+  );
 }
 
 /** Compose keeps a service whose profile is off, but a release would prune it. */

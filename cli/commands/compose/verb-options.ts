@@ -182,6 +182,7 @@ function addContainerVerbs(compose: Command, runner: Runner): void {
     .argument('<command...>', 'the command and its arguments')
     .addOption(always('-i, --interactive', 'it always sends standard input'))
     .addOption(always('-t, --tty', 'the command gets a terminal if you have one'))
+    .option('-d, --detach', 'run the command in the background')
     .option('-T, --no-tty', 'give the command no terminal')
     .addOption(new Option('--no-TTY').hideHelp())
     .option('--index <number>', 'the replica; else the first that runs')
@@ -229,7 +230,7 @@ function addImageVerbs(compose: Command, runner: Runner): void {
     .action(async (services: string[], flags: PullFlags) => {
       await runner.change((await import('./images.ts')).runComposePull, { services, flags });
     });
-  verbOn(compose, 'build', 'build images for the next up')
+  verbOn(compose, 'build', 'build images for the next up or run')
     .option('--no-cache', 'use no cached layers')
     .option('--pull', 'pull newer base images')
     .option('--with-dependencies', 'also for the dependencies of the named services')

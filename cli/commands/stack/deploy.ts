@@ -23,6 +23,7 @@ import { acceptPlan, timeoutSeconds } from './plan.ts';
 import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
 import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
+import { preferredNodes } from './preferred-nodes.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly prune?: boolean;
@@ -55,8 +56,10 @@ export async function runDeploy(
   const { name } = project.model;
   if (stack !== undefined && stack in project.model.services && flags.file?.includes('-') !== true)
     await checkMeantAsStack(context, { stack, flags, host }, signal);
-  const { PathClasses, Volumes } = await remembered(context, name, signal);
-  const prepared = prepareChosen(project, args, PathClasses);
+  const known = await remembered(context, name, signal);
+  const whole = prepareProject(project, disk, known.PathClasses);
+  const prepared = chosenPart(project, args, whole);
+  const part = { name, part: prepared, whole: (): PreparedProject => whole, stack: known };
   const { request, paths, recipes } = prepared;
   const body: DeployRequest = {
     ...request,
@@ -65,6 +68,7 @@ export async function runDeploy(
     Origin: disk.origin(project.directory),
     NamedByFolder: project.isNamedByFolder,
     PathClasses: prepared.classes,
+    PreferredNodes: prepared === whole ? undefined : await preferredNodes(context, part, signal),
     TimeoutSeconds,
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
@@ -100,17 +104,16 @@ export async function runDeploy(
     signal,
   ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
   await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
-  await offer.afterRelease(Volumes, signal);
+  await offer.afterRelease(known.Volumes, signal);
   return plan;
 }
 
-function prepareChosen(
+function chosenPart(
   project: ComposeProject,
-  { flags: { services = [] }, disk, withDependencies: hasDependencies = true }: DeployArgs,
-  classes: Stack['PathClasses'],
+  { flags: { services = [] }, withDependencies: hasDependencies = true }: DeployArgs,
+  whole: PreparedProject,
 ): PreparedProject {
   const named = namedIn(project.model, services);
-  const whole = prepareProject(project, disk, classes);
   if (services.length === 0) return whole;
   const dependencies = dependenciesOf(hasDependencies ? project.model : undefined);
   return onlyServices(whole, withDependencies(dependencies, named));
@@ -170,11 +173,11 @@ async function remembered(
   context: CommandContext,
   name: string,
   signal: AbortSignal,
-): Promise<Pick<Stack, 'PathClasses' | 'Volumes'>> {
+): Promise<Pick<Stack, 'PathClasses' | 'Volumes' | 'Services'>> {
   const stack = await getStack(context, name, signal);
-  if (stack === undefined) return { PathClasses: {}, Volumes: [] };
+  if (stack === undefined) return { PathClasses: {}, Volumes: [], Services: [] };
   const PathClasses = await withLostData(context, name, stack.PathClasses, signal);
-  return { PathClasses, Volumes: stack.Volumes };
+  return { ...stack, PathClasses };
 }
 
 /** With `--json`, standard output has only the plan or only the verdict. */

@@ -7,6 +7,7 @@ import { CliError, type CommandContext, exitCodes, usageError } from '../context
 import { apiPath, getService, listTasks } from '../resources.ts';
 
 export interface ExecFlags {
+  readonly detach?: boolean;
   readonly interactive?: boolean;
   readonly tty?: boolean;
   readonly user?: string;
@@ -20,8 +21,9 @@ interface ExecOptions extends ExecFlags {
 }
 
 /** The engine may end an exec's output a moment before it stores the exit code. */
-const exitPolls = 20;
-const exitPollMs = 50;
+const exitPolls = 100;
+const exitPollMs = 10;
+const resizeRetryMs = 50;
 
 /** `shoal exec`. @throws CliError with the command's exit code, unless that is 0 */
 export async function runExec(
@@ -31,11 +33,12 @@ export async function runExec(
 ): Promise<void> {
   const { api, terminal } = context;
   const isShell = options.command.length === 0;
+  const isAttached = options.detach !== true;
   const hasInput = options.interactive ?? isShell;
   const tty = options.tty ?? (isShell && terminal.isInteractive());
   if (tty && hasInput && !terminal.isInteractive())
     throw usageError('standard input is not a terminal; leave out --tty');
-  if (!hasInput && terminal.isRedirected?.() === true)
+  if (!hasInput && isAttached && terminal.isRedirected?.() === true)
     context.err('WARNING: the command does not get standard input; pass -i to send it\n');
   const container = await containerOf(context, options.target, signal);
   const body = {
@@ -45,12 +48,19 @@ export async function runExec(
     WorkingDir: options.workdir ?? '',
     Tty: tty,
     AttachStdin: hasInput,
-    AttachStdout: true,
-    AttachStderr: true,
+    AttachStdout: isAttached,
+    AttachStderr: isAttached,
   };
   const path = apiPath('containers', container, 'exec');
   const id =
     ((await api.call({ method: 'POST', path, body }, signal)) as Sparse<Created>)?.Id ?? '';
+  if (!isAttached) {
+    await api.call(
+      { method: 'POST', path: apiPath('exec', id, 'start'), body: { Detach: true } },
+      signal,
+    );
+    return;
+  }
   {
     using input = hasInput ? terminal.openInput({ isRaw: tty }) : undefined;
     const start = {
@@ -106,7 +116,7 @@ export function followSize(
       api.call({ method: 'POST', path: apiPath(kind, id, 'resize'), query }, signal);
     // The engine refuses while the process starts, and after it has ended.
     resize()
-      .catch(() => clock.sleep(exitPollMs, signal).then(resize))
+      .catch(() => clock.sleep(resizeRetryMs, signal).then(resize))
       .catch(() => undefined);
   });
 }

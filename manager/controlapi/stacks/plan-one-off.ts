@@ -63,9 +63,11 @@ function jobOf(context: PlanContext, service: WantedService, options: OneOffOpti
 function taskOf(task: TaskSpec, constraints: readonly string[]): TaskSpec {
   const { container, reservations } = task;
   const healthcheck = specs.newHealthConfig({ test: ['NONE'] });
+  // By default, Traefik sends requests to every container, and groups them by their Compose service.
+  const labels = new Map([...(container?.labels ?? []), ['traefik.enable', 'false']]);
   return {
     ...task,
-    container: container && { ...container, healthcheck },
+    container: container && { ...container, labels, healthcheck },
     networks: task.networks.map((network) => ({ ...network, aliases: [] })),
     reservations: reservations && { ...reservations, nanoCpus: 0, memoryBytes: 0 },
     restart: specs.newRestartPolicy({ condition: specs.RestartCondition.restartNone }),

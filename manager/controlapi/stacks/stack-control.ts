@@ -51,6 +51,7 @@ import {
   type Staged,
   type StagingParts,
 } from './staging.ts';
+import { planPreferredHomes, preferredPaths } from './plan-homes.ts';
 
 const timeoutSecondsDefault = 600;
 const keyBytes = 32;
@@ -265,13 +266,19 @@ export class StackControl implements StackApi {
       await withLocalCopies(nodes, image, await caller.lookUpImage(image, auth));
     const images = await chooseImages(view, lookUp, { stack, project: withPulls(view, project) });
     const goalOf = (context: PlanContext): Goal => {
+      planPreferredHomes(context.draft, project);
       const goal = goalOfProject(context, project, images);
       return project.oneOff ? goalOfOneOff(context, goal, project.oneOff) : goal;
     };
     return await this.#plan(
       staging,
       caller,
-      { stack, accepted, runsJobs: true, pendingTrees: project.pendingTrees },
+      {
+        stack,
+        accepted: accepted ?? preferredPaths(view, project),
+        runsJobs: true,
+        pendingTrees: project.pendingTrees,
+      },
       goalOf,
     );
   }

@@ -70,6 +70,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     origin: readOrigin(body.child('Origin')),
     isNamedByFolder: body.flag('NamedByFolder'),
     pathClasses: readPathClasses(body),
+    preferredNodes: body.textMap('PreferredNodes'),
     pendingImages: new Map(pending.map((image) => [image.text('Tag'), image.text('ID')])),
     pendingTrees: body.texts('PendingTrees'),
     errors,

@@ -4,11 +4,14 @@ import { expect, onTestFinished, test } from 'vitest';
 import { patience, type Cluster } from '../lib/project-cluster.ts';
 import { web, writeProject } from './site.ts';
 import { visit } from './visitor.ts';
+import { verbResultStep } from './verb-results.ts';
 
 export function verbSteps(cluster: Cluster): void {
   const must = (line: string) => cluster.must(line, 'readme');
   const lines = async (line: string) => (await must(line)).trim().split('\n').filter(Boolean);
   const options = { tags: ['long'], timeout: 360_000 };
+
+  verbResultStep(cluster);
 
   test('the verbs of Compose run, stop and remove a project', options, async () => {
     onTestFinished(async () => {

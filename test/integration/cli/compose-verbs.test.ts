@@ -65,6 +65,8 @@ test.each([
   ['exec nope true', 1, 'no such service: nope'],
   ['run nope true', 1, 'no such service: nope'],
   ['run --rm -p 80:80 web', 2, 'does not support --publish: a one-off gets no traffic'],
+  ['run -v .:/backup web', 2, 'would not reach this machine'],
+  ['run -v a:: web', 2, '--volume a::'],
   ['run -it web', 2, 'standard input is not a terminal'],
   ['down -v --yes', 1, 'needs Shoal 0.4.0'],
   ['stop', 1, 'needs Shoal 0.4.0'],

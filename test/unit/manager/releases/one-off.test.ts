@@ -21,8 +21,10 @@ const volumes = { pg: { name: 'shop_pg' }, files: { name: 'shop_files' } };
 const db = { volumes: [mount('pg', data)] };
 const web = { volumes: [mount('files', '/files')] };
 
-async function run(rig, services, OneOff = {}) {
-  const body = new JsonFields(requestOf(services, { volumes, options: { OneOff } }));
+async function run(rig, services, OneOff = {}, PreferredNodes = {}) {
+  const body = new JsonFields(
+    requestOf(services, { volumes, options: { OneOff, PreferredNodes } }),
+  );
   const project = readProject(body, ({ message }) => message);
   const { ID } = await rig.api.stacks.createOneOff(rig.caller, 'shop', project, {});
   rig.run();
@@ -49,6 +51,7 @@ test('a one-off writes beside its service, without its names and ports, once its
   await start();
   expect(rig.started).toHaveLength(2);
   expect(readOnly).toEqual([]);
+  expect(spec.task.container.labels.get('traefik.enable')).toBe('false');
   expect(task().nodeId).toBe(rig.view.tasksOfService(rig.named('web').id)[0].nodeId);
   expect(overlaySetOf(rig.view, ID)).toMatchObject({
     ports: [],
@@ -146,4 +149,28 @@ test('a one-off lasts while its client is followed, and a new leader grants a wh
   expect(rig.view.service(ID)).toBeDefined();
   rig.run(2000);
   expect(rig.view.service(ID)).toBeUndefined();
+});
+
+test.each(
+  ['n1', 'n2'].flatMap((node) => [
+    [node, 'volume', 'files'],
+    [node, 'bind', '/srv/files'],
+  ]),
+)('new data goes to %s, where another service needs the %s', async (node, type, source) => {
+  const rig = new ReleasesRig();
+  const app = {
+    volumes: [
+      {
+        type,
+        source,
+        target: '/files',
+        ...(type === 'bind' && { bind: { create_host_path: true } }),
+      },
+    ],
+  };
+  const other = { ...app, deploy: { placement: { constraints: [`node.id==${node}`] } } };
+  const { VolumeNodes } = await rig.plan({ app, other }, { volumes });
+  expect((await run(rig, { app }, {}, VolumeNodes)).task().nodeId).toBe(node);
+  const elsewhere = { shop_files: node === 'n1' ? 'n2' : 'n1' };
+  expect((await run(rig, { app }, {}, elsewhere)).task().nodeId).toBe(node);
 });
