@@ -15,6 +15,7 @@ import { VolumeDecider } from './volumes/placement/volume-decider.ts';
 import { hasRoom } from './scheduler/has-room.ts';
 import { Scheduler } from './scheduler/scheduler.ts';
 import type { Decider } from './store/decider.ts';
+import { GroupDecider } from './volumes/placement/group-decider.ts';
 
 /**
  * Creates the deciders for one leader term, in the order in which they receive each store event.
@@ -34,6 +35,7 @@ export function standardDeciders(
     scheduler,
     new RestartDecider(),
     new MoveDecider(),
+    new GroupDecider(),
     new RebalanceDecider(hasRoom, spreadPlanner(scheduler.derivedIndex)),
     new ReaperDecider(),
     new RootRotationDecider(),

@@ -73,6 +73,7 @@ export interface ComposeService {
   readonly ulimits?: Named<number | { readonly soft?: number; readonly hard?: number }>;
   readonly pid?: string;
   readonly ipc?: string;
+  readonly volumes_from?: readonly string[];
   readonly runtime?: string;
   readonly shm_size?: Bytes;
   readonly devices?: readonly ComposeDevice[];

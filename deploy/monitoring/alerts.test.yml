@@ -369,6 +369,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="service-crashing", service="web"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="group-split", service="web"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="clients-refused"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="scale-at-maximum", service="web"}
@@ -426,6 +428,12 @@ tests:
           - exp_labels: { severity: warning, kind: service-crashing, service: web }
             exp_annotations:
               summary: Service web keeps crashing. Run shoal status.
+      - alertname: ShoalGroupSplit
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: group-split, service: web }
+            exp_annotations:
+              summary: Service web runs apart from services that it needs on its node. Run shoal status.
       - alertname: ShoalClientsRefused
         eval_time: 5m
         exp_alerts:

@@ -210,6 +210,13 @@ groups:
         annotations:
           summary: Service {{ $labels.service }} keeps crashing. Run shoal status.
 
+      - alert: ShoalGroupSplit
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="group-split"}[45s]))
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Service {{ $labels.service }} runs apart from services that it needs on its node. Run shoal status.
+
       - alert: ShoalClientsRefused
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="clients-refused"}[45s]))
         for: 5m

@@ -16,7 +16,7 @@ import { activeOperation, beginOperation, readVolume, setHome } from '../volumes
 import { homeNode, isReporting, nodeName } from '../volumes/rules/copies.ts';
 import { isBound } from '../volumes/rules/mounts.ts';
 import { attemptsMax, awaitsRestore, successorOf } from '../volumes/rules/unrestored.ts';
-import { slotsBoundTo, slotsUsing, volumeGroup, volumeRow } from '../volumes/rules/users.ts';
+import { slotsBoundTo, slotsUsing, volumeRow } from '../volumes/rules/users.ts';
 import { conditionOf } from '../releases/condition.ts';
 import { awaitedDumps } from '../releases/dump-clients.ts';
 import {
@@ -36,6 +36,7 @@ import type { StoreView } from '../store/view.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
 import type { Write } from '../leader/leader-writer.ts';
 import { chooseSuccessors, inheritedSpec } from './successors.ts';
+import { tiedVolumes } from '../volumes/rules/group-volumes.ts';
 
 const retryBackoff = { firstMs: 5000, maxMs: 60_000 };
 /** How long the services may take to start, counted from the last one that was let go. */
@@ -172,7 +173,7 @@ function restoreVolume(
 
 /** The node of the services' other volumes; or else the successor, unless only another node suits the services. */
 export function destinationOf(view: StoreView, row: VolumeRow): NodeRow | undefined {
-  const group = volumeGroup(view, row);
+  const group = tiedVolumes(view, row);
   const [tied] = group
     .flatMap(({ id }) => slotsBoundTo(view, id))
     .flatMap(({ uses }) => uses.filter(isBound))

@@ -86,7 +86,9 @@ function needsOf(view: StoreView, { scope, service, spec, replaced }: Change): I
   const used = new Set(replaced.map(({ nodeId }) => nodeId));
   const own = able.filter(({ id }) => used.has(id));
   const stays = own.length > 0 && staysPut(view, service, replaced);
-  const emptiest = (stays ? [] : able)
+  const planned = able.filter(({ id }) => id === spec.group?.nodeId);
+  const offered = planned.length > 0 ? planned : able;
+  const emptiest = (stays ? [] : offered)
     .map((node) => ({ node, load: view.tasksOfNode(node.id).filter(isOther).length }))
     .toSorted((left, right) => left.load - right.load || compareText(left.node.id, right.node.id))
     .slice(0, Math.max(1, used.size))

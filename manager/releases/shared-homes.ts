@@ -10,6 +10,8 @@ import type { StoreView } from '../store/view.ts';
 import { reasonWith } from '../reports/timeline/reasons.ts';
 import { isMember, partsOf, serviceOfPart } from './stack.ts';
 import { trySchedule } from './trial.ts';
+import { groupNodeOf } from '../volumes/rules/group-node.ts';
+import { asId } from '../../common/pure/ids.ts';
 
 /**
  * Gives the new volumes that several services share one home, before the release writes its first
@@ -24,9 +26,13 @@ export function nextSharedHomes(
 ): Draft | undefined {
   const parts = partsOf(view, release).filter(isMember);
   if (parts.some(({ step }) => step !== undefined)) return undefined;
-  const services = parts.flatMap(({ spec: { name, serviceId: id, service: spec, action } }) =>
-    spec ? { name, id, spec, isChanged: action !== PartAction.partUnchanged } : [],
-  );
+  const services = parts.flatMap(({ spec: { name, serviceId: id, service: spec, action } }) => {
+    const isChanged = action !== PartAction.partUnchanged;
+    const groupNodeId = isChanged
+      ? spec?.group?.nodeId
+      : groupNodeOf(view, view.service(asId(id)))?.id;
+    return spec ? { name, id, spec, isChanged, groupNodeId: groupNodeId || undefined } : [];
+  });
   const changed = partsOf(view, release).filter(({ before }) => before !== undefined);
   const replacedIds = new Set(changed.flatMap((part) => serviceOfPart(view, part)?.id ?? []));
   for (const { sharesNodeWith, volumes, home, node } of trySchedule(

@@ -14,7 +14,6 @@ import { describeVolume, isHostPath } from '../volumes/rules/policy.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { Candidate } from '../scheduler/candidate.ts';
 import { FilterPipeline } from '../scheduler/filters/pipeline.ts';
-import { hostPortKey } from '../scheduler/host-port.ts';
 import { noLoad, withTasks, type NodeLoad } from '../scheduler/node-index.ts';
 import { demandOf } from '../scheduler/place-group.ts';
 import { nodeMatcher } from '../specs/constraint.ts';
@@ -25,6 +24,8 @@ import { isLive, isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { homesAround, writingNodes } from './host-paths.ts';
 import { nodesForPaths, nodesWithData, splitText, type PathSurvey } from './path-survey.ts';
+import { withDemand } from '../scheduler/fit-together.ts';
+import { optOutText } from '../volumes/rules/group-splits.ts';
 
 /** Replicas of one service that the trial places. */
 const replicasMax = 1000;
@@ -35,6 +36,8 @@ export interface TrialService {
   readonly spec: ServiceSpec;
   /** False if its tasks stay where they are. */
   readonly isChanged: boolean;
+  /** The node of its placement group. */
+  readonly groupNodeId?: string | undefined;
 }
 
 export interface TrialOutcome {
@@ -43,6 +46,8 @@ export interface TrialOutcome {
   /** The volumes that tie the service and `sharesNodeWith` together, and a node on which all of them fit. */
   readonly volumes: readonly string[];
   readonly home: NodeRow | undefined;
+  /** The ids of the nodes that could be `home`. Undefined without such volumes. */
+  readonly eligible: readonly string[] | undefined;
   /** The host paths among `volumes` whose node the survey decides. */
   readonly paths: readonly string[];
   readonly sharesNodeWith: readonly string[];
@@ -86,7 +91,7 @@ export function trySchedule(
     .filter(isLive);
   const groups = groupsOf(view, services).map((group) => locate(view, group, replaced, survey));
   const freedom = ({ node, found, members }: Located): number => {
-    if (node !== undefined || found.length > 0) return 0;
+    if (node !== undefined || found.length > 0 || members.some((one) => one.groupNodeId)) return 0;
     return members.some(({ spec }) => spec.task?.placement?.constraints.length) ? 1 : 2;
   };
   const ordered = groups.toSorted(
@@ -97,22 +102,24 @@ export function trySchedule(
     const moves = node !== undefined && mustMove(node, group);
     const anchor = moves ? undefined : node;
     const { choices, error = group.error } = choicesOf(group, { anchor, loads, replaced, survey });
-    const best = bestAttempt(view, { members, choices, loads });
+    const best = bestAttempt(view, { members, choices: withinGroup(view, group, choices), loads });
     loads = best.loads;
     const home = best.errors.size === 0 ? best.home : undefined;
     const holder = found.length > 0 ? best.home : anchor;
     const stays = holder ?? (paths.length > 0 && warnings.length === 0 ? home : undefined);
     const move = moves ? [`its constraints exclude ${nodeName(node)}, so its data is moved`] : [];
-    const where = misfitText(holder);
-    for (const { name, isChanged } of members) {
+    for (const { name, isChanged, groupNodeId } of members) {
       const why = best.errors.get(name);
       outcomes.set(name, {
         node: stays && nodeName(stays),
         volumes,
+        eligible: eligibleAmong(choices, group),
         home,
         paths,
         sharesNodeWith: members.map((other) => other.name).filter((other) => other !== name),
-        error: (isChanged ? error : undefined) ?? (why && `${where}: ${why}`),
+        error:
+          (isChanged ? error : undefined) ??
+          (why && misfitText(why, holder, view.node(asId(groupNodeId ?? '')))),
         warnings: name === members[0]?.name ? [...warnings, ...move] : [],
       });
     }
@@ -120,8 +127,28 @@ export function trySchedule(
   return outcomes;
 }
 
-function misfitText(holder: NodeRow | undefined): string {
-  return holder ? `its data is on ${nodeName(holder)}, where it does not fit` : 'it fits no node';
+function misfitText(
+  why: string,
+  holder: NodeRow | undefined,
+  ofGroup: NodeRow | undefined,
+): string {
+  if (holder) return `its data is on ${nodeName(holder)}, where it does not fit: ${why}`;
+  return ofGroup
+    ? `it does not fit on ${nodeName(ofGroup)} with its placement group: ${why}; if it works apart, ${optOutText}`
+    : `it fits no node: ${why}`;
+}
+
+type Choices = readonly (NodeRow | undefined)[];
+
+function eligibleAmong(choices: Choices, { members, volumes }: Group): TrialOutcome['eligible'] {
+  if (volumes.length === 0) return undefined;
+  return choices.flatMap((node) => (node && suits(node, members) ? node.id : []));
+}
+
+/** Narrows the choices to the node of the placement group, unless the data is on another. */
+function withinGroup(view: StoreView, { members }: Group, choices: Choices): Choices {
+  const node = view.node(asId(members.find((one) => one.groupNodeId)?.groupNodeId ?? ''));
+  return node && choices.some((one) => one === undefined || one.id === node.id) ? [node] : choices;
 }
 
 /** A path that has a home, or that the stack's tasks write to, stays where it is whatever other nodes have. */
@@ -320,9 +347,9 @@ function place(
   const mode = spec.mode?.mode;
   const replicas = Math.min(replicasUnder(spec, view.service(asId(id))) ?? 1, replicasMax);
   const first = boundVolumes(view, service, mainSlotOf(view, spec));
-  const isAllTied = boundVolumes(view, service, Number.MAX_SAFE_INTEGER - 1).some((name) =>
-    first.includes(name),
-  );
+  const isAllTied =
+    service.groupNodeId !== undefined ||
+    boundVolumes(view, service, Number.MAX_SAFE_INTEGER - 1).some((name) => first.includes(name));
   for (let index = 0; index < replicas; index += 1) {
     const isTied = home !== undefined && (index === 0 || isAllTied);
     const pipeline = new FilterPipeline(demand);
@@ -335,16 +362,7 @@ function place(
   }
   if (isJobSpec(spec)) return undefined;
   for (const { row, occupants } of all.filter((candidate) => candidate.occupants > 0)) {
-    const load = loads.get(row) ?? noLoad;
-    const { nanoCpus = 0, memoryBytes = 0 } = demand.spec.reservations ?? {};
-    const ports = demand.hostPorts.map((port) => [hostPortKey(port), 1] as const);
-    loads.set(row, {
-      ...load,
-      tasks: load.tasks + occupants,
-      nanoCpus: load.nanoCpus + occupants * nanoCpus,
-      memoryBytes: load.memoryBytes + occupants * memoryBytes,
-      hostPorts: new Map([...load.hostPorts, ...ports]),
-    });
+    loads.set(row, withDemand(loads.get(row) ?? noLoad, demand, occupants));
   }
   return undefined;
 }

@@ -16,6 +16,7 @@ import { isBetter, isLessLoaded, isNearlyFull, type NodeScore } from './node-sco
 import { isSticky } from './sticky-node.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
 import { oneOffHold } from '../volumes/rules/one-offs.ts';
+import { isGrouped } from '../volumes/rules/groups.ts';
 
 interface Explained {
   readonly task: TaskRow;
@@ -81,6 +82,7 @@ export function placeService(
 /** True when tasks of the group may have to run on a particular node. */
 function mayBeTied({ view, service }: ServiceScope, group: UnplacedGroup, first: TaskRow): boolean {
   if (isSticky(service) || usesOfTask(view, first).length > 0) return true;
+  if (isGrouped(view, service)) return true;
   if (hasImageVolumes(view, first.revision.spec) || oneOffHold(view, first)) return true;
   const returns = (task: TaskRow): boolean => returnNodeOf(view, task) !== undefined;
   return writesLocally(first.revision.spec) && Iterator.from(group.tasks.rows()).some(returns);
@@ -123,8 +125,9 @@ function placeEach(
     nodes.add(placed);
     if (placed.length > 0) {
       const { view } = nodes;
+      const service = view.service(task.serviceId);
       const isTied =
-        isSticky(view.service(task.serviceId)) || usesOfTask(view, task).some(needsHome);
+        isSticky(service) || isGrouped(view, service) || usesOfTask(view, task).some(needsHome);
       if (!results.budget.spend(1) || isTied) return false;
     } else if (nodeId === '') first ??= newUnplacedTasks({ specVersion, ...why });
     else if (why.explanation !== task.explanation) results.explained.push({ task, ...why });

@@ -12,6 +12,8 @@ import { isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import { confirm, placeGroup, type GroupPlacement, type Nodes } from './place-group.ts';
 import { stickyNodeOf } from './sticky-node.ts';
+import { groupNodeOf } from '../volumes/rules/group-node.ts';
+import { roomFacts } from './fit-together.ts';
 
 interface CodedPlacement extends GroupPlacement {
   /** The code of `explanation`, if there is one. */
@@ -19,7 +21,7 @@ interface CodedPlacement extends GroupPlacement {
 }
 
 /**
- * Schedules one task that mounts local volumes or is sticky: at their home if they have one, else on its sticky node, and otherwise
+ * Schedules one task that mounts local volumes or is sticky or in a placement group: at their home if they have one, else on its sticky node or its group's, and otherwise
  * preferably where its slot last ran. The result's placement names the homes to claim.
  */
 export function placeWithVolumes(nodes: Nodes, task: TaskRow): CodedPlacement {
@@ -56,9 +58,19 @@ function placeAt(nodes: Nodes, task: TaskRow, { anchor, preferred }: Gate): Grou
     return { placed, explanation: explanation && `${why}: ${explanation}` };
   }
   const sticky = stickyNodeOf(view, task);
-  if (sticky === undefined) return placeAnywhere(nodes, task, preferred);
+  if (sticky === undefined)
+    return placeInGroup(nodes, task) ?? placeAnywhere(nodes, task, preferred);
   const { placed, explanation } = confirm(nodes, task, sticky.id);
   const why = `the service stays on ${nodeName(sticky)} until a constraint excludes that node`;
+  return { placed, explanation: explanation && `${why}: ${explanation}` };
+}
+
+function placeInGroup(nodes: Nodes, task: TaskRow): GroupPlacement | undefined {
+  const { view } = nodes;
+  const node = groupNodeOf(view, view.service(task.serviceId), roomFacts(view));
+  if (node === undefined) return undefined;
+  const { placed, explanation } = confirm(nodes, task, node.id);
+  const why = `the service runs with its placement group on ${nodeName(node)}`;
   return { placed, explanation: explanation && `${why}: ${explanation}` };
 }
 

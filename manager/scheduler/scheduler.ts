@@ -33,6 +33,7 @@ import type { Placed } from './place-group.ts';
 import { placeService, type ServicePlacement } from './place-service.ts';
 import { hasRunThere, isSticky, rememberedNodeId } from './sticky-node.ts';
 import { mayBeHeir } from './vacancies.ts';
+import { mayRegroup } from '../volumes/rules/group-node.ts';
 
 /**
  * Decider that assigns allocated tasks to nodes, one service per call, or records why no node fits.
@@ -53,8 +54,7 @@ export class Scheduler implements Decider {
 
   /** Services whose tasks began to wait, or may fit after the event. */
   #keysOfCapacity(event: StoreEvent, view: StoreView): readonly string[] {
-    if (event.table === Table.nodes || event.table === Table.volumes)
-      return [...this.allKeys(view)].flat();
+    if (mayRegroup(event)) return [...this.allKeys(view)].flat();
     if (event.table === Table.services) return isNewSpec(event) ? [`service/${event.key}`] : [];
     const task = taskOf(event);
     if (task === undefined) return [];

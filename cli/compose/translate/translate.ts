@@ -7,6 +7,7 @@ import { Place, type Finding } from './findings.ts';
 import { translateNetwork } from './networks.ts';
 import type { ProjectFacts } from './scope.ts';
 import { imageOf, translateService } from './service.ts';
+import { findGroups } from './groups.ts';
 
 /** An image that must be built before the release. */
 export interface ImageBuild {
@@ -47,9 +48,10 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
   // Beside a service's own, it is probably the YAML anchor of that one.
   if ('x-shoal' in model && !services.some(([, service]) => 'x-shoal' in service))
     root.at('x-shoal').ignored('it belongs directly in a service');
+  const groups = findGroups(model, facts);
   const request: ReleaseRequest = {
-    Services: services.map(([name, service]) =>
-      translateService({
+    Services: services.map(([name, service]) => ({
+      ...translateService({
         model,
         facts,
         name,
@@ -58,7 +60,8 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
         labels: new Map(),
         containerLabels: new Map(),
       }),
-    ),
+      Group: groups.get(name),
+    })),
     Networks: used(model.networks, ({ networks = {} }) => Object.keys(networks)).map(
       ([key, network]) => translateNetwork(model.name, network, root.at('networks', key)),
     ),

@@ -43,6 +43,7 @@ import {
   withDeclaredPolicy,
   type WriterAdmission,
 } from './writers.ts';
+import { withShareLink } from './share-link.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -161,6 +162,6 @@ function completeSpec(
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
   const pinned = withPushedImage(view, withBehaviours(view, shipping, current));
   const routed = withRoute(view, withHostOptions(pinned, current), current);
-  const scaled = withScaling(view, withVolumeSettings(view, routed, row), current);
+  const scaled = withScaling(view, withVolumeSettings(view, withShareLink(routed), row), current);
   return withRollout(view, withDeclaredPolicy(view, scaled, current, declaresPolicy), row);
 }

@@ -26,6 +26,7 @@ import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { declaresPolicy, withSharedCopies } from './plan-policy.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
+import { isSameButIdleLinks } from './plan-links.ts';
 
 const unwatchedWarning =
   'without a health check or a route, Shoal does not notice a version that answers with errors';
@@ -37,7 +38,7 @@ export interface WantedService extends ProjectService {
 
 export interface ServicePlan extends Pick<
   ProjectService,
-  'name' | 'spec' | 'dependsOn' | 'volumeFacts'
+  'name' | 'spec' | 'dependsOn' | 'volumeFacts' | 'groupFacts'
 > {
   readonly action: PlannedService['Action'];
   readonly id: string;
@@ -135,7 +136,7 @@ function planUpdate(
   };
   const plain = admit(0);
   const pending = wanted.pendingImage === undefined ? [] : [wanted.pendingImage];
-  const differs = pending.length > 0 || !isSameSpec(current.spec, plain.spec);
+  const differs = pending.length > 0 || !isSameButIdleLinks(draft.view, current.spec, plain.spec);
   const rolls =
     pending.length > 0 ||
     replacesTasks(current.spec, plain.spec) ||

@@ -42,6 +42,8 @@ import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 import { askAboutNames } from './plan-names.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
 import { emptyVolumes } from './plan-empty-volumes.ts';
+import { withLinks } from './plan-links.ts';
+import { planGroups, type GroupPlan } from './plan-groups.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -100,7 +102,7 @@ export function goalOfProject(
         MissingImage: doubt.missingImage,
       });
     const stored = withRouteSecret(withStored(spec, files, unusable), files);
-    return { ...service, spec: stored, pendingImage: pending };
+    return { ...service, spec: withLinks(draft, stored, service), pendingImage: pending };
   });
   return { services, spared: [], prune: project.prune && project.errors.length === 0 };
 }
@@ -151,17 +153,8 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   checkImageVolumes(draft, stored, members);
   askAboutNames(draft, stored, services);
   warnOfSleepers(draft, members);
-  const changed = members.filter(({ action }) => action !== 'unchanged');
-  const outcomes = trySchedule(
-    draft.view,
-    members.map((member) => ({ ...member, isChanged: changed.includes(member) })),
-    new Set(services.filter(isRestorable).flatMap(({ before }) => before?.id ?? [])),
-    context.survey,
-  );
-  for (const [Service, { error, warnings }] of outcomes) {
-    if (error !== undefined) draft.errors.push({ Service, Message: error });
-    draft.warnings.push(...warnings.map((Message) => ({ Service, Message })));
-  }
+  const { outcomes, groups, complete } = planNodes(context, members, others);
+  const placed = [...members.map(complete), ...others];
   const HostPaths = context.survey && planPaths(draft, context.survey, members, outcomes);
   const isWorking = checkUnchanged(context, members);
   const plan = {
@@ -172,7 +165,8 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
       draft.errors.length + draft.creates.length === 0 &&
       currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined &&
       services.every(({ action }) => action === 'unchanged' || action === 'orphan'),
-    Services: services.map((service) => shown(service, outcomes.get(service.name))),
+    Services: placed.map((service) => shown(service, outcomes.get(service.name))),
+    ...(groups.length > 0 && { Groups: groups }),
     VolumeNodes: volumeNodes([...outcomes.values()]),
     Creates: draft.creates,
     HostPaths,
@@ -182,7 +176,34 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     Errors: draft.errors,
     Warnings: draft.warnings,
   };
-  return { plan, services, creations: draft.creations };
+  return { plan, services: placed, creations: draft.creations };
+}
+
+/** A first trial finds the data. If there are placement groups, a second one tries them on their nodes. */
+function planNodes(
+  { draft, survey }: PlanContext,
+  members: readonly ServicePlan[],
+  others: readonly ServicePlan[],
+): GroupPlan & { readonly outcomes: ReadonlyMap<string, TrialOutcome> } {
+  const replacedIds = new Set(
+    [...members, ...others].filter(isRestorable).flatMap(({ before }) => before?.id ?? []),
+  );
+  const trial = (nodes?: GroupPlan['nodes']): ReadonlyMap<string, TrialOutcome> => {
+    const services = members.map((one) => ({
+      ...one,
+      isChanged: one.action !== 'unchanged',
+      groupNodeId: nodes?.get(one.id)?.id,
+    }));
+    return trySchedule(draft.view, services, replacedIds, survey);
+  };
+  const first = trial();
+  const grouped = planGroups(draft, members, first);
+  const outcomes = grouped.nodes.size === 0 ? first : trial(grouped.nodes);
+  for (const [Service, { error, warnings }] of outcomes) {
+    if (error !== undefined) draft.errors.push({ Service, Message: error });
+    draft.warnings.push(...warnings.map((Message) => ({ Service, Message })));
+  }
+  return { ...grouped, outcomes };
 }
 
 function volumeNodes(outcomes: readonly TrialOutcome[]): Record<string, string> {

@@ -5,7 +5,7 @@ import { activeOperation } from '../../volumes/rules/changes.ts';
 import { isDown } from '../../volumes/rules/copies.ts';
 import { isStranded, keepsVolumes } from '../../volumes/rules/holds.ts';
 import { usesOfTask } from '../../volumes/rules/mounts.ts';
-import { slotsBoundTo, volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
+import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
 import { pickDestination } from '../../volumes/placement/destination.ts';
 import { whyImmovable } from '../../volumes/placement/eviction.ts';
 import { compareText } from '../../store/order.ts';
@@ -13,6 +13,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import { homeKey, type VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
 
 /**
  * Says what a drain does, or would do, with each volume of a node; in order of name.
@@ -42,7 +43,7 @@ export function drainedVolumes(
 
 function whyBlocked(view: StoreView, row: VolumeRow, node: NodeRow): string | undefined {
   if (isDown(node)) return 'the node is down';
-  const volumes = volumeGroup(view, row);
+  const volumes = tiedVolumes(view, row);
   if (volumes.some((each) => activeOperation(each) !== undefined)) return undefined;
   if (isStranded(row)) return row.operation?.error;
   const target = whyImmovable({ view, volumes, node }) ?? pickDestination(view, volumes, []);

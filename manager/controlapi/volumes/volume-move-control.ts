@@ -19,7 +19,7 @@ import {
   nodeName,
 } from '../../volumes/rules/copies.ts';
 import { cleanPath, describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
-import { volumeGroup, volumeRow } from '../../volumes/rules/users.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { whyNotDestination } from '../../volumes/placement/destination.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -33,6 +33,7 @@ import {
   type SubmitParts,
 } from '../../proposer/submit.ts';
 import { whichVanished } from '../../volumes/rules/vanished.ts';
+import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
 
 /** The use cases of `shoal volume move`. */
 export class VolumeMoveControl implements VolumeMoveApi {
@@ -94,7 +95,7 @@ function beginChange(
   const volume = findVolume(view, name);
   const node = findNode(view, nodeRef);
   const kind = VolumeOperationKind.operationMove;
-  const volumes = volumeGroup(view, volume);
+  const volumes = tiedVolumes(view, volume);
   const change = {
     reason: reasonWith('volume move', `${namesOf(volumes).join(', ')} to ${nodeName(node)}`),
     reads: volumes.flatMap(({ id }) => readVolume(view, id)),

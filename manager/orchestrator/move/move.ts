@@ -29,6 +29,7 @@ import { parseKey, slotKeyOf, slotKeysOf } from '../slot/keys.ts';
 import { isWanted, slotIn, type Slot } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { isUnconfirmed, planMove, type MoveStep } from './plan-move.ts';
+import { mayRegroup, tasksOnClosedNodes } from '../../volumes/rules/group-node.ts';
 
 /**
  * Decider that moves replicas to other nodes without lowering the number that run. It begins the
@@ -40,6 +41,11 @@ export class MoveDecider implements Decider {
   readonly derivedIndex = undefined;
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
+    const own = this.#ownKeys(event, view);
+    return mayRegroup(event) ? [...own, ...slotKeysOf(tasksOnClosedNodes(view))] : own;
+  }
+
+  #ownKeys(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) {
       if (event.before?.spec.availability === event.after?.spec.availability) return [];
       const tasks = view.tasksOfNode(asId<'node'>(event.key));

@@ -7,6 +7,7 @@ import { Freshness } from '../slot/freshness.ts';
 import { isWanted } from '../slot/slot.ts';
 import { isInProgress } from '../slot/update-state.ts';
 import { isUp } from '../../store/task-state.ts';
+import { isGrouped } from '../../volumes/rules/groups.ts';
 
 /** True while the service has planned moves that have not ended. */
 export function isRebalancing({ rebalance }: ServiceRow): boolean {
@@ -18,6 +19,7 @@ export function isRebalancing({ rebalance }: ServiceRow): boolean {
  * rebalance never takes a task away from the data on its node.
  */
 export function whyNeverMoved(view: StoreView, service: ServiceRow): string | undefined {
+  if (isGrouped(view, service)) return 'placement group';
   return whyNoExtraTask(view, service) ?? storageOf(service.current.spec);
 }
 

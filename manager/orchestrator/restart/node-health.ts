@@ -11,6 +11,7 @@ import { isExcludedBy, isUnfit } from './fitness.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { hasOtherNode, isSuspended, restartsInPlace } from '../../volumes/rules/in-place.ts';
 import { hasUnrecordedVolumes } from '../../volumes/rules/slots.ts';
+import { awaitsGroup } from '../../volumes/rules/group-node.ts';
 
 /**
  * Why a task must leave its node: the node has left the cluster, is down, is draining, or no longer
@@ -30,7 +31,7 @@ export function nodeLoss(view: StoreView, task: TaskRow): NodeLoss | undefined {
   if (isRebooting(view, node) && isPlaced(task) && writesLocally(task.revision.spec))
     return 'reboot';
   if (tie === 'displaced') return 'volume';
-  if (tie === 'anchored') return undefined;
+  if (tie === 'anchored' || (tie === 'free' && awaitsGroup(view, task, node))) return undefined;
   if (isDown(node))
     return tie !== 'free' || (hasStarted && awaitsNode(view, task)) ? undefined : 'down';
   if (node.spec.availability === NodeAvailability.drain) return 'drained';

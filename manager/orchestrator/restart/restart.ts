@@ -42,6 +42,7 @@ import { restartsInPlace } from '../../volumes/rules/in-place.ts';
 import { isStopped } from '../../store/replicas.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { clearStoppedSlot } from './stopped.ts';
+import { mayRegroup, tasksOnClosedNodes } from '../../volumes/rules/group-node.ts';
 
 /**
  * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or
@@ -52,6 +53,11 @@ export class RestartDecider implements Decider {
   readonly derivedIndex = undefined;
 
   keysOf(event: StoreEvent, view: StoreView): readonly string[] {
+    const own = this.#ownKeys(event, view);
+    return mayRegroup(event) ? [...own, ...slotKeysOf(tasksOnClosedNodes(view))] : own;
+  }
+
+  #ownKeys(event: StoreEvent, view: StoreView): readonly string[] {
     if (event.table === Table.nodes) return slotsOnNode(event, view);
     if (event.table === Table.volumes) return slotsOfVolume(event, view);
     if (event.table === Table.services)

@@ -17,6 +17,7 @@ import { repeatsServiceDown, routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
 import { volumeFindings } from './volumes.ts';
 import { outputIn } from '../../../common/pure/private-text.ts';
+import { groupFindings } from './groups.ts';
 
 /** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
@@ -58,6 +59,7 @@ export class ProblemList {
       yield* serviceFindings(sources),
       ...(yield* mapInSteps(checks, (check) => check(sources))),
       yield* anonymousVolumeFindings(sources),
+      yield* groupFindings(sources),
     ];
     const findings = found
       .flat()

@@ -157,6 +157,7 @@ function restOf(spec: ServiceSpec): Readonly<Record<string, unknown>> {
     swap: [task?.swapBytes, task?.memorySwappiness],
     genericResources: task?.reservations?.genericResources ?? [],
     placementPreferences: task?.placement?.spreadPreferences ?? [],
+    placementGroup: spec.group?.links ?? [],
     jobSize: mode?.mode?.kind === 'replicatedJob' ? mode.mode.value : undefined,
     updateSettings: update,
     rollbackSettings: rollback,

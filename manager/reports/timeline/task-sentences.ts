@@ -56,6 +56,7 @@ const predicates: ReadonlyMap<string, Predicates> = new Map(
     'node is down': because('{node} was down'),
     'node is drained': because('{node} was drained'),
     'node is gone': because('{node} was removed'),
+    'group is on another node': because('its placement group was on another node'),
     'node reboots': because('{node} was about to reboot'),
     'node no longer meets constraints': because('{node} no longer met the constraints'),
     'volume is moved, restored or backed up': because('of a move, restore or backup of its volume'),

@@ -11,6 +11,8 @@ import { nodeNameOf } from '../../reports/timeline/names.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { OperationRunner } from '../operation.ts';
+import { companionsOf } from '../rules/group-volumes.ts';
+import { placedTasks } from '../rules/groups.ts';
 
 const pullMs = 900_000;
 
@@ -28,11 +30,16 @@ export function afterPullingImages(parts: PullImagesParts, move: OperationRunner
     const { view } = parts.proposer;
     const nodeId = asId<'node'>(run.operation.toNodeId);
     const node = nodeNameOf(view, nodeId);
-    const running = run.volumes
-      .filter((volume) => !stopsTasks(volume))
+    const volumes = run.volumes.filter((volume) => !stopsTasks(volume));
+    const bound = volumes
       .flatMap(({ id, home }) => tasksMounting(view, id, home.nodeId))
-      .filter((task) => isLive(task) && task.reportedState === TaskState.running)
       .filter((task) => boundUses(view, task).length > 0);
+    const following = companionsOf(view, volumes).flatMap(({ service }) =>
+      placedTasks(view, service),
+    );
+    const running = [...bound, ...following].filter(
+      (task) => isLive(task) && task.reportedState === TaskState.running,
+    );
     const assignments = [...new Map(running.map((task) => [task.revision, task])).values()].map(
       (task) => assignmentOf(view, { ...task, nodeId }),
     );

@@ -13,6 +13,9 @@ import { problemsOf } from '../../reports/explain/problems.ts';
 import { occupancyOf } from '../../reports/explain/trial.ts';
 import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
 import { nodeHasFeature } from '../../store/levels.ts';
+import { companionsOf, usersOf } from '../rules/group-volumes.ts';
+import { groupsAmong, placedTasks } from '../rules/groups.ts';
+import { whyNotTogether } from '../../scheduler/fit-together.ts';
 
 /** How many nodes a refusal names. */
 const nodesShownMax = 3;
@@ -29,12 +32,31 @@ export function whyNotDestination(
     !nodeHasFeature(node.status.description?.levelMax ?? 0, 'slotIdentities');
   if (!canMoveVolumes(node) || missesOne) return 'it runs an older release of Shoal';
   const slots = volumes.flatMap(({ id }) => slotsBoundTo(view, id));
-  return firstRefusal(view, slots, node);
+  return firstRefusal(view, slots, node) ?? whyGroupStays(view, volumes, node);
+}
+
+/** Returns why the rest of a placement group could not follow the volumes to `node`. */
+function whyGroupStays(
+  view: StoreView,
+  volumes: readonly VolumeRow[],
+  node: NodeRow,
+): string | undefined {
+  const companions = companionsOf(view, volumes);
+  if (companions.length < 2) return undefined;
+  const fixed = companions.find((one) => one.volumes.length === 0 && one.pins.length > 0);
+  const why = fixed
+    ? `${fixed.service.current.spec.name} stays on its node`
+    : whyNotTogether(
+        view,
+        companions.map(({ service }) => service),
+        node,
+      );
+  return why && `the placement group cannot follow (${why})`;
 }
 
 /**
  * Picks the node to which a drain or a constraint moves the volumes, or says why there is none.
- * Nodes on which earlier attempts failed go last, and nodes with a stale copy to build on go first.
+ * Nodes on which earlier attempts failed go last, and nodes with the rest of a placement group or a stale copy to build on go first.
  */
 export function pickDestination(
   view: StoreView,
@@ -51,9 +73,14 @@ export function pickDestination(
   const fitting = judged.filter(({ why }) => why === undefined).map(({ node }) => node);
   const lacksBase = (node: NodeRow): number =>
     Number(volumes.every(({ id }) => copyOn(node, id)?.record === undefined));
+  const members = groupsAmong(view, usersOf(view, volumes)).flat();
+  const fellows = members.flatMap((service) => placedTasks(view, service));
+  const lacksGroup = ({ id }: NodeRow): number =>
+    -fellows.filter(({ nodeId }) => nodeId === id).length;
   const [best] = fitting.toSorted(
     (left, right) =>
       failedNodeIds.lastIndexOf(left.id) - failedNodeIds.lastIndexOf(right.id) ||
+      lacksGroup(left) - lacksGroup(right) ||
       lacksBase(left) - lacksBase(right) ||
       loadOf(view, left) - loadOf(view, right),
   );

@@ -5,7 +5,7 @@ import { activeOperation, beginOperation, readVolume, stopsTasks } from '../rule
 import { homeNode, isReporting, nodeName } from '../rules/copies.ts';
 import { isStranded, keepsVolumes } from '../rules/holds.ts';
 import { isHostPath } from '../rules/policy.ts';
-import { slotsBoundTo, volumeGroup } from '../rules/users.ts';
+import { slotsBoundTo } from '../rules/users.ts';
 import { isExcludedBy } from '../../orchestrator/restart/fitness.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
 import { readNode } from '../../orchestrator/slot/drafts.ts';
@@ -20,6 +20,7 @@ import { hasBehaviour } from '../../specs/behaviours.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { whichVanished } from '../rules/vanished.ts';
+import { tiedVolumes } from '../rules/group-volumes.ts';
 
 /** The pause after an automatic move has failed. It grows with each further failure. */
 const retryMs = 30_000;
@@ -40,7 +41,7 @@ interface Group {
 export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime): Decision {
   const node = homeNode(view, volume);
   if (!isReporting(node)) return noDecision;
-  const group = { view, volumes: volumeGroup(view, volume), node };
+  const group = { view, volumes: tiedVolumes(view, volume), node };
   if (!mustLeave(group)) return withdraw(group);
   if (group.volumes.some((row) => activeOperation(row) !== undefined)) return noDecision;
   const failed = group.volumes.find(isStranded)?.operation;

@@ -13,6 +13,7 @@ import { tieOf } from './tie.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { deployedStack } from '../../specs/deployed.ts';
+import { isKeptByGroup } from './group-node.ts';
 
 /** True for a task of `shoal deploy` whose node starts the same container again when it ends. */
 export function restartsInPlace(view: StoreView, task: TaskRow): boolean {
@@ -38,7 +39,7 @@ export function keepsContainer(view: StoreView, task: TaskRow): boolean {
 
 /** False when a replacement could only run on the task's own node, and would lose the container's files for nothing. */
 export function hasOtherNode(view: StoreView, task: TaskRow): boolean {
-  if (task.slot === 0) return false;
+  if (task.slot === 0 || isKeptByGroup(view, task)) return false;
   const { spec } = view.service(task.serviceId)?.current ?? task.revision;
   const matches = nodeMatcher(spec.task?.placement?.constraints ?? []);
   const own = view.node(task.nodeId);

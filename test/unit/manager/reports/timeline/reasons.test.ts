@@ -54,7 +54,7 @@ const catalogue = {
     volume data is on n1, which is down`,
   'update services/web desired,update tasks/t1 desired,create tasks/t2': 'rebalance',
   'update tasks/t1 desired,update tasks/t2 desired': `scale down|global service|job|rolling update|task failed
-    task completed|node is gone|node reboots|node no longer meets constraints|move cancelled|no suitable node
+    task completed|node is gone|node reboots|group is on another node|node no longer meets constraints|move cancelled|no suitable node
     volume is moved, restored or backed up|tasks cannot be allocated|waiting for db to be healthy|something new`,
   'update volumes/data status': `volume created: data on n1|volume adopt: /srv/a on n1|volume adopted: data on n1
     volume recover: data on n1, from its stale copy|volume found: data on n1|volume remove: data

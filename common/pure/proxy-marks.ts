@@ -1,0 +1,20 @@
+/** The reverse proxies that find containers through the engine's socket. */
+export type ProxyKind = 'traefik' | 'caddy' | 'nginx-proxy';
+
+/** The proxies that route to a container with these labels and these names of variables. */
+export function proxiesAskedFor(
+  labels: ReadonlyMap<string, string>,
+  variables: readonly string[],
+): readonly ProxyKind[] {
+  const has = (pattern: RegExp): boolean => labels.keys().some((name) => pattern.test(name));
+  const kinds: ProxyKind[] = [];
+  if (has(/^traefik\./i) && !isHiddenFromTraefik(labels)) kinds.push('traefik');
+  if (has(/^caddy(?:_\d+)?(?:\.|$)/)) kinds.push('caddy');
+  if (variables.some((name) => /^VIRTUAL_HOST(?:_MULTIPORTS)?$/.test(name)))
+    kinds.push('nginx-proxy');
+  return kinds;
+}
+
+export function isHiddenFromTraefik(labels: ReadonlyMap<string, string>): boolean {
+  return labels.get('traefik.enable')?.toLowerCase() === 'false';
+}

@@ -1,0 +1,176 @@
+// Chooses the node of a placement group. The choice follows from the members' data, constraints and tasks, and is not stored.
+import { Table, ReleaseState } from '../../../proto/gen/objects.ts';
+import { deployedStack } from '../../specs/deployed.ts';
+import type { StoreEvent } from '../../store/events.ts';
+import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
+import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
+import type { StoreView } from '../../store/view.ts';
+import { isDown } from './copies.ts';
+import { missedTarget, isOpen, memberOf, type Member } from './group-member.ts';
+import { groupsAmong, isGrouped, isHub, isRequired, membersWith, placedTasks } from './groups.ts';
+import { isStranded, keepsVolumes } from './holds.ts';
+
+/** What only some callers know. */
+export interface GroupFacts {
+  /** True when the services have room on the node together. */
+  readonly fits?: (services: readonly ServiceRow[], node: NodeRow) => boolean;
+  /** False for a node that lacks data of the service which has no home yet. */
+  readonly allows?: (service: ServiceRow, node: NodeRow) => boolean;
+  /** Scores that decide between nodes which are otherwise equal; the highest wins. */
+  readonly preferences?: readonly Score[];
+}
+
+type Score = (node: NodeRow) => number | boolean;
+
+/** Members that required links connect, or a single one. */
+type Unit = readonly Member[];
+
+export interface GroupPlace {
+  readonly members: readonly Member[];
+  readonly node: NodeRow | undefined;
+  /** By service id. A member that cannot run on `node` is absent, unless it must be with others that cannot. */
+  readonly nodes: ReadonlyMap<string, NodeRow>;
+}
+
+export function placeOfGroup(
+  view: StoreView,
+  services: readonly ServiceRow[],
+  facts: GroupFacts = {},
+): GroupPlace {
+  const members = services.map((service) => memberOf(view, service));
+  const units = unitsOf(view, members);
+  // Members wait on a closed node for their hub, or for data that is about to move. Any other member is left behind.
+  const awaited = units.filter((unit) => unit.some(({ service }) => isHub(service))).flat();
+  const node = bestNode(view, units, facts, awaited);
+  const nodes = new Map<string, NodeRow>();
+  for (const unit of units) {
+    const isThere = node !== undefined && allows(unit, node, facts);
+    const isTied = unit.length > 1 || unit.some(({ targets }) => targets.length > 0);
+    const apart = !isThere && isTied ? bestNode(view, [unit], facts, unit) : undefined;
+    const own = isThere ? node : apart;
+    if (own !== undefined) for (const { service } of unit) nodes.set(service.id, own);
+  }
+  return { members, node, nodes };
+}
+
+/** The node on which its group wants the service, or undefined if the service is on its own. */
+export function groupNodeOf(
+  view: StoreView,
+  service: ServiceRow | undefined,
+  facts?: GroupFacts,
+): NodeRow | undefined {
+  if (service === undefined || !isGrouped(view, service)) return undefined;
+  return placeOfGroup(view, membersWith(view, service), facts).nodes.get(service.id);
+}
+
+/** True when the task shares its node with a group that stays there. */
+export function isKeptByGroup(view: StoreView, task: TaskRow): boolean {
+  return (placeAround(view, task)?.members.length ?? 0) > 1;
+}
+
+/** True when the task keeps its container on a node that is down or drained, because its group's data is still there. */
+export function awaitsGroup(view: StoreView, task: TaskRow, node: NodeRow): boolean {
+  const place = isOpen(node) ? undefined : placeAround(view, task);
+  if (place === undefined) return false;
+  const others = place.members.filter(({ service }) => service.id !== task.serviceId);
+  return others.some((one) => (isDown(node) ? one.pins.includes(node.id) : isLeaving(one, node)));
+}
+
+/** True for a change of a node, a volume or a member's spec, which may change the node of a group. */
+export function mayRegroup(event: StoreEvent): boolean {
+  if (event.table !== Table.services)
+    return event.table === Table.nodes || event.table === Table.volumes;
+  const [before, after] = [event.before?.current, event.after?.current];
+  return before !== after && (before?.spec.group ?? after?.spec.group) !== undefined;
+}
+
+/** The tasks for which `awaitsGroup` may have changed. */
+export function tasksOnClosedNodes(view: StoreView): readonly TaskRow[] {
+  return groupsAmong(view)
+    .flat()
+    .flatMap((service) => placedTasks(view, service))
+    .filter(({ nodeId }) => !isOpen(view.node(nodeId)));
+}
+
+function placeAround(view: StoreView, task: TaskRow): GroupPlace | undefined {
+  const service = view.service(task.serviceId);
+  if (service === undefined || !isGrouped(view, service)) return undefined;
+  const place = placeOfGroup(view, membersWith(view, service));
+  return place.nodes.get(service.id)?.id === task.nodeId ? place : undefined;
+}
+
+function unitsOf(view: StoreView, members: readonly Member[]): readonly Unit[] {
+  const byFirst = Map.groupBy(
+    members,
+    ({ service }) =>
+      membersWith(view, service, isRequired).find(({ current }) => !current.spec.oneOff)?.id,
+  );
+  return [...byFirst.values()];
+}
+
+function allows(unit: Unit, node: NodeRow, facts: GroupFacts): boolean {
+  if (unit.some((member) => missedTarget(member, node.id) !== undefined)) return false;
+  return unit.every(
+    ({ service, pins, spreads, matches }) =>
+      !spreads &&
+      matches(node) &&
+      (pins.length === 0 || pins.includes(node.id)) &&
+      facts.allows?.(service, node) !== false,
+  );
+}
+
+function isLeaving({ volumes }: Member, node: NodeRow): boolean {
+  const here = volumes.filter(({ home }) => home.nodeId === node.id);
+  return !isDown(node) && !keepsVolumes(node) && here.length > 0 && !here.some(isStranded);
+}
+
+function bestNode(
+  view: StoreView,
+  units: readonly Unit[],
+  facts: GroupFacts,
+  awaited: readonly Member[],
+): NodeRow | undefined {
+  const members = units.flat();
+  const allowedOn = (node: NodeRow): readonly ServiceRow[] =>
+    units
+      .filter((unit) => allows(unit, node, facts))
+      .flat()
+      .map(({ service }) => service);
+  const tasks = members
+    .flatMap(({ service }) => view.tasksOfService(service.id))
+    .filter((task) => isPlaced(task) && !isTerminal(task));
+  const plannedFor = ({ id }: NodeRow): readonly Member[] =>
+    members.filter(({ service }) => service.current.spec.group?.nodeId === id);
+  const scores: readonly Score[] = [
+    (node) => plannedFor(node).some(({ service }) => isBeingReleased(view, service)),
+    (node) => allowedOn(node).filter((one) => isHub(one)).length,
+    (node) => allowedOn(node).length,
+    ({ id }) => tasks.filter((task) => task.nodeId === id && isLive(task) && !task.move).length,
+    ({ id }) => tasks.some(({ nodeId }) => nodeId === id),
+    (node) => facts.fits?.(allowedOn(node), node) !== false,
+    ...(facts.preferences ?? []),
+    (node) => plannedFor(node).length,
+    ({ id }) => -view.tasksOfNode(id).filter(isLive).length,
+  ];
+  const isHeld = (node: NodeRow): boolean =>
+    awaited.some(({ pins }) => pins.includes(node.id)) ||
+    members.some((one) => isLeaving(one, node));
+  let best = view
+    .nodes()
+    .filter((node) => (isOpen(node) || isHeld(node)) && allowedOn(node).length > 0);
+  for (const score of scores) {
+    if (best.length <= 1) break;
+    const values = best.map((node) => Number(score(node)));
+    const top = Math.max(...values);
+    best = best.filter((_, index) => values[index] === top);
+  }
+  return best[0];
+}
+
+/** A release writes one spec at a time, so only its plan has seen the whole group. */
+function isBeingReleased(view: StoreView, { current }: ServiceRow): boolean {
+  const release = deployedStack(view, current.spec)?.releases.history.at(-1);
+  return (
+    release?.state === ReleaseState.releaseRunning && current.writtenAtMs >= release.startedAtMs
+  );
+}
