@@ -45,7 +45,7 @@ export function verbResultStep(cluster: Cluster): void {
       restart: 'no',
       stop_grace_period: '10m',
       environment: { PGHOST: 'db', PGUSER: 'postgres' },
-      user: 'root',
+      user: '0',
       depends_on: { db: { condition: 'service_healthy' } },
     };
     const task = { image, command: 'echo finished', profiles: ['tools'] };
