@@ -7,6 +7,7 @@ import { nodeMatcher } from '../specs/constraint.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../store/rows.ts';
 import { isPlaced, isTerminal } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { deviceHolders } from '../volumes/rules/device-holders.ts';
 
 export function isSticky(service: ServiceRow | undefined): service is ServiceRow {
   const mode = service?.current.spec.mode?.mode?.kind;
@@ -22,7 +23,7 @@ export function stickyNodeOf(view: StoreView, task: TaskRow): NodeRow | undefine
   const busy = view.tasksOfService(service.id).filter((one) => isPlaced(one) && !isTerminal(one));
   const ids = [rememberedNodeId(view, service), ...busy.map(({ nodeId }) => nodeId)];
   const known = ids.flatMap((id) => view.node(asId<'node'>(id)) ?? []);
-  return [...known, ...holdersOf(view, task)].find(matches);
+  return [...known, ...deviceHolders(view, task.revision.spec)].find(matches);
 }
 
 /** The node on which a task of a sticky service last ran. The stored id outlasts the task history. */
@@ -36,15 +37,4 @@ export function rememberedNodeId(view: StoreView, service: ServiceRow): string {
 /** A node on which no task came to run, as for a missing device, is not remembered. */
 export function hasRunThere({ runningSinceMs, reportedState }: TaskRow): boolean {
   return runningSinceMs > 0 || reportedState === TaskState.complete;
-}
-
-/** The only node that has a volume of the task which binds a local path, as after the service was removed and created again. */
-function holdersOf(view: StoreView, { revision }: TaskRow): readonly NodeRow[] {
-  const names = new Set(revision.spec.task?.container?.mounts.map(({ source }) => source));
-  const holders = view
-    .nodes()
-    .filter(({ status }) =>
-      status.description?.volumes?.hostPathVolumes.some((one) => names.has(one)),
-    );
-  return holders.length === 1 ? holders : [];
 }

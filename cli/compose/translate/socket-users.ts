@@ -27,7 +27,7 @@ export function socketUsers(model: ComposeModel, facts: ProjectFacts): readonly 
   const users = services.flatMap(([name, service]) => {
     const settings = [settingsOf(service), ...traefikFiles(model, facts, service)].join('\n');
     const relays = mounting
-      .filter((relay) => relay[0] !== name && isRelayFor(relay, settings))
+      .filter((relay) => relay[0] !== name && isRelayFor(relay, service, settings))
       .map(([relay]) => relay);
     return mountsSocket(service) || relays.length > 0 ? { name, relays, service, settings } : [];
   });
@@ -61,9 +61,15 @@ function mountsSocket({ volumes = [] }: ComposeService): boolean {
   );
 }
 
-function isRelayFor([name, relay]: readonly [string, ComposeService], settings: string): boolean {
+function isRelayFor(
+  [name, relay]: readonly [string, ComposeService],
+  client: ComposeService,
+  settings: string,
+): boolean {
   const aliases = Object.values(relay.networks ?? {}).flatMap((one) => one?.aliases ?? []);
   const isKnown = /sock(?:et)?[-_]?proxy|socat/.test(`${name} ${relay.image}`);
+  // A proxy's configuration may be in a file of the host.
+  if (isKnown && /(?:traefik|caddy-docker-proxy)(?:[:@]|$)/.test(client.image ?? '')) return true;
   const words = new Set(settings.split(isKnown ? /[^\w.-]+/ : /[^\w.:-]+/));
   return [name, relay.container_name ?? name, relay.hostname || name, ...aliases].some((host) =>
     isKnown ? words.has(host) : words.has(`${host}:2375`) || settings.includes(`tcp://${host}:`),

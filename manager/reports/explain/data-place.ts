@@ -1,5 +1,5 @@
 import { MountType } from '../../../proto/gen/specs.ts';
-import { copiesOf, homeName } from '../../volumes/rules/copies.ts';
+import { nodeName, copiesOf, homeName } from '../../volumes/rules/copies.ts';
 import { homedRows } from '../../volumes/rules/gate.ts';
 import { operationHold } from '../../volumes/rules/holds.ts';
 import { boundUses, isBound, usesOfTask } from '../../volumes/rules/mounts.ts';
@@ -7,6 +7,8 @@ import { describeVolume } from '../../volumes/rules/policy.ts';
 import { slotUsesOf } from '../../volumes/rules/users.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { groupNodeOf } from '../../volumes/rules/group-node.ts';
+import { roomFacts } from '../../scheduler/fit-together.ts';
 
 /** How many volumes the notes of an explanation name. */
 const notesMax = 10;
@@ -19,13 +21,16 @@ export interface DataPlace {
   readonly home?: string;
 }
 
-/** Finds the data of a task that waits for a node: its volume's home, else where its slot last ran, else the copies. */
+/** Finds the data of a task that waits for a node: its volume's home or its group's node, else where its slot last ran, else the copies. */
 export function dataPlaceOf(view: StoreView, task: TaskRow): DataPlace {
   const [anchor] = homedRows(view, boundUses(view, task));
   if (anchor !== undefined) {
     const home = `${homeName(view, anchor)}, the home of ${describeVolume(anchor.id)}`;
     return { nodeIds: [anchor.home.nodeId], home };
   }
+  const shared = groupNodeOf(view, view.service(task.serviceId), roomFacts(view));
+  if (shared !== undefined)
+    return { nodeIds: [shared.id], home: `${nodeName(shared)}, the node of its placement group` };
   const written = usesOfTask(view, task).filter(({ isReadOnly }) => !isReadOnly);
   const mounts = task.revision.spec.task?.container?.mounts ?? [];
   const binds = mounts.some(({ type, readOnly }) => type === MountType.bind && !readOnly);

@@ -5,7 +5,7 @@ import { activeOperation, beginOperation, readVolume, stopsTasks } from '../rule
 import { homeNode, isReporting, nodeName } from '../rules/copies.ts';
 import { isStranded, keepsVolumes } from '../rules/holds.ts';
 import { isHostPath } from '../rules/policy.ts';
-import { slotsBoundTo } from '../rules/users.ts';
+import { volumeGroup, slotsBoundTo } from '../rules/users.ts';
 import { isExcludedBy } from '../../orchestrator/restart/fitness.ts';
 import { remainingMs } from '../../orchestrator/slot/decision-time.ts';
 import { readNode } from '../../orchestrator/slot/drafts.ts';
@@ -41,6 +41,9 @@ interface Group {
 export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime): Decision {
   const node = homeNode(view, volume);
   if (!isReporting(node)) return noDecision;
+  // Nearly always the volume stays, and its placement group need not be searched.
+  const own = { view, volumes: volumeGroup(view, volume), node };
+  if (!mustLeave(own) && !own.volumes.some(isWithdrawable)) return noDecision;
   const group = { view, volumes: tiedVolumes(view, volume), node };
   if (!mustLeave(group)) return withdraw(group);
   if (group.volumes.some((row) => activeOperation(row) !== undefined)) return noDecision;
@@ -79,10 +82,12 @@ function attempt(group: Group, failedNodeIds: readonly string[], now: DecideTime
 }
 
 /** A move whose tasks have stopped is nearly done, so it is left to finish. */
+function isWithdrawable(row: VolumeRow): boolean {
+  return isStranded(row) || (activeOperation(row)?.automatic === true && !stopsTasks(row));
+}
+
 function withdraw(group: Group): Decision {
-  const withdrawn = group.volumes.filter(
-    (row) => isStranded(row) || (activeOperation(row)?.automatic === true && !stopsTasks(row)),
-  );
+  const withdrawn = group.volumes.filter(isWithdrawable);
   if (withdrawn.length === 0) return noDecision;
   const ops = withdrawn.map(({ id: key }) => deleteFacetOp({ ...homeOf.volumeOperation, key }));
   return decision(group, { action: 'volume stays', suffix: ` on ${nodeName(group.node)}` }, ops);

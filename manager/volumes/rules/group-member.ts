@@ -16,6 +16,7 @@ import { hasUnrecordedVolumes } from './slots.ts';
 import { slotUsesOf, volumeRow } from './users.ts';
 import { allowsWriters, isShipped, replicasAtMost } from './writers.ts';
 import { sharedServices } from '../../specs/shares.ts';
+import { deviceHolders } from './device-holders.ts';
 
 export interface Member {
   readonly service: ServiceRow;
@@ -97,7 +98,10 @@ function fixedNodeOf(
   const tasks = view.tasksOfService(service.id);
   const last = lastPlaced(tasks.filter(({ runningSinceMs }) => runningSinceMs > 0));
   if (hasBehaviour(service.current.spec, ComposeLabel.sticky))
-    return view.node(last?.nodeId ?? asId<'node'>(service.placement?.stickyNodeId ?? ''));
+    return (
+      view.node(last?.nodeId ?? asId<'node'>(service.placement?.stickyNodeId ?? '')) ??
+      deviceHolders(view, service.current.spec)[0]
+    );
   if (last === undefined || !(hasCopies || hasUnrecordedVolumes(view, last))) return undefined;
   const node = view.node(last.nodeId);
   return isOpen(node) ? node : undefined;

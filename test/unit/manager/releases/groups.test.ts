@@ -10,6 +10,8 @@ import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { newVolumeInventory, NodeState, Table } from '../../../../proto/gen/objects.ts';
 import { newPlatform, NodeAvailability } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
+import { keepVolumesLabel } from '../../../../common/pure/labels.ts';
+import { dataPlaceOf } from '../../../../manager/reports/explain/data-place.ts';
 
 const socket = { type: 'bind', source: '/srv/docker.sock', target: '/var/run/docker.sock' };
 const mount = (source) => ({
@@ -170,6 +172,14 @@ describe('the first node of a group', () => {
     expect(rig.where()).toBe('n3');
   });
 
+  it('has the volume that binds a device', async () => {
+    const rig = new Rig();
+    rig.nodeDescription('n3', { volumes: newVolumeInventory({ hostPathVolumes: ['disk'] }) });
+    const disk = { name: 'disk', driver_opts: { o: 'bind', device: '/srv/disk' } };
+    await rig.up({ ...project, media: storing('disk') }, { volumes: { ...volumes, disk } });
+    expect(rig.where()).toBe('n3');
+  });
+
   it('has the data that a removed stack has left', async () => {
     const { rig } = await deployed({ traefik, a: on('n2', project.a) });
     await rig.api.stacks.remove(rig.caller, 'shop', false);
@@ -207,6 +217,19 @@ describe('a running group', () => {
     expect(rig.ids()).toEqual(before);
     expect(rig.commitMoves()).toEqual(['shop_a', 'shop_b']);
     expect([rig.where(), rig.live().length]).toEqual(['n2', 5]);
+  });
+
+  it('stops on a node that is drained with its volumes, and explains that', async () => {
+    const { rig } = await deployed({ traefik: storing('a', traefik), web: site });
+    rig.nodeSpec('n1', { labels: new Map([[keepVolumesLabel, 'true']]) });
+    rig.drain('n1');
+    rig.run(90_000);
+    expect(rig.where()).toBe('pending');
+    expect(dataPlaceOf(rig.view, rig.live('web')[0]).home).toBe(
+      'n1, the node of its placement group',
+    );
+    rig.drain('n1', NodeAvailability.active);
+    expect([rig.where(), rig.running().length]).toEqual(['n1', 2]);
   });
 
   it('follows the move of one volume', async () => {
