@@ -56,7 +56,7 @@ async function bundleClient(file: string): Promise<RolldownOutput> {
     cwd: root,
     input: 'cli/main.ts',
     platform: 'node',
-    plugins: [withoutChildProcesses, lazyYaml],
+    plugins: [withoutChildProcesses, lazyYaml, lazyBuiltins],
     external: [agePackage, yamlFile],
     output: {
       file,
@@ -135,7 +135,7 @@ function keepModuleUrls(entry: string): Plugin {
 
 const builtinPrefix = '\0builtin:';
 
-/** An `import` of a `node:` module evaluates its lazy parts too, such as the WebSocket client of `node:http`. */
+/** An `import` of a `node:` module evaluates its lazy parts too, such as the WebSocket client of `node:http`. In the client, every command would load it. */
 const lazyBuiltins: Plugin = {
   name: 'lazy builtins',
   resolveId: (id, _importer, { kind }) =>

@@ -46,6 +46,7 @@ test('shoal compose run and exec against docker-compose', async () => {
   outputOf(await host.dockerOfEngine('tag', busyboxImage, image));
   outputOf(await host.dockerOfEngine('push', image));
   const variables = {
+    HOME: directory,
     DOCKER_HOST: `unix://${host.engine.socketPath}`,
     SHOAL_HOST: `unix://${host.node.socketPath}`,
   };

@@ -55,5 +55,9 @@ async function reasonOf(
 ): Promise<string> {
   const tasks = await listTasks(context, { service: [ID] }, signal);
   const task = tasks.find(({ id }) => id === TaskIDs[0]);
-  return task?.error || task?.message || Cause;
+  const { state, error = '', message = '' } = task ?? {};
+  // A container that has started again keeps its last error until it is healthy.
+  if (state === 'starting' && error !== '' && !error.includes(message))
+    return `${message} (before: ${error})`;
+  return error || message || Cause;
 }

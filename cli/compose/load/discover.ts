@@ -118,6 +118,7 @@ function chosenName(
     return chosen;
   }
   const declared = files
+    .filter((path) => sources.mayHaveName({ path }))
     .flatMap((path) => sources.documents({ path }) ?? [])
     .map((document) => treeAt(document, 'name'))
     .findLast((tree) => tree?.value);

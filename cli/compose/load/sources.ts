@@ -54,6 +54,11 @@ export class Sources {
     return this.#documents.get(file.path);
   }
 
+  /** False if the file cannot have the key `name`, not even with escapes. That is much faster than parsing it. */
+  mayHaveName(file: FileReference): boolean {
+    return /\bname\b|\\/.test(this.#text(file) ?? '');
+  }
+
   /** The variables of several files, of which later ones win. See `readDotenv` for `outer`. */
   variables(
     files: readonly (FileReference & { readonly isRaw?: boolean })[],

@@ -47,10 +47,10 @@ function gitOrigin(directory: string): StackOrigin | undefined {
   const ask = (...words: string[]): string | undefined => git(directory, words)?.trimEnd();
   const prefix = ask('rev-parse', '--show-prefix');
   if (prefix === undefined) return undefined;
-  const remotes = ask('remote')?.split('\n') ?? [];
-  const remote = remotes.includes('origin') ? 'origin' : remotes[0];
+  const urlOf = (remote: string | undefined): string | undefined =>
+    remote && ask('remote', 'get-url', '--', remote);
   return {
-    Remote: plainRemote((remote && ask('remote', 'get-url', '--', remote)) ?? ''),
+    Remote: plainRemote(urlOf('origin') ?? urlOf(ask('remote')?.split('\n')[0]) ?? ''),
     Path: prefix.replace(/\/$/, ''),
     Commit: ask('rev-parse', '--verify', 'HEAD'),
   };
