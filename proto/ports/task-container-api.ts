@@ -15,6 +15,8 @@ export interface TaskContainer {
   readonly isNodeDown: boolean;
   /** True also while the task waits for its health check. */
   readonly isRunning: boolean;
+  /** Its service is stopped, and will start this container again. */
+  readonly isKept: boolean;
   /** The task's state and its error, if it has one. */
   readonly stateText: string;
   readonly tty: boolean;

@@ -15,6 +15,7 @@ import { taskView } from './task-view.ts';
 import { taskName } from './task.ts';
 import { isUp, shownState } from '../../store/task-state.ts';
 import { awaitsRestart } from '../../specs/exits.ts';
+import { isKeptStopped } from '../../specs/stopped.ts';
 
 /** Finds the containers of tasks by the names that users type, and records who uses them. */
 export class TaskContainers implements TaskContainerApi {
@@ -140,6 +141,7 @@ function containerOf(view: StoreView, task: TaskRow): TaskContainer {
       containerId !== '' &&
       !awaitsRestart(task) &&
       (state === TaskState.starting || state === TaskState.running),
+    isKept: isKeptStopped(view, task),
     stateText: `${taskStateName(state)}${error === '' ? '' : ` (${error})`}`,
     tty: spec.container?.tty === true,
   };

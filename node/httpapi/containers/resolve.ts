@@ -59,6 +59,7 @@ export function requireReachable(
     throw new ShoalError('unavailable', `task ${name} is on node ${nodeName}, which is down`);
   if (container.isRunning || (containerId !== '' && containerOperations[operation].worksOnEnded))
     return;
+  if (container.isKept && operation === 'copyIn') return;
   // After a 404, `docker inspect` goes on to show the task of that name.
   const code = containerId === '' && ref === container.fullName ? 'notFound' : 'conflict';
   throw new ShoalError(code, `task ${name} is not running: its state is ${stateText}`);

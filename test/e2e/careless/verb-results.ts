@@ -40,7 +40,7 @@ export function verbResultStep(cluster: Cluster): void {
       healthcheck: { test: 'pg_isready -h 127.0.0.1', interval: '1s', retries: 60 },
     };
     const app = {
-      build: { dockerfile_inline: `FROM ${image}\nCOPY version /` },
+      build: '.',
       command: 'sleep 1000',
       restart: 'no',
       stop_grace_period: '10m',
@@ -54,7 +54,7 @@ export function verbResultStep(cluster: Cluster): void {
     const run = (line: string) =>
       cluster.run(`C() { ${engine} timeout 60 ${command} "$@"; }; ${line}`, folder);
     onTestFinished(async () => void (await run(removal)), patience.timeout);
-    await run('echo one > version');
+    await run(`echo one > version; printf 'FROM ${image}\\nCOPY version /\\n' > Dockerfile`);
     const all = [];
     for (const line of lines) all.push(await run(line));
     return all;
@@ -73,7 +73,14 @@ export function verbResultStep(cluster: Cluster): void {
         expect
           .soft(ours[index], `${lines[index]}\n${ours[index].stderr}\n${stderr}`)
           .toMatchObject({ code, stdout });
-      expect(ours.at(-1)).toMatchObject({ code: 0, stdout: '0' });
+      const failed = lines.filter((_, index) => ours[index].code !== 0);
+      expect(failed).toEqual([
+        'C start',
+        'C exec app true',
+        'C run --rm app nothing',
+        'C exec app nothing >&2',
+        'C stop nope',
+      ]);
     },
   );
 }
