@@ -70,6 +70,7 @@ const capabilities = [
   Capability.networks,
   Capability.labels,
   Capability.containerOptions,
+  Capability.sharing,
   Capability.templates,
   Capability.plugins,
   Capability.probeReports,

@@ -74,6 +74,8 @@ export interface ComposeService {
   readonly pid?: string;
   readonly ipc?: string;
   readonly volumes_from?: readonly string[];
+  readonly post_start?: readonly ComposeHook[];
+  readonly pre_stop?: readonly ComposeHook[];
   readonly runtime?: string;
   readonly shm_size?: Bytes;
   readonly devices?: readonly ComposeDevice[];
@@ -254,3 +256,8 @@ export interface ComposeFile extends ComposeResource {
   readonly environment?: string;
   readonly template_driver?: string;
 }
+
+type ComposeHook = Pick<
+  ComposeService,
+  'command' | 'user' | 'privileged' | 'working_dir' | 'environment'
+>;

@@ -46,6 +46,10 @@ export interface EngineApi {
   runHealthCheck(container: string, signal: AbortSignal): Promise<boolean | undefined>;
   /** The program that the container's health check needs and the container lacks; otherwise empty. */
   missingCheckProgram(container: string, signal: AbortSignal): Promise<string>;
+  /** Prepares a command in a running container, and returns its id. */
+  createExec(container: string, body: ExecBody, signal: AbortSignal): Promise<string>;
+  /** Starts that command unless it has been started, and waits for its end. */
+  finishExec(execId: string, signal: AbortSignal): Promise<ExecResult>;
   /** Sends `signalName` (`SIGKILL`, ...); `conflict` when the container does not run. */
   killContainer(container: string, signalName: string, signal: AbortSignal): Promise<void>;
   /** Resolves when the container is gone, also if another caller's removal was already in progress. */
@@ -227,6 +231,7 @@ export interface UlimitBody {
 
 export interface HostConfigBody extends HostOptions {
   readonly NetworkMode?: string;
+  readonly IpcMode?: string;
   readonly RestartPolicy?: { readonly Name: 'no' };
   readonly Mounts?: readonly MountBody[];
   /** `SOURCE:TARGET:OPTIONS`. */
@@ -345,6 +350,10 @@ export interface ContainerDetails {
   readonly Volumes?: readonly string[];
   /** The names of the mounted volumes by path; absent without `Volumes`. */
   readonly VolumeNames?: StringMap;
+  /** The volumes and bind mounts; absent if there are none. */
+  readonly Mounts?: readonly MountBody[];
+  /** The ids of the containers whose namespaces it joins; absent if there are none. */
+  readonly Joined?: readonly string[];
   /** The host port bindings, keyed by container port, such as `80/tcp`. */
   readonly Ports: Readonly<Record<string, readonly PortBinding[]>>;
   /** The container's endpoints, by network name. */
@@ -507,4 +516,18 @@ export interface VolumeUser {
   readonly isRunning: boolean;
   /** True until its first start. */
   readonly isCreated: boolean;
+}
+
+export interface ExecBody {
+  readonly Cmd: readonly string[];
+  readonly Env: readonly string[];
+  readonly User: string;
+  readonly WorkingDir: string;
+  readonly Privileged: boolean;
+}
+
+export interface ExecResult {
+  readonly exitCode: number;
+  /** The end of the output, on one line. Empty if another caller has started the command. */
+  readonly output: string;
 }

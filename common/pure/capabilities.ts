@@ -29,6 +29,8 @@ export const Capability = {
    * The node applies privileges, swap settings, generic resources and host options to a container.
    */
   containerOptions: 'container-options',
+  /** The node lets a container share namespaces and volumes, and runs its hooks. */
+  sharing: 'sharing',
   /** The node reports its probes of other nodes, and sends extra heartbeats while it is suspected. */
   probeReports: 'probe-reports',
   /** The node serves byte streams (`proto/streams.proto`). */

@@ -207,6 +207,50 @@ const groups = {
       pid: { name: 'shoal.container.pid', values: ['host'] },
     },
   },
+  shares: {
+    page: 'sidecars.md',
+    feature: 'sharedContainers',
+    capability: 'sharing',
+    replacesTasks: 'yes',
+    hasParser: true,
+    labels: {
+      network: {
+        name: 'shoal.share.network',
+        values: 'none, service:NAME[:healthy] or container:NAME[:healthy]',
+      },
+      ipc: {
+        name: 'shoal.share.ipc',
+        values: 'host, shareable, none, service:NAME[:healthy] or container:NAME[:healthy]',
+      },
+      pid: {
+        name: 'shoal.share.pid',
+        values: 'service:NAME[:healthy] or container:NAME[:healthy]',
+      },
+      volumes: {
+        name: 'shoal.share.volumes',
+        values: 'service:NAME[:ro] or container:NAME[:ro], separated by commas',
+      },
+    },
+  },
+  hooks: {
+    page: 'containers.md#run-a-command-after-the-start-or-before-the-stop',
+    feature: 'sharedContainers',
+    capability: 'sharing',
+    replacesTasks: 'yes',
+    hasParser: true,
+    labels: {
+      post_start: {
+        name: 'shoal.hooks.post-start',
+        values:
+          'a JSON list of at most 64 objects with command (a list of words), and optionally user, working_dir and privileged',
+      },
+      pre_stop: {
+        name: 'shoal.hooks.pre-stop',
+        values:
+          'a JSON list of at most 64 objects with command (a list of words), and optionally user, working_dir and privileged',
+      },
+    },
+  },
   compose: {
     page: 'services.md#behave-like-a-compose-container',
     feature: 'composeBehaviours',
@@ -344,6 +388,8 @@ export const MoveLabel: Names<'moves'> = namesOf('moves');
 export const VolumeLabel: Names<'volumes'> = namesOf('volumes');
 export const BackupLabel: Names<'backups'> = namesOf('backups');
 export const HostOptionLabel: Names<'hostOptions'> = namesOf('hostOptions');
+export const ShareLabel: Names<'shares'> = namesOf('shares');
+export const HookLabel: Names<'hooks'> = namesOf('hooks');
 export const ComposeLabel: Names<'compose'> = namesOf('compose');
 export const VerbLabel: Names<'verbs'> = namesOf('verbs');
 export const disposableLabel: string = groups.imageVolumes.labels.disposable.name;

@@ -2,19 +2,27 @@
 // sentences carry such quotes, so the filters work on any text. Each opening is a stored format: add one, but never change one.
 
 /** An exit code, or how else a command has failed. It is never free text. */
-export type CommandOutcome = number | 'did not read the whole dump' | 'ended early' | 'reported';
+export type CommandOutcome =
+  | number
+  | 'did not read the whole dump'
+  | 'did not start'
+  | 'ended early'
+  | 'reported';
 
 export function healthOpening(exitCode: number): string {
   return `health check output (exit code ${exitCode})`;
 }
 
-export function commandOpening(kind: 'backup' | 'load', outcome: CommandOutcome): string {
+export function commandOpening(
+  kind: 'backup' | 'load' | 'post_start',
+  outcome: CommandOutcome,
+): string {
   const what = typeof outcome === 'number' ? `exited with code ${outcome}` : outcome;
   return `the ${kind} command ${what}`;
 }
 
 const healthStart = String.raw`health check output \(exit code -?\d+\)`;
-const commandStart = String.raw`the (?:backup|load) command (?:exited|reported|did not|ended)[\w -]*(?=:)`;
+const commandStart = String.raw`the (?:backup|load|post_start) command (?:exited|reported|did not|ended)[\w -]*(?=:)`;
 /** The texts of swarm mode and of the engine. */
 const envErrorStart =
   'expanding env failed|failed to expand templated|invalid environment variable';

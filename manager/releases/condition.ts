@@ -236,6 +236,7 @@ function runCondition(view: StoreView, { job }: ServiceRow, all: readonly TaskRo
 
 /** A task stays STARTING until its health check passes and its ports are open. */
 function hasStarted({ reportedState, revision, readiness }: TaskRow): boolean {
+  if (readiness?.obstacle === 'hook' || readiness?.obstacle === 'share') return false;
   const first =
     hasHealthCheck(revision.spec) || readiness?.obstacle ? TaskState.starting : TaskState.running;
   return reportedState >= first && reportedState <= TaskState.complete;

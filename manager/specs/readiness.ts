@@ -3,17 +3,24 @@ import { PortProtocol, type PortConfig, type ServiceSpec } from '../../proto/gen
 import type { TaskRow } from '../store/rows.ts';
 
 interface Unreadiness {
-  readonly cause: 'not-listening' | 'no-check-program';
+  readonly cause: 'not-listening' | 'no-check-program' | 'starting' | 'held';
   /** A clause about the task. */
   readonly text: string;
   /** The task fails its update and its release. */
   readonly isLasting: boolean;
 }
 
-/** Why the task's container runs and is not ready, or was not when it was shut down. */
+export const obstacleCauses: ReadonlyMap<string, Unreadiness['cause']> = new Map([
+  ['port', 'not-listening'],
+  ['check-program', 'no-check-program'],
+  ['hook', 'starting'],
+  ['share', 'held'],
+]);
+
+/** Why the task's container is not ready, or was not when it was shut down. */
 export function unreadinessOf({ readiness }: TaskRow): Unreadiness | undefined {
   if (readiness === undefined || readiness.obstacle === '') return undefined;
-  const cause = readiness.obstacle === 'port' ? 'not-listening' : 'no-check-program';
+  const cause = obstacleCauses.get(readiness.obstacle) ?? 'starting';
   return { cause, text: readiness.detail, isLasting: readiness.isLasting };
 }
 

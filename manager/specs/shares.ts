@@ -3,6 +3,7 @@ import { isTargetOf } from '../../common/pure/share-targets.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import type { ServiceSpec, Share } from '../../proto/gen/specs.ts';
 import { nameKey } from '../store/buckets.ts';
+import { sharesKey } from '../store/container-options.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
@@ -24,4 +25,9 @@ export function sharedServices(
     );
     return service === undefined ? [] : { service, share };
   });
+}
+
+/** The services that share something of another service or of a container. */
+export function sharingServices(view: StoreView): readonly ServiceRow[] {
+  return view.rowsBy(Table.services, sharesKey);
 }

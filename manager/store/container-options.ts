@@ -15,3 +15,12 @@ export function hasContainerOptions(task: TaskSpec | undefined): boolean {
 export function hasTmpfsOptions(task: TaskSpec | undefined): boolean {
   return task?.container?.mounts.some(({ tmpfsOptions }) => tmpfsOptions.length > 0) === true;
 }
+
+/** Index key of the services that have shares. It is not a bucket. */
+export const sharesKey = 'shares';
+
+/** True when the task has settings that releases before 0.4.0 would ignore. */
+export function hasSharesOrHooks(task: TaskSpec | undefined): boolean {
+  const { shares = [], hooks = [] } = task?.container ?? {};
+  return shares.length + hooks.length > 0;
+}

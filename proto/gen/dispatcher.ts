@@ -996,6 +996,10 @@ export interface Assignment {
   readonly readiness: ReadinessChecks | undefined;
   /** The container's standard input closes with that of the first client that attaches. */
   readonly closesStdin: boolean;
+  /** See `ServiceSpec.operator_shares`. The task runs only while its targets have `is_open_to_operators`. */
+  readonly operatorShares: boolean;
+  /** The task belongs to a stack, and an operator may run its spec. */
+  readonly isOpenToOperators: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1029,6 +1033,8 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     identity: fields.identity,
     readiness: fields.readiness,
     closesStdin: fields.closesStdin ?? false,
+    operatorShares: fields.operatorShares ?? false,
+    isOpenToOperators: fields.isOpenToOperators ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1116,10 +1122,12 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writer.finish(mark);
   }
   if (value.closesStdin) writer.bool(4000, value.closesStdin);
+  if (value.operatorShares) writer.bool(4240, value.operatorShares);
+  if (value.isOpenToOperators) writer.bool(4248, value.isOpenToOperators);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 490, 500];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 490, 500, 530, 531];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1149,6 +1157,8 @@ export function readAssignment(reader: Reader): Assignment {
     identity: undefined,
     readiness: undefined,
     closesStdin: false,
+    operatorShares: false,
+    isOpenToOperators: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1264,6 +1274,12 @@ export function readAssignment(reader: Reader): Assignment {
       }
       case 4000:
         value.closesStdin = reader.bool('closesStdin');
+        break;
+      case 4240:
+        value.operatorShares = reader.bool('operatorShares');
+        break;
+      case 4248:
+        value.isOpenToOperators = reader.bool('isOpenToOperators');
         break;
       default:
         unknown = reader.skip(tag, assignmentFields, unknown);

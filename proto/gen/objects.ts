@@ -8813,7 +8813,7 @@ export function readTaskStatus(reader: Reader): TaskStatus {
 
 /** What a node has seen of a container's ports and of its health check's program. */
 export interface TaskReadiness {
-  /** Why the running container is not ready: `port` or `check-program`; otherwise empty. It stays on a task that is shut down meanwhile. */
+  /** Why the container is not ready: `port`, `check-program`, `hook` or `share`; otherwise empty. It stays on a task that is shut down meanwhile. */
   readonly obstacle: string;
   /** The obstacle as a clause about the task. */
   readonly detail: string;
@@ -8821,6 +8821,9 @@ export interface TaskReadiness {
   readonly isLasting: boolean;
   /** Those of `ReadinessChecks.watched_ports` on which the container has listened. */
   readonly openPorts: readonly TcpPort[];
+  /** The `post_start` commands that have yet to succeed, and the engine's id for the first of them. Only the node's journal keeps them. */
+  readonly pendingHooks: number;
+  readonly hookExecId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8832,6 +8835,8 @@ export function newTaskReadiness(fields: Partial<TaskReadiness> = {}): TaskReadi
     detail: fields.detail ?? '',
     isLasting: fields.isLasting ?? false,
     openPorts: fields.openPorts ?? noItems,
+    pendingHooks: fields.pendingHooks ?? 0,
+    hookExecId: fields.hookExecId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8857,10 +8862,12 @@ export function writeTaskReadiness(writer: Writer, value: TaskReadiness): void {
     writeTcpPort(writer, item);
     writer.finish(mark);
   }
+  if (value.pendingHooks !== 0) writer.uint32(40, value.pendingHooks, 'TaskReadiness.pendingHooks');
+  if (value.hookExecId !== '') writer.string(50, value.hookExecId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskReadinessFields: readonly number[] = [1, 2, 3, 4];
+const taskReadinessFields: readonly number[] = [1, 2, 3, 4, 5, 6];
 
 export function readTaskReadiness(reader: Reader): TaskReadiness {
   const value: Draft<TaskReadiness> = {
@@ -8868,6 +8875,8 @@ export function readTaskReadiness(reader: Reader): TaskReadiness {
     detail: '',
     isLasting: false,
     openPorts: noItems,
+    pendingHooks: 0,
+    hookExecId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8888,6 +8897,12 @@ export function readTaskReadiness(reader: Reader): TaskReadiness {
         reader.leave(outerEnd);
         break;
       }
+      case 40:
+        value.pendingHooks = reader.uint32('pendingHooks');
+        break;
+      case 50:
+        value.hookExecId = reader.string('hookExecId');
+        break;
       default:
         unknown = reader.skip(tag, taskReadinessFields, unknown);
     }

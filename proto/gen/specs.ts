@@ -1184,6 +1184,8 @@ export interface ServiceSpec {
   readonly oneOff: OneOff | undefined;
   /** Why the service must share a node with others. Only a release sets it, and clients never see it. */
   readonly group: GroupSettings | undefined;
+  /** An operator has chosen the container, which has shares. Only the control API sets it. */
+  readonly operatorShares: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1208,6 +1210,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     scaling: fields.scaling,
     oneOff: fields.oneOff,
     group: fields.group,
+    operatorShares: fields.operatorShares ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1286,10 +1289,11 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
     writeGroupSettings(writer, value.group);
     writer.finish(mark);
   }
+  if (value.operatorShares) writer.bool(4240, value.operatorShares);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95, 500, 520];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95, 500, 520, 530];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1310,6 +1314,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     scaling: undefined,
     oneOff: undefined,
     group: undefined,
+    operatorShares: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1399,6 +1404,9 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 4240:
+        value.operatorShares = reader.bool('operatorShares');
+        break;
       default:
         unknown = reader.skip(tag, serviceSpecFields, unknown);
     }
@@ -3797,6 +3805,10 @@ export interface Share {
   /** `none`, `host` or `shareable`. */
   readonly mode: string;
   readonly readOnly: boolean;
+  /** The container starts only while its target is healthy. */
+  readonly awaitsHealth: boolean;
+  /** Set only in an assignment: its mounts include all of the target's, so the target needs no container. */
+  readonly isMounted: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3809,6 +3821,8 @@ export function newShare(fields: Partial<Share> = {}): Share {
     container: fields.container ?? '',
     mode: fields.mode ?? '',
     readOnly: fields.readOnly ?? false,
+    awaitsHealth: fields.awaitsHealth ?? false,
+    isMounted: fields.isMounted ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3831,10 +3845,12 @@ export function writeShare(writer: Writer, value: Share): void {
   if (value.container !== '') writer.string(26, value.container);
   if (value.mode !== '') writer.string(34, value.mode);
   if (value.readOnly) writer.bool(40, value.readOnly);
+  if (value.awaitsHealth) writer.bool(48, value.awaitsHealth);
+  if (value.isMounted) writer.bool(56, value.isMounted);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const shareFields: readonly number[] = [1, 2, 3, 4, 5];
+const shareFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readShare(reader: Reader): Share {
   const value: Draft<Share> = {
@@ -3843,6 +3859,8 @@ export function readShare(reader: Reader): Share {
     container: '',
     mode: '',
     readOnly: false,
+    awaitsHealth: false,
+    isMounted: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3862,6 +3880,12 @@ export function readShare(reader: Reader): Share {
         break;
       case 40:
         value.readOnly = reader.bool('readOnly');
+        break;
+      case 48:
+        value.awaitsHealth = reader.bool('awaitsHealth');
+        break;
+      case 56:
+        value.isMounted = reader.bool('isMounted');
         break;
       default:
         unknown = reader.skip(tag, shareFields, unknown);

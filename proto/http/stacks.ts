@@ -82,6 +82,8 @@ export interface StackPlan {
   readonly EmptyVolumes?: readonly EmptyVolume[] | undefined;
   /** True if the caller's role allows restoring them. */
   readonly MayRestore?: boolean | undefined;
+  /** The daemon knows the labels `shoal.share.*` and `shoal.hooks.*`. */
+  readonly SupportsSharing?: boolean | undefined;
   readonly Questions: readonly { readonly ID: string; readonly Text: string }[];
   /** A release is refused unless this is empty. */
   readonly Errors: readonly PlanNote[];

@@ -14,6 +14,7 @@ import { limitSteps } from './careless/limit-steps.ts';
 import { oneOffSteps } from './careless/one-off-steps.ts';
 import { readmeSteps } from './careless/readme-steps.ts';
 import { readySteps } from './careless/ready-steps.ts';
+import { sidecarSteps } from './careless/sidecar-steps.ts';
 import { scalingSteps } from './careless/scaling-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
 import { backendStep, verdictSteps } from './careless/verdict-steps.ts';
@@ -57,6 +58,10 @@ describe('faults and status', () => {
 describe('verdicts by what clients see', () => {
   verdictSteps(cluster);
   backendStep(cluster);
+});
+
+describe('sidecars and hooks', () => {
+  sidecarSteps(cluster);
 });
 
 describe('scaling', () => {

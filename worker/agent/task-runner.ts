@@ -6,13 +6,28 @@ import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import type { Permit, Semaphore } from '../../common/run/semaphore.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import type { Assignment, FoundIdentity, NodeNetwork } from '../../proto/gen/dispatcher.ts';
-import { newTaskStatus, RestartPhase, TaskState } from '../../proto/gen/objects.ts';
+import type { Assignment, FoundIdentity } from '../../proto/gen/dispatcher.ts';
+import {
+  newTaskReadiness,
+  newTaskStatus,
+  RestartPhase,
+  TaskState,
+} from '../../proto/gen/objects.ts';
 import type { TaskStatus } from '../../proto/gen/objects.ts';
-import type { ContainerView, Executor } from '../executor/contract.ts';
+import type { ContainerView } from '../executor/contract.ts';
+import { isOnOverlay, isRouted, loginOf, lostAddresses, stopGraceMs } from './assignment-facts.ts';
 import { ConnectionDrain, type DrainProbes } from './connection-drain.ts';
 import { EarlyChecks } from './early-checks.ts';
 import { HealthNotes } from './health-notes.ts';
+import { Hooks } from './hooks.ts';
+import {
+  findSharing,
+  hasTargets,
+  heldBy,
+  withTargets,
+  type ShareParts,
+  type Sharing,
+} from './shares.ts';
 import { Readiness } from './readiness.ts';
 import { currentRun, Restarts, type RestartChange } from './restarts.ts';
 import type { ActionFailure } from '../task/step.ts';
@@ -27,9 +42,6 @@ import {
   type IdentitySource,
 } from '../task/image-volumes.ts';
 
-/** Stop grace period when the spec sets none, in milliseconds (swarm mode's default). */
-const defaultStopGraceMs = 10_000;
-
 /**
  * Delay before the runner inspects a container again after an engine error or while its health is
  * unknown, in milliseconds. An engine event usually arrives sooner.
@@ -39,8 +51,7 @@ const engineRetryMs = 1_000;
 /** Delay between inspections of a task that waits to become healthy. A failed check emits no event that the agent watches. */
 const checkPollMs = 2_000;
 
-export interface TaskRunnerParts extends DrainProbes {
-  readonly executor: Executor;
+export interface TaskRunnerParts extends DrainProbes, ShareParts {
   readonly secrets: TaskSecrets;
   readonly sockets?: TaskSockets | undefined;
   readonly guard?: StartGuard | undefined;
@@ -56,8 +67,14 @@ export interface TaskRunnerParts extends DrainProbes {
   readonly report: (taskId: string, status: TaskStatus) => void;
 }
 
-/** The engine operation (prepare, start or stop) in progress on the task's container. */
+/** Delay between two looks at the containers whose namespaces a task shares. A plain container's events reach no runner. */
+const sharePollMs = 500;
+
+type ActionKind = 'prepare' | 'start' | 'hook' | 'stop';
+
+/** The engine operation in progress on the task's container. */
 interface Action {
+  readonly kind: ActionKind;
   readonly abort: AbortController;
   /** The grace period if the action is a stop; otherwise undefined. */
   readonly stopGraceMs: number | undefined;
@@ -79,6 +96,8 @@ export class TaskRunner {
   readonly #kicked = new Wakeup();
   #isRemoved = false;
   #isPulling = false;
+  /** The runner has removed the container to create it again, so the task has not lost it. */
+  #isRecreating = false;
   #identity: FoundIdentity | undefined;
   /** The assignment under which `#identity` was last reported. */
   #identified: Assignment | undefined;
@@ -93,6 +112,9 @@ export class TaskRunner {
   #stopRetry: StopRetry;
   readonly #notes: HealthNotes;
   readonly #restarts: Restarts;
+  readonly #hooks: Hooks;
+  /** Undefined unless the task is meant to run, and shares with another container. */
+  #sharing: Sharing | undefined;
   #earlyChecks = new EarlyChecks();
   #readiness: Readiness;
   /** The engine's last error message, so that a repeated error is logged only once. */
@@ -110,6 +132,7 @@ export class TaskRunner {
     this.#drain = new ConnectionDrain({ ...parts, kicked: this.#kicked });
     this.#stopRetry = new StopRetry(parts.clock);
     this.#restarts = new Restarts(parts.clock);
+    this.#hooks = new Hooks(parts, this.#status);
     this.#notes = new HealthNotes(this.#status);
     this.#readiness = new Readiness(parts, this.#status);
   }
@@ -148,6 +171,8 @@ export class TaskRunner {
     if (this.#isPulling && loginOf(assignment) !== loginOf(this.#assignment))
       this.#endAction('the registry login has changed');
     this.#assignment = { ...assignment, desiredState };
+    if (assignment.inPlace?.suspended === true && this.#action?.kind === 'hook')
+      this.#endAction('the task is suspended');
     if (wasWanted && assignment.desiredState > TaskState.running) {
       this.#endAction('the task is to stop');
     }
@@ -216,11 +241,24 @@ export class TaskRunner {
 
   async #step(signal: AbortSignal): Promise<void> {
     const container = this.#earlyChecks.apply(await this.#inspect(signal));
-    await this.#readiness.look(this.#assignment, currentRun(this.#status), container, signal);
+    await this.#observe(container, signal);
     if (this.#isRemoved) return;
+    this.#isRecreating &&=
+      container === undefined && this.#sharing !== undefined && this.#failure === undefined;
+    if (!this.#isRecreating) return await this.#advance(container, signal);
+    await this.#act('prepare', signal);
+    this.kick();
+  }
+
+  async #advance(container: ContainerView | undefined, signal: AbortSignal): Promise<void> {
     if (container !== undefined && this.#identified !== this.#assignment) this.#identify(container);
     this.#notes.observe(currentRun(this.#status), container);
-    const task = { assignment: this.#assignment, status: this.#status, container };
+    const obstacle = this.#sharing?.obstacle ?? '';
+    const task = {
+      assignment: heldBy(obstacle, this.#assignment),
+      status: this.#status,
+      container,
+    };
     const step = this.#restarts.step(task, {
       desired: this.#assignment.desiredState,
       state: this.#status.state,
@@ -230,10 +268,12 @@ export class TaskRunner {
       failure: this.#failure,
       lostAddresses: lostAddresses(this.#assignment, container),
       waitsForHealth: this.#assignment.waitsForHealth,
-      isUnreachable: this.#readiness.isUnreachable,
+      isUnreachable: this.#readiness.isUnreachable || this.#hooks.isPending,
+      fault: this.#hooks.fault || obstacle,
       anonymousVolumes: anonymousVolumes(this.#assignment, container),
     });
-    if (step.action !== 'start') this.#endLaunch();
+    if (step.action === 'start') this.#hooks.beforeStart(this.#assignment, this.#status);
+    else this.#endLaunch();
     if (step.report !== undefined) this.#report(step.report, container);
     if (this.#status.state > TaskState.running && container?.state !== 'running') {
       const { secrets } = this.#parts;
@@ -251,6 +291,44 @@ export class TaskRunner {
     this.kick();
   }
 
+  /** Looks at the task's targets and ports. */
+  async #observe(container: ContainerView | undefined, signal: AbortSignal): Promise<void> {
+    const assignment = this.#assignment;
+    const isLive =
+      assignment.desiredState <= TaskState.running && this.#status.state <= TaskState.running;
+    this.#sharing =
+      isLive && hasTargets(assignment)
+        ? await findSharing(this.#parts, assignment, container, signal)
+        : undefined;
+    if (this.#hooks.isPending) return;
+    const addresses = this.#sharing?.addresses ?? [];
+    const reached = container && addresses.length > 0 ? { ...container, addresses } : container;
+    await this.#readiness.look(assignment, currentRun(this.#status), reached, signal);
+  }
+
+  /** The assignment from which to create the container. Undefined, after a pause, if a target is missing. */
+  async #resolved(signal: AbortSignal): Promise<Assignment | undefined> {
+    const assignment = this.#assignment;
+    if (!hasTargets(assignment)) return assignment;
+    const { obstacle, shares } = await findSharing(this.#parts, assignment, undefined, signal);
+    return (await this.#waitsFor(obstacle, signal)) ? undefined : withTargets(assignment, shares);
+  }
+
+  /** Reports why the task waits for a target, and pauses. Returns false if `detail` is empty. */
+  async #waitsFor(detail: string, signal: AbortSignal): Promise<boolean> {
+    if (detail === '') {
+      if (this.#status.readiness?.obstacle === 'share')
+        this.#setStatus({ ...this.#status, readiness: undefined });
+      return false;
+    }
+    this.#endLaunch();
+    const readiness = newTaskReadiness({ obstacle: 'share', detail });
+    if (this.#status.message !== detail)
+      this.#setStatus({ ...this.#status, message: detail, readiness });
+    await this.#parts.clock.sleep(sharePollMs, signal);
+    return true;
+  }
+
   /** Schedules the next step if no event will announce it. */
   async #idle(
     container: ContainerView | undefined,
@@ -258,12 +336,17 @@ export class TaskRunner {
     signal: AbortSignal,
   ): Promise<void> {
     const isStarting = currentRun(this.#status).state === TaskState.starting;
+    if (isStarting && container?.state === 'running' && this.#hooks.isPending) {
+      await this.#act('hook', signal);
+      this.kick();
+      return;
+    }
     if (container?.state === 'running') this.#reportReadiness();
     const pauseMs = againInMs ?? this.#readiness.pauseMs;
     if (pauseMs === 0) this.kick();
     else if (pauseMs !== undefined) await this.#lookAgainSoon(signal, pauseMs);
     else if (isStarting && container?.state === 'running') await this.#watchChecks(signal);
-    else if (container?.health === 'unknown') await this.#lookAgainSoon(signal);
+    else if (container?.health === 'unknown' || this.#sharing) await this.#lookAgainSoon(signal);
   }
 
   #reportReadiness(): void {
@@ -334,17 +417,17 @@ export class TaskRunner {
     return isPlanned && this.#assignment.networks.some(isRouted);
   }
 
-  async #act(action: 'prepare' | 'start' | 'stop', signal: AbortSignal): Promise<void> {
+  async #act(action: ActionKind, signal: AbortSignal): Promise<void> {
     const abort = new AbortController();
     const graceMs = action === 'stop' ? stopGraceMs(this.#assignment) : undefined;
-    this.#action = { abort, stopGraceMs: graceMs };
+    this.#action = { kind: action, abort, stopGraceMs: graceMs };
     if (signal.aborted) abort.abort(signal.reason);
     try {
       await this.#perform(action, abort.signal);
     } catch (error) {
       if (abort.signal.aborted) return;
       if (action === 'stop' && isShoalError(error)) this.#noteStopFailed(error);
-      else if (action !== 'stop' && isRefusal(error))
+      else if (action !== 'stop' && action !== 'hook' && isRefusal(error))
         this.#failure = { action, message: error.message };
       else throw error;
     } finally {
@@ -366,12 +449,22 @@ export class TaskRunner {
     this.#failure = { action: 'stop', message, isLasting };
   }
 
-  async #perform(action: 'prepare' | 'start' | 'stop', signal: AbortSignal): Promise<void> {
+  async #perform(action: ActionKind, signal: AbortSignal): Promise<void> {
     switch (action) {
       case 'prepare':
         await this.#prepare(signal);
         return;
+      case 'hook':
+        await this.#hooks.postStart(
+          this.#assignment,
+          () => {
+            this.#setStatus(this.#status);
+          },
+          signal,
+        );
+        return;
       case 'start':
+        if (this.#sharing && !(await this.#followTargets(this.#sharing, signal))) return;
         // After a reboot, the node's routes and DNS may not be back yet.
         if (this.#status.restart !== undefined && isOnOverlay(this.#assignment))
           await this.#parts.routed(this.#assignment, signal);
@@ -382,6 +475,17 @@ export class TaskRunner {
     }
   }
 
+  /** The engine cannot give a container another target, so one whose target was replaced is created again. Returns true if it may start. */
+  async #followTargets({ obstacle, isOutdated }: Sharing, signal: AbortSignal): Promise<boolean> {
+    if (await this.#waitsFor(obstacle, signal)) return false;
+    if (!isOutdated) return true;
+    this.#endLaunch();
+    this.#hooks.reset(this.#assignment);
+    this.#isRecreating = true;
+    await this.#remove(await this.#inspect(signal), signal);
+    return false;
+  }
+
   /**
    * Stops the container. @throws ShoalError `timeout` when the engine neither stops it nor returns
    * an error, as when a process hangs on a dead disk
@@ -389,6 +493,7 @@ export class TaskRunner {
   async #stop(signal: AbortSignal): Promise<void> {
     const { clock, executor } = this.#parts;
     const graceMs = stopGraceMs(this.#assignment);
+    await this.#hooks.preStop(this.#assignment, graceMs, signal);
     this.#stopRetry.begin();
     const deadline = { clock, durationMs: graceMs + stopPatienceMs, signal };
     await withDeadline(deadline, (inner) => executor.stop(this.#assignment.taskId, graceMs, inner));
@@ -412,6 +517,7 @@ export class TaskRunner {
     if (this.#assignment.identity !== undefined) await this.#awaitImageVolumes(signal);
     if (this.#status.message !== this.#delay) this.#progress('preparing');
     if (isOnOverlay(this.#assignment)) await this.#parts.routed(this.#assignment, signal);
+    while (hasTargets(this.#assignment) && !(await this.#resolved(signal)));
     await this.#guarded('prepare', signal, async () => {
       this.#launch = await launches.take(signal);
       signal.throwIfAborted();
@@ -420,7 +526,9 @@ export class TaskRunner {
         onProgress(message);
         this.#delay = this.#status.message;
       };
-      await executor.prepare(this.#assignment, onDelay, signal, (notice) => {
+      const resolved = await this.#resolved(signal);
+      if (resolved === undefined) return;
+      await executor.prepare(resolved, onDelay, signal, (notice) => {
         this.#notice = notice;
       });
     });
@@ -460,6 +568,7 @@ export class TaskRunner {
       signal.throwIfAborted();
       // A reboot since the container was created has emptied the tmpfs.
       await this.#parts.secrets.provide(this.#assignment, signal);
+      if (this.#hooks.isPending) this.#setStatus(this.#status);
       this.#isRestarting = this.#status.restart !== undefined;
       await executor.start(this.#assignment, signal);
       this.#restarts.started(this.#status);
@@ -503,6 +612,7 @@ export class TaskRunner {
     const container = await executor.inspect(taskId, signal);
     if (container?.state === 'running') {
       try {
+        await this.#hooks.preStop(this.#assignment, stopGraceMs(this.#assignment), signal);
         await executor.stop(taskId, stopGraceMs(this.#assignment), signal);
       } catch (error) {
         if (signal.aborted || !isRefusal(error)) throw error;
@@ -555,7 +665,8 @@ export class TaskRunner {
     else await this.#lookAgainSoon(signal, pauseMs ?? checkPollMs);
   }
 
-  async #lookAgainSoon(signal: AbortSignal, durationMs = engineRetryMs): Promise<void> {
+  async #lookAgainSoon(signal: AbortSignal, pauseMs = engineRetryMs): Promise<void> {
+    const durationMs = this.#sharing ? Math.min(pauseMs, sharePollMs) : pauseMs;
     const deadline = { clock: this.#parts.clock, durationMs, signal };
     await withDeadline(deadline, (inner) => this.#kicked.wait(inner));
     this.kick();
@@ -601,29 +712,9 @@ export class TaskRunner {
   }
 
   #setStatus(status: TaskStatus): void {
-    this.#status = status;
-    this.#parts.report(this.#assignment.taskId, status);
+    this.#status = this.#hooks.mark(status);
+    this.#parts.report(this.#assignment.taskId, this.#status);
   }
-}
-
-function lostAddresses(
-  { addresses }: Assignment,
-  container: ContainerView | undefined,
-): readonly string[] {
-  if (container?.state !== 'running') return [];
-  return addresses
-    .map(({ address }) => address.split('/')[0] ?? '')
-    .filter((address) => !container.addresses.includes(address));
-}
-
-/** True when the task is on an overlay network other than ingress. */
-function isOnOverlay({ networks }: Assignment): boolean {
-  return networks.some((network) => isRouted(network) && !network.ingress);
-}
-
-/** True when published ports or VIPs can lead to a task on the network. */
-function isRouted({ localDriver }: NodeNetwork): boolean {
-  return localDriver === '';
 }
 
 /**
@@ -638,13 +729,4 @@ function isRefusal(error: unknown): error is ShoalError {
       error.code === 'invalidArgument' ||
       error.code === 'timeout')
   );
-}
-
-function loginOf({ spec }: Assignment): string {
-  return spec?.container?.registryAuth ?? '';
-}
-
-function stopGraceMs(assignment: Assignment): number {
-  const graceNs = assignment.spec?.container?.stopGracePeriodNs;
-  return graceNs === undefined ? defaultStopGraceMs : Math.ceil(graceNs / 1e6);
 }

@@ -82,7 +82,8 @@ export class TaskSet {
       return;
     }
     const turns = { launches: this.#launches, removals: this.#removals };
-    const runner = new TaskRunner({ ...this.#parts, ...turns }, assignment, status);
+    const peers = (): Assignment[] => Array.from(this.#runners.values(), (one) => one.assignment);
+    const runner = new TaskRunner({ ...this.#parts, ...turns, peers }, assignment, status);
     this.#runners.set(assignment.taskId, runner);
     this.#parts.group.spawn(`task ${assignment.taskId}`, (signal) => this.#run(runner, signal));
   }

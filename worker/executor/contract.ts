@@ -1,3 +1,4 @@
+import type { ExecResult } from '../../common/ports/engine-api.ts';
 import type { Assignment } from '../../proto/gen/dispatcher.ts';
 import type { NodeDescription, TaskAddress, TaskStatus } from '../../proto/gen/objects.ts';
 
@@ -35,6 +36,8 @@ export interface ContainerView {
   /** The names of the mounted volumes by path; absent without `imageVolumes`. */
   readonly volumeNames?: Readonly<Record<string, string>>;
   readonly hostname?: string | undefined;
+  /** The ids of the containers whose namespaces it joins. */
+  readonly joined?: readonly string[];
 }
 
 /**
@@ -86,6 +89,17 @@ export interface Executor {
   start(assignment: Assignment, signal: AbortSignal): Promise<void>;
   /** The task's container, or undefined when there is none. */
   inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined>;
+  /** Any container of the engine that has this name or id. */
+  inspectNamed(name: string, signal: AbortSignal): Promise<ContainerView | undefined>;
+  /** Prepares one of an event's hooks in the running container, and returns the id for `finishHook`. */
+  createHook(
+    assignment: Assignment,
+    event: string,
+    index: number,
+    signal: AbortSignal,
+  ): Promise<string>;
+  /** Starts the hook unless it has been started, and waits for its end. */
+  finishHook(execId: string, signal: AbortSignal): Promise<ExecResult>;
   /** Runs the container's health check once. Returns undefined without a result. */
   checkHealth(taskId: string, signal: AbortSignal): Promise<boolean | undefined>;
   /** The program that the health check needs and the container lacks; otherwise empty. */

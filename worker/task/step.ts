@@ -47,7 +47,9 @@ export interface TaskStepInput {
   readonly lostAddresses: readonly string[];
   /** A task that has never been healthy keeps starting, however many checks fail. */
   readonly waitsForHealth: boolean;
-  /** A port on which the starting task must listen accepts no connections yet. */
+  /** Why the running container must be stopped and fail, such as a failed hook. */
+  readonly fault?: string;
+  /** A port on which the starting task must listen accepts no connections yet, or a hook has not finished. */
   readonly isUnreachable?: boolean;
   /** The image's volumes that the report of RUNNING names, because the spec does not mount them. */
   readonly anonymousVolumes?: readonly string[];
@@ -186,6 +188,7 @@ function stepCreated(facts: TaskStepInput): TaskStep {
 }
 
 function stepRunning(facts: TaskStepInput, container: ContainerInfo): TaskStep {
+  if (facts.fault) return stopRunning(facts, facts.fault);
   const [lost] = facts.lostAddresses;
   if (lost !== undefined) {
     return stopRunning(

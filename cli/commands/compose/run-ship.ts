@@ -7,6 +7,7 @@ import { acceptAndUpload, type DeployArgs } from '../stack/deploy.ts';
 import { ProjectImages } from '../stack/images.ts';
 import type { PreparedProject } from '../stack/project.ts';
 import { SnapshotOffer } from '../stack/snapshot-offer.ts';
+import { checkSharingSupport } from '../stack/older-sharing.ts';
 import { preferredNodes } from '../stack/preferred-nodes.ts';
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { imageOf } from '../../compose/translate/service.ts';
@@ -50,6 +51,7 @@ export async function shipServices(
   };
   const input = { name: project.model.name, body: { ...body, ...pending } };
   const planned = await callRoute(context, 'POST /shoal/stacks/:name/plan', input, signal);
+  checkSharingSupport(body, planned);
   const plan = await images.withHints(planned, signal);
   const offer = new SnapshotOffer(context, { plan, paths, flags });
   const warnings = plan.Warnings.map(({ Message }) => Message);

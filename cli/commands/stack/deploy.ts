@@ -23,6 +23,7 @@ import { acceptPlan, timeoutSeconds } from './plan.ts';
 import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
 import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
+import { checkSharingSupport } from './older-sharing.ts';
 import { preferredNodes } from './preferred-nodes.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
@@ -84,6 +85,7 @@ export async function runDeploy(
     { name, body: { ...body, ...pending } },
     signal,
   );
+  checkSharingSupport(body, planned);
   const plan = await images.withHints(withoutLeftOut(planned, project), signal);
   const offer = new SnapshotOffer(context, { plan, paths, flags });
   printPlan(context, plan, { ...prepared, offers: await offer.find(signal) }, flags);

@@ -7,6 +7,7 @@ import type { ComposeMount } from '../../compose/model.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { readProjectPaths, type ProjectPath } from '../../compose/paths/project-paths.ts';
 import type { Finding } from '../../compose/translate/findings.ts';
+import { withInheritedMounts } from '../../compose/translate/sharing.ts';
 import { translateProject, type Translation } from '../../compose/translate/translate.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
@@ -32,10 +33,11 @@ export interface PreparedProject extends Pick<Translation, 'request'> {
  * @throws CliError with every key that is refused
  */
 export function prepareProject(
-  project: ComposeProject,
+  loaded: ComposeProject,
   disk: ProjectDisk,
   remembered: Readonly<Record<string, string>>,
 ): PreparedProject {
+  const project = { ...loaded, model: withInheritedMounts(loaded.model) };
   const { paths, classes, projectMount, ...read } = readProjectPaths(project, disk, remembered);
   const { findings, request, builds } = translateProject(project.model, {
     projectMount,

@@ -2,6 +2,7 @@ import type { JsonRecord } from '../../../common/pure/json.ts';
 import type { ComposeHealthcheck } from '../model.ts';
 import { translateFileUses } from './files.ts';
 import type { Place } from './findings.ts';
+import { translateHooks } from './hooks.ts';
 import { translatePrivileges } from './host-options.ts';
 import { literal } from './names.ts';
 import type { ServiceScope } from './scope.ts';
@@ -13,7 +14,7 @@ export function translateContainer(scope: ServiceScope, hasTemplates: boolean): 
     // An empty list is dropped on the way; the engine clears the image's entrypoint for `[""]`.
     Command: service.entrypoint?.length === 0 ? [''] : (service.entrypoint ?? undefined),
     Args: service.command ?? undefined,
-    Env: variables(scope, hasTemplates),
+    Env: [...variables(scope, hasTemplates), ...translateHooks(scope)],
     Hostname: service.hostname,
     User: service.user,
     Groups: service.group_add,

@@ -11,7 +11,6 @@ export function translateHostOptions({ service, place, labels }: ServiceScope): 
   const shmBytes = place.at('shm_size').bytes(service.shm_size);
   if (shmBytes) labels.set(HostOptionLabel.shmSize, String(shmBytes));
   if (service.pid === 'host') labels.set(HostOptionLabel.pid, 'host');
-  else if (service.pid) place.at('pid').refused('only the mode host is supported');
 
   const devices = (service.devices ?? []).map(({ source, target = source, permissions = 'rwm' }) =>
     source.startsWith('/') ? `${source}:${target}:${permissions}` : source,

@@ -4,6 +4,7 @@ import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
 import type { ComposeRollout } from '../model.ts';
 import type { Place } from './findings.ts';
 import type { ServiceScope } from './scope.ts';
+import { sharedNames } from './sharing.ts';
 
 /** The engine restarts a container almost at once. The delay doubles in a crash loop. */
 const restartDelayNs = 1e9;
@@ -41,14 +42,17 @@ export function translateMode(scope: ServiceScope, labels: ReadonlyMap<string, s
 }
 
 export function translateDependencies({ model, service }: ServiceScope): ReleaseDependency[] {
+  const shared = sharedNames(model, service);
+  const started = { condition: 'service_started', required: true, restart: true };
+  const implied = Object.fromEntries(shared.map((name) => [name, started]));
   // An optional dependency may belong to a profile that is not active.
-  return Object.entries(service.depends_on ?? {})
+  return Object.entries({ ...implied, ...service.depends_on })
     .filter(([name]) => Object.hasOwn(model.services, name))
     .map(([name, { condition, required = true, restart = false }]) => ({
       Service: name,
       Condition: conditions[condition] ?? 'started',
       Required: required,
-      Restart: restart,
+      Restart: restart || shared.includes(name),
     }));
 }
 

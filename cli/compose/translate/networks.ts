@@ -61,11 +61,8 @@ export function translateAttachments(scope: ServiceScope): JsonRecord[] {
     place.at('network_mode').changed('other services reach it only through its published ports');
     return [];
   }
-  if (mode !== undefined) {
-    const kind = mode.replace(/:.*/s, ':');
-    place.at('network_mode').refused(`the mode ${kind} is not supported: use networks, or host`);
-    return [];
-  }
+  if (mode === '') place.at('network_mode').refused('it is empty: remove it, or give a mode');
+  if (mode !== undefined) return [];
   const vips: string[] = [];
   const attachments = Object.entries(service.networks ?? {}).map(([key, attachment]) => {
     const here = place.at('networks', key);
@@ -103,6 +100,10 @@ function linkNames(model: ComposeModel, name: string): string[] {
 export function translatePorts({ service, place, labels }: ServiceScope): JsonRecord[] {
   if (service.network_mode === 'host') {
     if (service.ports?.length) place.at('ports').ignored('the service uses the host network');
+    return [];
+  }
+  if (service.network_mode === 'none') {
+    if (service.ports?.length) place.at('ports').ignored('the service has no network');
     return [];
   }
   const ports = new Map<string, { readonly port: ComposePort; readonly addresses: Set<string> }>();

@@ -23,13 +23,14 @@ import { translateMounts, type Mounts } from './mounts.ts';
 import { objectName } from './names.ts';
 import { translateAttachments, translatePorts } from './networks.ts';
 import type { ServiceScope } from './scope.ts';
+import { translateSharing } from './sharing.ts';
 
 const translatedKeys = `image build platform pull_policy entrypoint command environment labels
   container_name hostname user group_add working_dir init tty stdin_open read_only stop_signal
   stop_grace_period healthcheck logging restart scale deploy depends_on network_mode networks ports
   links extra_hosts dns dns_search dns_opt volumes tmpfs secrets configs privileged cap_add cap_drop
   security_opt sysctls ulimits pid shm_size devices gpus cpus mem_limit mem_reservation
-  mem_swappiness memswap_limit pids_limit oom_score_adj`;
+  mem_swappiness memswap_limit pids_limit oom_score_adj ipc volumes_from post_start pre_stop`;
 
 const deployKeys = 'mode replicas labels endpoint_mode resources restart_policy placement';
 
@@ -38,18 +39,15 @@ const harmlessKeys = 'attach develop expose profiles env_file label_file x-shoal
 
 /** Keys without which a service would not work, and the values of each that are the default. */
 const refusedKeys: Readonly<Record<string, readonly unknown[]>> = {
-  ipc: ['private', 'shareable'],
   runtime: ['runc'],
   uts: [],
   cgroup: ['private'],
   userns_mode: [],
-  volumes_from: [],
   provider: [],
   models: [],
   credential_spec: [],
   use_api_socket: [],
   pre_start: [],
-  post_start: [],
 };
 
 /** The tag that a service runs, and that its build gets. */
@@ -99,13 +97,9 @@ export function translateService(scope: ServiceScope): ReleaseService {
     },
   };
   translateHostOptions(scope);
+  const isShared = translateSharing(scope);
   addLabels(scope, own, mode, { hasHome, hasData });
-  const usesHost =
-    service.network_mode === 'host' ||
-    labels.has(ComposeLabel.sticky) ||
-    ports.some((port) => port['PublishMode'] === 'host');
-  const order =
-    hasData || usesHost || deploy.placement?.max_replicas_per_node ? 'stop-first' : 'start-first';
+  const order = hasData || isShared || occupiesNode(scope, ports) ? 'stop-first' : 'start-first';
   const Spec = {
     Name: objectName(`${model.name}_${name}`),
     Labels: Object.fromEntries([
@@ -126,6 +120,16 @@ export function translateService(scope: ServiceScope): ReleaseService {
     Pull: service.pull_policy === 'always',
     Volumes: mounts.length === 0 ? undefined : volumeFacts(scope, own),
   };
+}
+
+/** True when a task holds something of its node that a second task could not get. */
+function occupiesNode({ service, labels }: ServiceScope, ports: readonly JsonRecord[]): boolean {
+  return (
+    service.network_mode === 'host' ||
+    labels.has(ComposeLabel.sticky) ||
+    ports.some((port) => port['PublishMode'] === 'host') ||
+    Boolean(service.deploy?.placement?.max_replicas_per_node)
+  );
 }
 
 function volumeFacts(

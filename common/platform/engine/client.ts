@@ -20,6 +20,8 @@ import type {
   NetworkCreated,
   NetworkDetails,
   PullProgress,
+  ExecBody,
+  ExecResult,
   RemoveContainerOptions,
 } from '../../ports/engine-api.ts';
 import { ShoalError, isShoalError } from '../../pure/errors.ts';
@@ -43,6 +45,7 @@ import {
   readPlugin,
   readVersion,
 } from './decode.ts';
+import { finishExec } from './exec.ts';
 import { missingCheckProgram, runHealthCheck, type Calls } from './health-check.ts';
 import { ImageStoreClient } from './image-store-client.ts';
 import { jsonLines } from './lines.ts';
@@ -147,6 +150,28 @@ export class EngineClient implements EngineApi, AsyncDisposable {
 
   async missingCheckProgram(container: string, signal: AbortSignal): Promise<string> {
     return await missingCheckProgram(this.#calls(signal), containerPath(container));
+  }
+
+  async createExec(container: string, body: ExecBody, signal: AbortSignal): Promise<string> {
+    const attached = { ...body, AttachStdout: true, AttachStderr: true };
+    return readContainerCreated(
+      await this.#work('POST', `${containerPath(container)}/exec`, signal, attached),
+    ).Id;
+  }
+
+  async finishExec(execId: string, signal: AbortSignal): Promise<ExecResult> {
+    const path = `/exec/${encodeURIComponent(execId)}`;
+    const start: EngineCall = {
+      method: 'POST',
+      path: `${path}/start`,
+      body: {},
+      pool: 'log',
+      limitMs: limits.engineWorkMs,
+    };
+    return await finishExec({
+      inspect: () => this.#get(`${path}/json`, signal),
+      start: () => this.#stream(start, 0, signal),
+    });
   }
 
   #calls(signal: AbortSignal): Calls {

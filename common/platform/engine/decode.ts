@@ -103,6 +103,7 @@ export function readContainer(body: unknown): ContainerDetails {
   return {
     Id: textOf(body, 'Id'),
     ...(Volumes.length === 0 ? {} : { Volumes, VolumeNames: Object.fromEntries(names) }),
+    ...sharedParts(body),
     Name: textOf(body, 'Name'),
     Image: textOf(member(body, 'Config'), 'Image'),
     Hostname: textOf(member(body, 'Config'), 'Hostname'),
@@ -112,6 +113,24 @@ export function readContainer(body: unknown): ContainerDetails {
     Ports: mapOf(network, 'Ports', readBindings),
     Networks: mapOf(network, 'Networks', readEndpoint),
   };
+}
+
+function sharedParts(body: unknown): Pick<ContainerDetails, 'Mounts' | 'Joined'> {
+  const Joined = ['NetworkMode', 'IpcMode', 'PidMode'].flatMap(
+    (field) => /^container:(.+)/.exec(textOf(member(body, 'HostConfig'), field))?.[1] ?? [],
+  );
+  const Mounts = listOf(body, 'Mounts').flatMap((one) => {
+    const Type = textOf(one, 'Type');
+    if (Type !== 'volume' && Type !== 'bind') return [];
+    const Source = textOf(one, Type === 'volume' ? 'Name' : 'Source');
+    return {
+      Type,
+      Source,
+      Target: textOf(one, 'Destination'),
+      ReadOnly: member(one, 'RW') !== true,
+    } as const;
+  });
+  return { ...(Joined.length > 0 && { Joined }), ...(Mounts.length > 0 && { Mounts }) };
 }
 
 function declaredVolumes(body: unknown): readonly string[] {

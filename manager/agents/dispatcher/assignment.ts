@@ -15,6 +15,7 @@ import type { StoreView } from '../../store/view.ts';
 import { withComposeLabels } from './compose-labels.ts';
 import { withLogin } from './task-login.ts';
 import { volumesToSeed } from '../../volumes/rules/file-trees.ts';
+import { withSharing } from './sharing.ts';
 import { withIdentity } from './slot-identity.ts';
 import { inPlaceOf } from './in-place.ts';
 import { requestDrainOf } from './request-drain.ts';
@@ -61,7 +62,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     operatorVolumes: spec.operatorVolumes,
     volumesToSeed: volumesToSeed(view, task),
   });
-  return withIdentity(view, task, assignment);
+  return withSharing(view, task, withIdentity(view, task, assignment));
 }
 
 function volumesOf(view: StoreView, task: TaskRow): AssignedVolume[] {

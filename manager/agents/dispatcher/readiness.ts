@@ -11,31 +11,46 @@ import {
 import { slotIdOf, slotIn } from '../../orchestrator/slot/slot.ts';
 import { activeRelease, stackOf } from '../../releases/stack.ts';
 import { isDeployed } from '../../specs/deployed.ts';
-import { publishedTargets, servedTargets } from '../../specs/readiness.ts';
+import { obstacleCauses, publishedTargets, servedTargets } from '../../specs/readiness.ts';
 import { isSameVersion } from '../../specs/same-container.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { sharedServices } from '../../specs/shares.ts';
+import { networkGuests } from './sharing.ts';
 
 export function readinessChecksOf(view: StoreView, task: TaskRow): ReadinessChecks | undefined {
   const { spec } = task.revision;
   if (isJobSpec(spec)) return undefined;
-  const routed = spec.route === undefined ? [] : [spec.route.port];
+  // The ports may be those of a service that joins this one's network, and starts only once this one is ready.
+  const isLent =
+    (spec.route !== undefined || publishedTargets(spec).length > 0) &&
+    networkGuests(view, spec).size > 0;
+  const front = frontOf(view, spec);
+  const routed = front.route === undefined || isLent ? [] : [front.route.port];
   if (routed.length === 0 && !isDeployed(view, spec)) return undefined;
   const ran = slotIn(view, task.serviceId, slotIdOf(task)).tasks.filter(
     (one) => one.id !== task.id && one.runningSinceMs > 0,
   );
-  const isProven = ran.some((one) => isSameVersion(one.revision.spec, spec));
+  const isProven = isLent || ran.some((one) => isSameVersion(one.revision.spec, spec));
   if (!isDeployed(view, spec))
     return newReadinessChecks({ awaitedPorts: asPorts(routed), isProven });
   return newReadinessChecks({
-    awaitedPorts: asPorts([...new Set([...routed, ...inheritedPorts(task, ran)])]),
-    watchedPorts: asPorts(publishedTargets(spec)),
+    awaitedPorts: asPorts([...new Set([...routed, ...(isLent ? [] : inheritedPorts(task, ran))])]),
+    watchedPorts: asPorts(publishedTargets(front)),
     findsCheckProgram: true,
     isProven,
     hasDeadline: activeRelease(view.row(Table.stacks, stackOf(spec))) !== undefined,
   });
+}
+
+/** The service whose ports a task awaits: its own, or the one whose network it alone joins. */
+function frontOf(view: StoreView, spec: ServiceSpec): ServiceSpec {
+  const target = sharedServices(view, spec).find(({ share }) => share.kind === 'network')?.service
+    .current.spec;
+  return target !== undefined && networkGuests(view, target).size === 1 ? target : spec;
 }
 
 /** The ports that the slot's task served before the update that has created `task`. */
@@ -57,7 +72,7 @@ export function storedReadiness(
   if (reported === undefined || !hasFeature(view, 'readiness')) return undefined;
   const { obstacle, detail, isLasting } = reported;
   const open = new Set(reported.openPorts.map(({ port }) => port));
-  const isKnown = obstacle === 'port' || obstacle === 'check-program';
+  const isKnown = obstacleCauses.has(obstacle);
   return newTaskReadiness({
     ...(isKnown && { obstacle, detail: detail.slice(0, limits.taskTextLength), isLasting }),
     openPorts: asPorts(publishedTargets(task.revision.spec).filter((port) => open.has(port))),

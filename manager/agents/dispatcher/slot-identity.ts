@@ -37,6 +37,8 @@ import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { sharesOf } from '../../specs/shares.ts';
+import { tasksBorrowingFrom } from './sharing.ts';
 
 /** Bounds of what a node can make the managers store for a slot. */
 const volumesMax = 64;
@@ -46,6 +48,7 @@ const targetLengthMax = 1024;
 export function defaultHostname(view: StoreView, task: TaskRow): string {
   const { spec } = task.revision;
   if (!keepsSlots(view, spec) || spec.task?.container?.hostname !== '') return '';
+  if (sharesOf(spec).some(({ kind }) => kind === 'network')) return '';
   const isOnHost = nodeLocalNetworks(view, spec).some((row) => row.spec.driver === 'host');
   return isOnHost ? '' : slotHostname(view, spec.name, task);
 }
@@ -77,7 +80,11 @@ export function withIdentity(view: StoreView, task: TaskRow, assignment: Assignm
 
 /** The tasks whose slot row or disposable paths the event changes. */
 export function tasksWithNewIdentity(view: StoreView, event: StoreEvent): readonly TaskRow[] {
-  if (event.table === Table.slots) return tasksOfSlotRow(view, event.after);
+  if (event.table === Table.slots)
+    return [
+      ...tasksOfSlotRow(view, event.after),
+      ...tasksBorrowingFrom(view, event.after?.identity.service ?? ''),
+    ];
   if (event.table !== Table.services || event.after === undefined) return [];
   const [before, after] = [event.before, event.after].map((row) =>
     row?.current.spec.labels.get(disposableLabel),

@@ -24,6 +24,7 @@ import { checkPortsFree, portClaims, publishesPorts } from './ports.ts';
 import { withRollout } from './rollout.ts';
 import { guardRoute, withRoute } from './route.ts';
 import { scalingWarnings, withScaling } from './scaling.ts';
+import { shareWarnings, withShareAuthor, withShares } from './shares.ts';
 import { withTrees, type TreeAdmission } from './trees.ts';
 import { previousSpec, updateWrite } from './update.ts';
 import { checkRunsAtHome, withVolumeSettings } from './volumes.ts';
@@ -81,8 +82,9 @@ export function admitService(
   if (request.kind !== 'restore') checkImageWriters(view, given, before);
   checkDependencies(view, given, before);
   const networks = resolveNetworks(view, given, before);
-  const { spec, claims: vipClaims } = resolveFixedVips(view, id, networks.spec);
   const isBack = request.kind === 'rollback' || request.kind === 'restore';
+  const authored = isBack ? networks.spec : withShareAuthor(networks.spec, parts.role, before);
+  const { spec, claims: vipClaims } = resolveFixedVips(view, id, authored);
   const write = row
     ? updateWrite(row, spec, isBack ? request.kind : undefined)
     : createWrite(view, id, spec);
@@ -97,6 +99,7 @@ export function admitService(
     result: [
       ...serviceLabelWarnings(spec),
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
+      ...shareWarnings(view, spec),
       ...portAddressWarnings(view, spec),
       ...volumeWarnings(spec, pendingReplicaWarning(view, spec)),
       ...(request.kind === 'update' ? scalingWarnings(request.spec, spec, row) : []),
@@ -162,6 +165,10 @@ function completeSpec(
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
   const pinned = withPushedImage(view, withBehaviours(view, shipping, current));
   const routed = withRoute(view, withHostOptions(pinned, current), current);
-  const scaled = withScaling(view, withVolumeSettings(view, withShareLink(routed), row), current);
+  const scaled = withScaling(
+    view,
+    withVolumeSettings(view, withShareLink(withShares(view, routed, current)), row),
+    current,
+  );
   return withRollout(view, withDeclaredPolicy(view, scaled, current, declaresPolicy), row);
 }

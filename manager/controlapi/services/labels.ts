@@ -14,6 +14,7 @@ import {
   type LabelSet,
 } from '../validate/dormant-labels.ts';
 import { behaviourLabels } from './behaviours.ts';
+import { shareLabels } from './shares.ts';
 
 const optionLabels: LabelSet = {
   asked: askedOptions,
@@ -51,7 +52,7 @@ export function serviceLabelWarnings(spec: ServiceSpec): string[] {
 export function dormantLabelWarnings(spec: ServiceSpec): string[] {
   const isRouteDormant = spec.route === undefined && spec.labels.has(RouteLabel.host);
   const scale = spec.scaling ? [] : Object.values(ScaleLabel).filter((one) => spec.labels.has(one));
-  const names = [optionLabels, behaviourLabels]
+  const names = [optionLabels, behaviourLabels, shareLabels]
     .flatMap((set) => [...dormantLabels(set, spec).keys()])
     .concat(scale);
   const rollout = Object.values(RolloutLabel).filter(

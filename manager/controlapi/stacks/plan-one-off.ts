@@ -1,7 +1,7 @@
 // Turns a project's service into the job that runs one command.
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { hostOptionLabels } from '../../../common/pure/host-options.ts';
-import { filesLabel } from '../../../common/pure/labels.ts';
+import { filesLabel, HookLabel, ShareLabel } from '../../../common/pure/labels.ts';
 import * as specs from '../../../proto/gen/specs.ts';
 import type { Mount, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import type { OneOffOptions } from '../../../proto/http/one-offs.ts';
@@ -19,7 +19,13 @@ import type { Goal, PlanContext } from './plan.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 
 /** The other labels would give the one-off a route, a schedule, a backup or a name of its service. */
-const keptLabels: readonly string[] = [pathsLabel, filesLabel, ...hostOptionLabels];
+const keptLabels: readonly string[] = [
+  pathsLabel,
+  filesLabel,
+  ...hostOptionLabels,
+  ...Object.values(ShareLabel),
+  HookLabel.post_start,
+];
 const stemLength = 50;
 const suffixLength = 8;
 

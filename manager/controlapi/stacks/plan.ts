@@ -172,6 +172,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     HostPaths,
     EmptyVolumes: emptyVolumes(context, members, outcomes, HostPaths),
     MayRestore: context.admission.role === 'admin',
+    SupportsSharing: true,
     Questions: draft.questions,
     Errors: draft.errors,
     Warnings: draft.warnings,

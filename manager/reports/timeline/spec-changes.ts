@@ -39,6 +39,7 @@ export function isSameSpec(one: ServiceSpec, other: ServiceSpec): boolean {
     encodeServiceSpec({
       ...spec,
       operatorVolumes: [],
+      operatorShares: false,
       volumes: spec.volumes && { ...spec.volumes, firstSlot: 0 },
     });
   return equalBytes(bytes(one), bytes(other));

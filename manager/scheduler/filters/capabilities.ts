@@ -10,7 +10,11 @@ import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
 import { hashesOf, pendingSeed } from '../../volumes/rules/file-trees.ts';
-import { hasContainerOptions, hasTmpfsOptions } from '../../store/container-options.ts';
+import {
+  hasContainerOptions,
+  hasSharesOrHooks,
+  hasTmpfsOptions,
+} from '../../store/container-options.ts';
 
 const features: Readonly<Record<Capability, string>> = {
   secrets: 'secrets and configs',
@@ -19,6 +23,7 @@ const features: Readonly<Record<Capability, string>> = {
   encryption: 'encrypted networks',
   labels: 'shoal.* labels',
   'container-options': 'privileges, swap, generic resources and shoal.container.* labels',
+  sharing: 'shared namespaces, volumes_from and hooks',
   templates: 'Go templates',
   plugins: 'plugin lists',
   'probe-reports': 'probe reports',
@@ -53,6 +58,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   const isSeeded = container?.mounts.some(({ source }) => pendingSeed(view, source) !== undefined);
   if (hashesOf(spec).length > 0 || isSeeded === true) needed.push(Capability.fileTrees);
   if (hasContainerOptions(spec.task)) needed.push(Capability.containerOptions);
+  if (hasSharesOrHooks(spec.task)) needed.push(Capability.sharing);
   // At cluster level 1, `shoal.*` labels have no effect, and older managers place such tasks on any
   // node.
   const labels = [...spec.labels.keys(), ...(container?.labels.keys() ?? [])];

@@ -28,7 +28,12 @@ import { createdStamps, plainFacet, restoredStamps, type RowStamps } from '../pl
 import type { ServiceRow } from '../rows.ts';
 import { shareTask } from '../shared-task.ts';
 import { versionIn, type Stamp, type TableDescription } from '../table-description.ts';
-import { hasContainerOptions, hasTmpfsOptions } from '../container-options.ts';
+import {
+  hasContainerOptions,
+  hasSharesOrHooks,
+  hasTmpfsOptions,
+  sharesKey,
+} from '../container-options.ts';
 import { isJobSpec, withRunTimes } from '../job.ts';
 
 /** A service's row holds its spec as revisions, which snapshots store as records of their own. */
@@ -110,6 +115,7 @@ export const services: TableDescription<ServiceRow, Service> = {
   references: (row) => referencesOf(row.current.spec),
   keys: (row) => [
     nameKey(row.current.spec.name),
+    ...(row.current.spec.task?.container?.shares.length ? [sharesKey] : []),
     ...(publishesPorts(row) ? [portsKey] : []),
     ...(row.current.spec.route === undefined ? [] : [routesKey]),
     ...((row.current.spec.task?.container?.mounts.length ?? 0) > 0 ? [mountsKey] : []),
@@ -242,6 +248,7 @@ function specLevel(spec: ServiceSpec): number {
     referenceBuckets: referencesOf(spec).length > 0,
     routeGuards: spec.route?.guards !== undefined,
     routes: spec.route !== undefined,
+    sharedContainers: hasSharesOrHooks(spec.task),
     singleWriters: spec.volumes?.isDeclared === true,
     trafficRollouts: spec.rollout !== undefined,
     volumes: spec.volumes !== undefined || spec.operatorVolumes.length > 0,

@@ -6,6 +6,7 @@ import { shownSlot } from '../../specs/job.ts';
 import { isJobSpec } from '../../store/job.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
+import { borrowedMounts, borrowsVolumes } from './borrowed.ts';
 import { cleanPath, homedPaths, labelledPolicy, policyOf } from './policy.ts';
 import { firstKeptSlot, hasImageVolumes, imageVolumesOfSlot, imageVolumesOfTask } from './slots.ts';
 
@@ -59,7 +60,7 @@ function localMounts(scope: MountScope, paths: readonly string[]): readonly Loca
 /** Lists what a task mounts. The mounts come from the task's spec, and the policy from its service's current spec. */
 export function usesOfTask(view: StoreView, task: TaskRow): readonly VolumeUse[] {
   const { serviceId, spec } = task.revision;
-  const ofImage = imageUses(imageVolumesOfTask(view, task), task.slot);
+  const ofImage = withBorrowed(view, spec, imageUses(imageVolumesOfTask(view, task), task.slot));
   if ((spec.task?.container?.mounts.length ?? 0) === 0) return ofImage;
   const own = usesUnder(task, view.service(serviceId)?.current.spec ?? spec);
   return [...withoutDevices(view, own), ...ofImage];
@@ -68,8 +69,25 @@ export function usesOfTask(view: StoreView, task: TaskRow): readonly VolumeUse[]
 /** Lists what a slot's next task mounts under a spec, its image's volumes included. */
 export function usesOfNextTask(view: StoreView, scope: MountScope): readonly VolumeUse[] {
   const { spec, slot } = scope;
-  const ofImage = imageUses(imageVolumesOfSlot(view, spec, slot), slot);
+  const ofImage = withBorrowed(view, spec, imageUses(imageVolumesOfSlot(view, spec, slot), slot));
   return [...withoutDevices(view, usesOfSpec(scope, spec)), ...ofImage];
+}
+
+/** Adds the volumes that `volumes_from` brings. Their lender creates their homes. */
+function withBorrowed(
+  view: StoreView,
+  spec: ServiceSpec,
+  uses: readonly VolumeUse[],
+): readonly VolumeUse[] {
+  if (!borrowsVolumes(spec)) return uses;
+  const bond = spec.mode?.mode?.kind.startsWith('global') ? 'per-node' : 'follows';
+  const borrowed = borrowedMounts(view, spec).flatMap(({ mount, lender }): VolumeUse[] => {
+    const name = isLocalVolume(mount)
+      ? mount.source
+      : homedPaths(lender).find((path) => isWithin(mount.source, path));
+    return name === undefined ? [] : [{ name, isReadOnly: mount.readOnly, isOfSlot: false, bond }];
+  });
+  return [...uses, ...borrowed];
 }
 
 /** An image's volume belongs to one slot, whatever the service's policy. */
@@ -81,7 +99,10 @@ function imageUses(volumes: readonly ImageVolume[], slot: number): readonly Volu
 
 /** False when no task of the service is bound to a home. */
 export function mayHaveHomes(view: StoreView, spec: ServiceSpec | undefined): boolean {
-  return spec !== undefined && (spec.volumes !== undefined || hasImageVolumes(view, spec));
+  return (
+    spec !== undefined &&
+    (spec.volumes !== undefined || hasImageVolumes(view, spec) || borrowsVolumes(spec))
+  );
 }
 
 /** True when a slot's old task must have ended before its new one starts. */

@@ -6,6 +6,8 @@ import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
+import { sharingServices } from '../../specs/shares.ts';
+import { borrowedMounts } from './borrowed.ts';
 import { isBound, mainSlotOf, usesOfNextTask, usesOfTask, type VolumeUse } from './mounts.ts';
 import { hasImageVolumes, servicesWithImageVolumes, slotOfImageVolume } from './slots.ts';
 
@@ -46,13 +48,20 @@ function usesIn(view: StoreView, service: ServiceRow, slot: number): SlotUses {
   return { service, slot, uses: usesOfNextTask(view, scope) };
 }
 
-/** The services that may mount the volume, by their spec or for their image. */
+/** The services that may mount the volume, by their spec, for their image or through `volumes_from`. */
 export function possibleUsers(view: StoreView, name: string): readonly ServiceRow[] {
   const bySpec = view
     .rowsBy(Table.services, mountsKey)
     .filter((one) => mayMount(one, name) && !isEndedOneOff(one));
   const owner = slotOfImageVolume(view, name)?.service;
-  return owner === undefined || mayMount(owner, name) ? bySpec : [...bySpec, owner];
+  const borrowers = sharingServices(view).filter(
+    (one) =>
+      !isEndedOneOff(one) &&
+      borrowedMounts(view, one.current.spec).some(({ mount }) =>
+        `${mount.source}/`.startsWith(`${name}/`),
+      ),
+  );
+  return [...new Set([...bySpec, ...(owner ? [owner] : []), ...borrowers])];
 }
 
 /** The slots of all services that mount the volume, with any policy. */

@@ -5,7 +5,8 @@ import type { ClusterApi, ServiceView } from '../../../proto/ports/cluster-api.t
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { newServiceSpec, type ServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import type { Call } from '../call.ts';
-import { privilegedSetting } from './operator-spec.ts';
+import { privilegedSetting } from '../../../manager/specs/privileged.ts';
+import { guardedShare } from './operator-shares.ts';
 import { borrowedVolume, guardedVolumes, localNetworkIds, volumesOf } from './operator-volumes.ts';
 import { requireRole } from './require-role.ts';
 
@@ -22,6 +23,7 @@ export async function authorizeSpec(
   if (call.caller.role === 'admin') return spec;
   const volumes = volumesOf(spec).map(({ source }) => source);
   refuse(call, privilegedSetting(spec) ?? (await borrowedVolume(api, call.context, volumes)));
+  refuse(call, await guardedShare(api, call.context, spec));
   if (spec.task === undefined) return spec;
   const networks = [];
   for (const attachment of spec.task.networks) {

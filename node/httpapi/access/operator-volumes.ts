@@ -1,7 +1,7 @@
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { ClusterApi, RequestContext, ServiceView } from '../../../proto/ports/cluster-api.ts';
 import { type Mount, MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { isPrivilegedMount, privilegedSetting } from './operator-spec.ts';
+import { isPrivilegedMount, privilegedSetting } from '../../../manager/specs/privileged.ts';
 
 /**
  * Names a volume among `wanted` that belongs to a privileged service, or that maps a host path on some node. Undefined if there is none.

@@ -110,13 +110,14 @@ export class FakeExecutor implements Executor {
   }
 
   async prepare(
-    { taskId }: Assignment,
+    { taskId, spec }: Assignment,
     progress: (message: string) => void,
     signal: AbortSignal,
   ): Promise<void> {
     this.#progress.set(taskId, progress);
     await this.#enter('prepare', taskId, signal);
-    if (!this.containers.has(taskId)) this.put(taskId, { state: 'created' });
+    const joined = spec?.container?.shares.map(({ container }) => container);
+    if (!this.containers.has(taskId)) this.put(taskId, { state: 'created', joined });
   }
 
   async start({ taskId, addresses: assigned }: Assignment, signal: AbortSignal): Promise<void> {
@@ -138,6 +139,25 @@ export class FakeExecutor implements Executor {
   async inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined> {
     await this.#enter('inspect', taskId, signal);
     return this.containers.get(taskId);
+  }
+
+  async inspectNamed(name: string): Promise<ContainerView | undefined> {
+    return this.containers.get(name);
+  }
+
+  /** A hook's command is its id. */
+  async createHook({ spec }: Assignment, event: string, index: number): Promise<string> {
+    const [id] = spec.container.hooks.filter((hook) => hook.event === event)[index].command;
+    this.calls.push(`hook ${id}`);
+    return id;
+  }
+
+  /** The hook `slow` waits for this. */
+  readonly slowHook = Promise.withResolvers<void>();
+
+  async finishHook(id: string, signal: AbortSignal) {
+    if (id === 'slow') await unlessAborted(this.slowHook.promise, signal);
+    return { exitCode: id === 'false' ? 1 : 0, output: 'its output' };
   }
 
   endedWithEngine({ taskId }: ContainerView): Promise<boolean> {

@@ -1,12 +1,14 @@
 import type {
   ContainerCreateBody,
   EndpointSettings,
+  ExecBody,
   HealthConfigBody,
   HostConfigBody,
   PortBinding,
   StringMap,
 } from '../../../common/ports/engine-api.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { hookEnvPrefix, isHookVariable } from '../../../common/pure/hook-env.ts';
 import { isNameServer } from '../../../common/pure/name-server.ts';
 import { SpecTemplates } from '../../../common/pure/template/spec-templates.ts';
 import type { TemplateNode } from '../../../common/pure/template/task-context.ts';
@@ -72,6 +74,30 @@ export function containerBody(
   };
 }
 
+/** Builds the exec request for one of an event's hooks. */
+export function hookBody(
+  assignment: Assignment,
+  node: TemplateNode,
+  event: string,
+  index: number,
+): ExecBody {
+  const { hooks = [], env = [] } = assignment.spec?.container ?? {};
+  const hook = hooks.filter((one) => one.event === event)[index];
+  if (hook === undefined) throw new ShoalError('invalidArgument', 'the task has no such hook');
+  const templates = new SpecTemplates(assignment, node);
+  const prefix = hookEnvPrefix(event, index);
+  const Env = env
+    .filter((line) => line.startsWith(prefix))
+    .map((line) => templates.expand(line.slice(prefix.length), 'env'));
+  return {
+    Cmd: hook.command,
+    Env,
+    User: hook.user,
+    WorkingDir: hook.dir,
+    Privileged: hook.privileged,
+  };
+}
+
 /** Builds the engine's endpoint settings (address and aliases) for one network. */
 export function endpointSettings(attachment: Attachment): EndpointSettings {
   return {
@@ -93,7 +119,9 @@ function processOf(container: ContainerSpec, templates: SpecTemplates): ProcessB
   return {
     Hostname: templates.expand(container.hostname, 'hostname'),
     User: container.user,
-    Env: container.env.map((line) => templates.expand(line, 'env')),
+    Env: container.env
+      .filter((line) => !isHookVariable(line))
+      .map((line) => templates.expand(line, 'env')),
     WorkingDir: container.dir,
     Tty: container.tty,
     OpenStdin: container.openStdin,

@@ -36,6 +36,7 @@ export function containerView(details: ContainerDetails): ContainerView {
       .filter((address) => address !== ''),
     ports: boundPorts(details.Ports),
     hostname: details.Hostname,
+    ...(details.Joined && { joined: details.Joined }),
     ...(details.Volumes && {
       imageVolumes: details.Volumes,
       volumeNames: details.VolumeNames ?? {},

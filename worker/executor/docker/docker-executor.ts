@@ -3,6 +3,7 @@ import type {
   ContainerDetails,
   EngineApi,
   EngineInfo,
+  ExecResult,
   ManagedPlugin,
 } from '../../../common/ports/engine-api.ts';
 import type { TaskFiles } from '../../../common/ports/task-files.ts';
@@ -22,7 +23,7 @@ import {
 } from '../../../proto/gen/objects.ts';
 import type { ContainerView, Executor, ExecutorEvent } from '../contract.ts';
 import type { TaskNetworks } from '../networks.ts';
-import { containerBody, endpointSettings } from './container-body.ts';
+import { containerBody, endpointSettings, hookBody } from './container-body.ts';
 import { ContainerTable } from './container-table.ts';
 import { containerView } from './container-view.ts';
 import { describeByVersion, describeEngine } from './describe.ts';
@@ -37,6 +38,7 @@ import { mayLeaveVolumes } from '../../task/image-volumes.ts';
 import { LogRotation } from './log-rotation.ts';
 import { taskName } from './names.ts';
 import type { ResolverRedirects } from './resolver-redirects.ts';
+import { withShares } from './shared-body.ts';
 import { engineAttachmentsOf } from './task-attachments.ts';
 import type { TaskResolvConf } from './task-resolv-conf.ts';
 import type { PushedImages } from '../pushed/pushed-images.ts';
@@ -44,6 +46,8 @@ import { withTrees, type TaskTrees } from './tree-mounts.ts';
 
 /** Containers inspected concurrently while listing. */
 const maxEngineInspectFanOut = 16;
+
+const shortIdLength = 12;
 
 /** Timeout of the engine's `/info` request, in milliseconds. */
 const infoDeadlineMs = 1_000;
@@ -184,7 +188,8 @@ export class DockerExecutor implements Executor {
       assignment,
       this.#parts.files,
     );
-    const body = await withTrees(plain, assignment, { ...this.#parts, progress, notify }, signal);
+    const own = await withTrees(plain, assignment, { ...this.#parts, progress, notify }, signal);
+    const body = await withShares(own, assignment, this.#parts.engine, signal);
     const ensured = async (): Promise<typeof body> => {
       const pushedId = await this.#ensureImage(assignment, false, progress, signal);
       return { ...body, Image: pushedId ?? body.Image };
@@ -223,6 +228,37 @@ export class DockerExecutor implements Executor {
   async inspect(taskId: string, signal: AbortSignal): Promise<ContainerView | undefined> {
     const details = await this.#details(taskId, signal);
     return details === undefined ? undefined : await this.#explained(details, signal);
+  }
+
+  async inspectNamed(name: string, signal: AbortSignal): Promise<ContainerView | undefined> {
+    try {
+      const details = await this.#parts.engine.inspectContainer(name, signal);
+      // The engine also takes a name such as `db` for the start of an id.
+      return details.Name === `/${name}` || name.length >= shortIdLength
+        ? containerView(details)
+        : undefined;
+    } catch (error) {
+      if (!isShoalError(error, 'notFound')) throw error;
+      return undefined;
+    }
+  }
+
+  async createHook(
+    assignment: Assignment,
+    event: string,
+    index: number,
+    signal: AbortSignal,
+  ): Promise<string> {
+    const { engine, nodeId } = this.#parts;
+    return await engine.createExec(
+      taskName(assignment, nodeId),
+      hookBody(assignment, this.node, event, index),
+      signal,
+    );
+  }
+
+  async finishHook(execId: string, signal: AbortSignal): Promise<ExecResult> {
+    return await this.#parts.engine.finishExec(execId, signal);
   }
 
   async checkHealth(taskId: string, signal: AbortSignal): Promise<boolean | undefined> {

@@ -276,7 +276,7 @@ test('no key is dropped silently', () => {
     ipc: 'private',
     cpu_shares: 512,
     pull_policy: 'never',
-    network_mode: 'service:vpn',
+    network_mode: 'vpn',
     security_opt: ['apparmor=mine'],
     tmpfs: ['/run:size=1m,mpol=local'],
   });

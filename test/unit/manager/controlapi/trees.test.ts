@@ -15,7 +15,7 @@ import {
 } from '../../../../manager/trees/tree-changes.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
 import { neededCapabilities } from '../../../../manager/scheduler/filters/capabilities.ts';
-import { privilegedSetting } from '../../../../node/httpapi/access/operator-spec.ts';
+import { privilegedSetting } from '../../../../manager/specs/privileged.ts';
 import { newSeed, Table } from '../../../../proto/gen/objects.ts';
 import { fixedEntropy, testCipher } from '../../../lib/manager/consensus.ts';
 import { context } from '../../../lib/manager/control-rig.ts';

@@ -2,23 +2,15 @@
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
-import { TaskGroup } from '../../../../common/run/task-group.ts';
 import { drainedTasks } from '../../../../manager/controlapi/moves/move-views.ts';
 import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
-import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
-import { taskFeed } from '../../../../manager/agents/dispatcher/feed.ts';
-import { planReports } from '../../../../manager/agents/dispatcher/status-reports.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../../proto/gen/specs.ts';
-import { TaskSecrets } from '../../../../worker/agent/task-secrets.ts';
-import { TaskSet } from '../../../../worker/agent/task-set.ts';
-import { FakeExecutor } from '../../../lib/fakes/fake-executor.ts';
-import { KeptLog } from '../../../lib/fakes/kept-log.ts';
-import { MemoryFiles } from '../../../lib/fakes/memory-files.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { requestOf, ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { RunnerNode } from '../../../lib/manager/runner-node.ts';
 import { servesTraffic } from '../../../../manager/specs/serving.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { admitService } from '../../../../manager/controlapi/services/admission.ts';
@@ -27,80 +19,12 @@ import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 
 let rig, clock, nodes;
 
-class Node {
-  executor = new FakeExecutor();
-  assignments = new Map();
-  statuses = new Map();
-  isConnected = true;
-  obstacle = undefined;
-  /** The containers of the tasks that it accepts exit with `exitCode`. */
-  crashes = () => false;
-  exitCode = 7;
-
-  constructor(id) {
-    this.id = id;
-    this.feed = taskFeed(id, () => rig.view);
-    this.watcher = rig.fixture.store.watch(undefined, () => undefined);
-    rig.nodeDescription(id, { levelMax: newestLevel });
-    this.start();
-  }
-
-  start() {
-    const log = new KeptLog();
-    this.group = new TaskGroup();
-    this.tasks = new TaskSet({
-      executor: this.executor,
-      secrets: new TaskSecrets(new MemoryFiles(), log, {}),
-      guard: { launch: async (_task, _step, work) => this.obstacle ?? (await work()) },
-      routed: async () => undefined,
-      drained: async () => undefined,
-      clock,
-      log,
-      group: this.group,
-      report: (id, status) => this.statuses.set(id, status),
-      forget: () => undefined,
-    });
-    for (const [id, one] of this.assignments) this.tasks.adopt(one, this.statuses.get(id));
-    this.group.spawn('events', async (signal) => {
-      for await (const event of this.executor.events(signal)) this.tasks.handle(event);
-    });
-  }
-
-  /** The node comes back without a session. */
-  async reboot() {
-    await this.group[Symbol.asyncDispose]();
-    this.isConnected = false;
-    for (const id of this.executor.containers.keys()) {
-      this.executor.change(id, { state: 'exited', exitCode: 255 });
-      this.feed.add(id);
-    }
-    this.start();
-  }
-
-  exchange() {
-    if (!this.isConnected) return;
-    const reports = [...this.statuses].map(([taskId, status]) => ({ taskId, status }));
-    const { ops } = planReports(rig.view, this.id, reports);
-    if (ops.length > 0) rig.fixture.change({ ops });
-    for (let take = this.watcher.take(); take.kind === 'events'; take = this.watcher.take())
-      for (const event of take.events) this.feed.note(event);
-    for (const task of this.feed.take().flatMap((id) => rig.view.task(id) ?? [])) {
-      this.assignments.set(task.id, assignmentOf(rig.view, task));
-      this.tasks.assign(this.assignments.get(task.id), undefined);
-    }
-    for (const [id, { state }] of this.executor.containers) {
-      if (state === 'running' && this.crashes(this.assignments.get(id), id))
-        this.executor.change(id, { state: 'exited', exitCode: this.exitCode });
-    }
-  }
-}
-
 beforeEach(() => {
   rig = new ReleasesRig();
   rig.playsNodes = false;
   clock = new VirtualClock();
   clock.wallMs = () => rig.fixture.wallMs;
-  nodes = [new Node('n1'), new Node('n2')];
+  nodes = [new RunnerNode(rig, clock, 'n1'), new RunnerNode(rig, clock, 'n2')];
 });
 afterEach(() => Promise.all(nodes.map(({ group }) => group[Symbol.asyncDispose]())));
 

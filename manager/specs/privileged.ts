@@ -1,4 +1,7 @@
-import { hostOptionLabels } from '../../../common/pure/host-options.ts';
+import { isShoalError } from '../../common/pure/errors.ts';
+import { asId } from '../../common/pure/ids.ts';
+import { isOverlay } from '../../common/pure/network-kinds.ts';
+import { hostOptionLabels } from '../../common/pure/host-options.ts';
 import {
   type ContainerSpec,
   type LogDriver,
@@ -7,7 +10,10 @@ import {
   type Privileges,
   type ServiceSpec,
   type TaskSpec,
-} from '../../../proto/gen/specs.ts';
+} from '../../proto/gen/specs.ts';
+import { stackNamespaceLabel } from '../../proto/http/release-request.ts';
+import type { StoreView } from '../store/view.ts';
+import { parseHooks, parseShares } from './share-labels.ts';
 
 /**
  * An allow-list with a rule for every field of a message: `true` allows any value, and a function returns what is not allowed about a
@@ -121,12 +127,9 @@ const containerRules: Rules<ContainerSpec> = {
     ),
   privileges: (privileges) => violation(privilegeRules, privileges),
   hostOptions,
-  shares: (shares) => when(shares.length > 0, 'a shared namespace'),
-  hooks: (hooks) =>
-    when(
-      hooks.some(({ privileged }) => privileged),
-      'a privileged hook',
-    ),
+  // `sharingSetting` checks these two together with their labels.
+  shares: true,
+  hooks: true,
 };
 
 const taskRules: Rules<TaskSpec> = {
@@ -135,7 +138,7 @@ const taskRules: Rules<TaskSpec> = {
   reservations: true,
   restart: true,
   placement: true,
-  // operator-services.ts checks them, because it has to look them up.
+  // The callers check them, because they have to look them up.
   networks: true,
   logDriver,
   forceUpdate: true,
@@ -156,6 +159,7 @@ const serviceRules: Rules<ServiceSpec> = {
   route: true,
   volumes: true,
   operatorVolumes: true,
+  operatorShares: true,
   hasLegacyNetworks: true,
   behaviours: true,
   fixedVips: true,
@@ -167,7 +171,36 @@ const serviceRules: Rules<ServiceSpec> = {
 
 /** Names the first setting of `spec` that reaches into the host, such as `a bind mount`. Undefined if there is none. Ignores networks. */
 export function privilegedSetting(spec: ServiceSpec): string | undefined {
-  return violation(serviceRules, spec);
+  return violation(serviceRules, spec) ?? sharingSetting(spec);
+}
+
+/** True for a stack's service with which an operator's container may share a namespace or volumes. */
+export function isOpenToOperators(view: StoreView, spec: ServiceSpec): boolean {
+  if (!spec.labels.has(stackNamespaceLabel) || privilegedSetting(spec) !== undefined) return false;
+  return (spec.task?.networks ?? []).every(({ target }) => {
+    const network = view.network(asId<'network'>(target));
+    return network !== undefined && isOverlay(network.spec);
+  });
+}
+
+/** A client's spec has only the labels, and the spec of a task has neither labels nor a name. */
+function sharingSetting({ name, labels, task }: ServiceSpec): string | undefined {
+  const { shares = [], hooks = [] } = task?.container ?? {};
+  const stack = labels.get(stackNamespaceLabel);
+  try {
+    if ([...hooks, ...parseHooks(labels)].some(({ privileged }) => privileged))
+      return 'a privileged hook';
+    for (const { mode, service, container } of [...shares, ...parseShares(labels)]) {
+      if (mode === 'host') return "the host's IPC namespace";
+      const isInStack = name === '' || (stack !== undefined && service.startsWith(`${stack}_`));
+      if (container !== '' || (service !== '' && !isInStack))
+        return `a namespace or volumes of ${service || container}, which is outside its stack,`;
+    }
+    return undefined;
+  } catch (error) {
+    if (!isShoalError(error)) throw error;
+    return `an invalid label (${error.message})`;
+  }
 }
 
 /** As `privilegedSetting`, for one mount. */

@@ -1,0 +1,35 @@
+// What a task runner reads from its assignment.
+import type { Assignment, NodeNetwork } from '../../proto/gen/dispatcher.ts';
+import type { ContainerView } from '../executor/contract.ts';
+
+/** Stop grace period when the spec sets none, in milliseconds (swarm mode's default). */
+const defaultStopGraceMs = 10_000;
+
+export function lostAddresses(
+  { addresses }: Assignment,
+  container: ContainerView | undefined,
+): readonly string[] {
+  if (container?.state !== 'running') return [];
+  return addresses
+    .map(({ address }) => address.split('/')[0] ?? '')
+    .filter((address) => !container.addresses.includes(address));
+}
+
+/** True when the task is on an overlay network other than ingress. */
+export function isOnOverlay({ networks }: Assignment): boolean {
+  return networks.some((network) => isRouted(network) && !network.ingress);
+}
+
+/** True when published ports or VIPs can lead to a task on the network. */
+export function isRouted({ localDriver }: NodeNetwork): boolean {
+  return localDriver === '';
+}
+
+export function loginOf({ spec }: Assignment): string {
+  return spec?.container?.registryAuth ?? '';
+}
+
+export function stopGraceMs(assignment: Assignment): number {
+  const graceNs = assignment.spec?.container?.stopGracePeriodNs;
+  return graceNs === undefined ? defaultStopGraceMs : Math.ceil(graceNs / 1e6);
+}
