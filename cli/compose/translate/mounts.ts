@@ -94,16 +94,8 @@ function volumeMount(
   };
   const hasHome = driver === 'local' && options['device'] === undefined;
   // A device that is a directory or a disk of the node, unlike a network share, is data of that node.
-  if (driver === 'local' && /^\/(?!\/)/.test(options['device'] ?? '')) {
+  if (driver === 'local' && /^\/(?!\/)/.test(options['device'] ?? ''))
     labels.set(ComposeLabel.sticky, 'true');
-    const tasks = Object.values(model.services)
-      .filter(({ volumes }) => volumes?.some(({ source }) => source === mount.source))
-      .reduce((sum, { deploy, scale = 1 }) => sum + (deploy?.replicas ?? scale), 0);
-    if (tasks > 1)
-      place.changed(
-        'each node has its own device: to share it, constrain its services to one node',
-      );
-  }
   return { mount: { ...base, Source, VolumeOptions }, hasHome, hasData: true };
 }
 

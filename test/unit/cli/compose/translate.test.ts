@@ -322,8 +322,6 @@ test('nested keys without an effect are named', () => {
   };
   expect(translate(app, rest).findings.toSorted()).toEqual([
     'changed services.app.network_mode',
-    'changed services.app.volumes.0',
-    'changed services.other.volumes.0',
     'ignored services.app.deploy.update_config',
     'ignored services.app.deploy.x-shoal',
     'ignored services.app.gpus.0.capabilities',

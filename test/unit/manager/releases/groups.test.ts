@@ -398,4 +398,16 @@ describe('a shared namespace', () => {
     const { Errors } = await new Rig().plan({ vpn: on('n1', {}), app: on('n2', sidecar) });
     expect(textOf(Errors)).toContain('can be shared only on its node');
   });
+
+  it('follows a container of another stack', async () => {
+    const { rig } = await deployed({ vpn: on('n2', {}) });
+    const app = { networks: undefined, labels: { 'shoal.share.network': 'container:shop-vpn-1' } };
+    expect(textOf((await rig.plan({ app: on('n1', app) }, { name: 'other' })).Errors)).toContain(
+      'apart from shop_vpn',
+    );
+    await rig.up({ app }, { name: 'other' });
+    expect(rig.where()).toBe('n2');
+    await rig.up({ vpn: on('n3', {}) });
+    expect(rig.where()).toBe('n3');
+  });
 });
