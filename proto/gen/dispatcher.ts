@@ -2719,6 +2719,8 @@ export interface NetworkMember {
   readonly hostNames: readonly string[];
   /** The member's own queries for its service's names get its own address. */
   readonly resolvesToSelf: boolean;
+  /** The same while it serves, for the names that no other service has, so that a program can bind to them. */
+  readonly ownsNames: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2734,6 +2736,7 @@ export function newNetworkMember(fields: Partial<NetworkMember> = {}): NetworkMe
     nameservers: fields.nameservers ?? noItems,
     hostNames: fields.hostNames ?? noItems,
     resolvesToSelf: fields.resolvesToSelf ?? false,
+    ownsNames: fields.ownsNames ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2763,10 +2766,11 @@ export function writeNetworkMember(writer: Writer, value: NetworkMember): void {
   for (const item of value.nameservers) writer.string(50, item);
   for (const item of value.hostNames) writer.string(58, item);
   if (value.resolvesToSelf) writer.bool(64, value.resolvesToSelf);
+  if (value.ownsNames) writer.bool(4320, value.ownsNames);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const networkMemberFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 540];
 
 export function readNetworkMember(reader: Reader): NetworkMember {
   const value: Draft<NetworkMember> = {
@@ -2778,6 +2782,7 @@ export function readNetworkMember(reader: Reader): NetworkMember {
     nameservers: noItems,
     hostNames: noItems,
     resolvesToSelf: false,
+    ownsNames: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2809,6 +2814,9 @@ export function readNetworkMember(reader: Reader): NetworkMember {
         break;
       case 64:
         value.resolvesToSelf = reader.bool('resolvesToSelf');
+        break;
+      case 4320:
+        value.ownsNames = reader.bool('ownsNames');
         break;
       default:
         unknown = reader.skip(tag, networkMemberFields, unknown);

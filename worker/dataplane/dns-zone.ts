@@ -27,6 +27,8 @@ export interface DnsClient {
   readonly nameservers: readonly string[];
   /** The id of the container's task, while its service's names lead to itself. */
   readonly selfId?: string;
+  /** That also holds for an alias that other services have too. */
+  readonly isStarting?: boolean;
 }
 
 interface ZoneNetwork {
@@ -55,7 +57,7 @@ interface NameRecord {
   /** The name leads to starting tasks, because its service has no healthy one. */
   readonly isStarting?: boolean;
   readonly isHostName?: boolean;
-  /** The addresses of this node's starting tasks that get themselves as the answer, by task id. */
+  /** The addresses of this node's tasks that get themselves as the answer, by task id. */
   readonly selves?: ReadonlyMap<string, string>;
 }
 
@@ -121,7 +123,9 @@ export class DnsZone {
       mayForward ||= !network.isInternal;
     }
     networks.sort((left, right) => Number(right.isEncrypted) - Number(left.isEncrypted));
-    const self = member.resolvesToSelf ? { selfId: member.id } : {};
+    const self = findsItself(member)
+      ? { selfId: member.id, isStarting: member.resolvesToSelf }
+      : {};
     return { networks, mayForward, nameservers: member.nameservers, ...self };
   }
 
@@ -133,7 +137,8 @@ export class DnsZone {
   }
 
   /** As in swarm mode, the answer comes from one network: the first on which the name leads to a serving task. */
-  #lookupName({ networks, selfId = '' }: DnsClient, name: string): DnsAnswer | undefined {
+  #lookupName(client: DnsClient, name: string): DnsAnswer | undefined {
+    const { networks, selfId = '' } = client;
     let early: DnsAnswer | undefined;
     let idle: DnsAnswer | undefined;
     for (const { id, suffix } of networks) {
@@ -144,7 +149,8 @@ export class DnsZone {
       if (found.length === 0) continue;
       const records = found.map(({ value }) => value);
       const own = records.flatMap(({ selves }) => selves?.get(selfId) ?? []);
-      if (own.length > 0) return { kind: 'addresses', addresses: own, areVips: false };
+      if (own.length > 0 && (client.isStarting === true || isOfOneService(records)))
+        return { kind: 'addresses', addresses: own, areVips: false };
       const serving = records.filter((record) => record.isServing);
       const healthy = serving.filter(({ isStarting }) => isStarting !== true);
       if (healthy.length > 0) return merge(withoutHostNamesOfVip(healthy));
@@ -231,14 +237,14 @@ export class DnsZone {
   }
 
   #addServiceNames({ serviceId, serviceName, networks, members }: EndpointSet): void {
-    const starting = members.filter((one) => one.resolvesToSelf && one.nodeId === this.#nodeId);
+    const local = members.filter((one) => findsItself(one) && one.nodeId === this.#nodeId);
     const isStarting = members.some((one) => one.serving && one.resolvesToSelf);
     for (const { networkId, vip, names } of networks) {
       const addresses = servingAddresses(members, networkId);
       const tasks = { addresses, isVip: false, isServing: addresses.length > 0, isStarting };
       const shared = vip === '' ? tasks : { ...tasks, addresses: [vip], isVip: true };
       const selves = new Map(
-        starting.flatMap((member) => addressesOn(member, networkId).map((one) => [member.id, one])),
+        local.flatMap((member) => addressesOn(member, networkId).map((one) => [member.id, one])),
       );
       const service = selves.size === 0 ? shared : { ...shared, selves };
       if (vip !== '') this.#pointers.add(serviceId, recordKey(networkId, vip), serviceName);
@@ -250,6 +256,14 @@ export class DnsZone {
       }
     }
   }
+}
+
+function findsItself({ resolvesToSelf, ownsNames }: NetworkMember): boolean {
+  return resolvesToSelf || ownsNames;
+}
+
+function isOfOneService(records: readonly NameRecord[]): boolean {
+  return records.filter(({ isHostName }) => isHostName !== true).length === 1;
 }
 
 function recordKey(networkId: string, name: string): string {

@@ -14,6 +14,7 @@ import { balancingOf } from '../../specs/balancing-labels.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { awaitsRestart } from '../../specs/exits.ts';
 import { shownSlot } from '../../specs/job.ts';
+import { replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import type { AttachmentRow } from '../../store/tables/attachments.ts';
 import { isPlaced, isTerminal, shownState } from '../../store/task-state.ts';
@@ -121,9 +122,19 @@ function memberOf(view: StoreView, task: TaskRow, serving: boolean): NetworkMemb
     addresses: task.addresses,
     serving,
     resolvesToSelf: !isWell(task) && hasBehaviour(task.revision.spec, ComposeLabel.ownName),
+    ownsNames: ownsNames(view, task),
     nameservers: spec?.container?.dns?.nameservers ?? [],
     hostNames: serving && namesNetworks(task.revision) ? hostNamesOf(view, task) : [],
   });
+}
+
+/** True for the only replica of a Compose service. Several replicas reach each other through the VIP. */
+function ownsNames(view: StoreView, { serviceId, revision }: TaskRow): boolean {
+  if (!hasBehaviour(revision.spec, ComposeLabel.ownName)) return false;
+  const service = view.service(serviceId);
+  return (
+    service !== undefined && service.current.spec.scaling === undefined && replicasOf(service) === 1
+  );
 }
 
 function hostNamesOf(view: StoreView, task: TaskRow): string[] {

@@ -64,6 +64,17 @@ describe('DnsZone', () => {
     expect(ask(zone, onFront, 'web')).toEqual(['127.50.0.200']);
   });
 
+  it('leads an only replica to itself, except by an alias that another service has too', () => {
+    const own = '127.50.0.7';
+    const member = memberOf('broker.1.a', [own], { nodeId: localNode, ownsNames: true });
+    const broker = serviceOf('broker', [member], { aliases: ['www'] });
+    const networks = broker.networks.map((network) => ({ ...network, vip: '127.50.0.201' }));
+    const zone = zoneOf(web, { ...broker, networks });
+    expect(ask(zone, own, 'broker')).toEqual([own]);
+    expect(ask(zone, onFront, 'broker')).toEqual(['127.50.0.201']);
+    expect(ask(zone, own, 'www')).toEqual(['127.50.0.200', '127.50.0.201']);
+  });
+
   it('serves a stopping container whose network was removed, and forgets the network after it', () => {
     const zone = zoneOf(web);
     const topology = { ...completeUpdate([]).topology, networks: [] };
