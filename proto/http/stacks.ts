@@ -135,6 +135,8 @@ export interface PlannedService {
   readonly Downtime: 'none' | 'rolling' | 'brief';
   /** The new tasks start first, but Shoal has no health check or port to wait for, so a `Downtime` of `none` is not certain. */
   readonly ReadinessUnknown?: boolean | undefined;
+  /** An unchanged job or one-shot has succeeded. Unlike Compose, the release does not run it again. */
+  readonly Finished?: boolean | undefined;
 }
 
 export interface ReleaseStart {

@@ -6,6 +6,7 @@ import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeMount } from '../../compose/model.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { readProjectPaths, type ProjectPath } from '../../compose/paths/project-paths.ts';
+import { defaultDifferences } from '../../compose/translate/differences.ts';
 import type { Finding } from '../../compose/translate/findings.ts';
 import { withInheritedMounts } from '../../compose/translate/sharing.ts';
 import { translateProject, type Translation } from '../../compose/translate/translate.ts';
@@ -39,11 +40,12 @@ export function prepareProject(
 ): PreparedProject {
   const project = { ...loaded, model: withInheritedMounts(loaded.model) };
   const { paths, classes, projectMount, ...read } = readProjectPaths(project, disk, remembered);
+  const absolute = (path: string): string =>
+    path.startsWith('/') ? path : `${project.directory}/${path}`;
   const { findings, request, builds } = translateProject(project.model, {
     projectMount,
     variable: project.variable,
-    readFile: (path) =>
-      readFile(disk, path.startsWith('/') ? path : `${project.directory}/${path}`),
+    readFile: (path) => readFile(disk, absolute(path)),
   });
   const { recipes, ...built } = readRecipes(project, builds, disk);
   const all = [...read.findings, ...findings, ...built.findings];
@@ -53,6 +55,9 @@ export function prepareProject(
     );
   const refused = all.filter(({ kind }) => kind === 'refused');
   if (refused.length > 0) throw new CliError(refused.map(text).join('\n'));
+  const modeOf = (path: string): number | undefined =>
+    disk.status(disk.realPath(absolute(path)) ?? absolute(path))?.mode;
+  all.push(...defaultDifferences(project.model, request, modeOf));
   const foldedNotes = [...Map.groupBy(all, topicOf).values()].flatMap(([first, ...rest]) =>
     first === undefined ? [] : text(first) + printable(repeatsText(rest)),
   );

@@ -48,6 +48,7 @@ export interface ServicePlan extends Pick<
   readonly restarts: boolean;
   readonly downtime: PlannedService['Downtime'];
   readonly isReadinessUnknown?: boolean;
+  readonly isFinished?: boolean;
 }
 
 /** True if a failed release gives the service its old spec again. The `dependsOn` of a pruned service are its successors. */
@@ -148,6 +149,7 @@ function planUpdate(
       ...base,
       spec: current.spec,
       action: 'unchanged',
+      isFinished: isFinished(context, before),
       changes: [],
       restarts: false,
       downtime: 'none',
@@ -235,6 +237,11 @@ function restartCauses(
     .map(({ Service }) => `${Service} changes`);
   const { state, message } = conditionOf(draft.view, service, { sinceRevision: Infinity, nowMs });
   return state === 'failed' ? [...restarting, message] : restarting;
+}
+
+function isFinished({ draft, nowMs }: ServiceContext, service: ServiceRow): boolean {
+  if (isScheduled(service.current.spec)) return false;
+  return conditionOf(draft.view, service, { sinceRevision: Infinity, nowMs }).state === 'done';
 }
 
 function hasLiveTasks(view: StoreView, { id, job }: ServiceRow): boolean {

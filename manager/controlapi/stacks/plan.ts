@@ -300,5 +300,6 @@ function shown(service: ServicePlan, outcome: TrialOutcome | undefined): Planned
     SharesNodeWith: outcome?.sharesNodeWith ?? [],
     Downtime: service.downtime,
     ...(service.isReadinessUnknown === true && { ReadinessUnknown: true }),
+    ...(service.isFinished === true && { Finished: true }),
   };
 }

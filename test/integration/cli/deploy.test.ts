@@ -83,6 +83,7 @@ test('prints the plan and the verdict, and outlasts a manager without a leader',
     ",
       "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
     ! compose.yaml:5: services.web.cpu_shares: ignored: it has no effect on a cluster
+    ! compose.yaml:2: services.web: without "restart", it restarts after a failure
     release 2 of shop succeeded in 4.2 s
     ",
     }
@@ -103,9 +104,10 @@ test('folds repeated notes and warnings, but not in JSON', async () => {
       "! web, db: it is slow",
       "! compose.yaml:6: services.web.pull_policy: a registry is asked unless the image is built or pushed (and 1 more in db)",
       "! compose.yaml:5: services.web.volumes[0].bind.selinux: ignored: it has no effect on a cluster (and 2 more in web, db)",
+      "! compose.yaml:2: services.web: without "restart", it restarts after a failure (and 1 more in db)",
     ]
   `);
-  expect(JSON.parse((await deploy(keys, '--plan', '--json')).out).Notes).toHaveLength(5);
+  expect(JSON.parse((await deploy(keys, '--plan', '--json')).out).Notes).toHaveLength(7);
 });
 
 test('a rolled-back release exits with 3 and shows the log', async () => {
@@ -131,6 +133,7 @@ test('a rolled-back release exits with 3 and shows the log', async () => {
     release 2 of shop was rolled back (data is not): migrate exited with 1
     ",
       "out": "~ web  update: environment KEY; on n2; shares a node with db; down until the new task has started
+    ! compose.yaml:2: services.web: without "restart", it restarts after a failure
     ",
     }
   `);

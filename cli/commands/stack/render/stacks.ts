@@ -89,12 +89,19 @@ function serviceText(service: PlannedService): string {
   const restarts = !Job && Action !== 'create' && Action !== 'unchanged';
   return [
     `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(', ')}` : ''}`,
+    rerunText(service),
     Node ? `on ${Node}` : '',
     SharesNodeWith.length > 0 ? `shares a node with ${SharesNodeWith.join(', ')}` : '',
     restarts ? downtime : '',
   ]
     .filter(Boolean)
     .join('; ');
+}
+
+/** Compose would start the same container again in both cases. */
+function rerunText({ Name, Action, Job, Finished }: PlannedService): string {
+  if (Finished) return `has finished and does not run again ("shoal compose run ${Name}" runs it)`;
+  return Action === 'restart' && !Job ? 'gets new containers' : '';
 }
 
 /** The table of `stack ls`. */

@@ -128,6 +128,24 @@ test('a starting task waits for its health and resolves to itself, until it runs
   expect(setOf(rig, 'web').members).toMatchObject([{ serving: true, resolvesToSelf: false }]);
 });
 
+test("only a single replica owns its service's names", async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy({ web: { image: 'web:1' } });
+  expect(setOf(rig, 'web').members).toMatchObject([{ ownsNames: true }]);
+  await rig.deploy({ web: { image: 'web:1', scale: 2 } });
+  expect(setOf(rig, 'web').members).toMatchObject([{ ownsNames: false }, { ownsNames: false }]);
+});
+
+test('the plan says that a finished one-shot does not run again', async () => {
+  const rig = new ReleasesRig();
+  const services = { seed: { image: 'seed:1' }, web: { image: 'web:1' } };
+  await rig.deploy(services);
+  rig.report(taskOf(rig, 'seed'), TaskState.complete);
+  rig.run(2000);
+  const { Services } = await rig.plan(services);
+  expect(Services.filter(({ Finished }) => Finished)).toMatchObject([{ Name: 'seed' }]);
+});
+
 test('names lead to a starting task only while none serves, and ports never do', async () => {
   const rig = new ReleasesRig();
   const ports = [{ target: 80, published: '80' }];

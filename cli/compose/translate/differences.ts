@@ -1,0 +1,56 @@
+import type { ComposeModel, ComposeService } from '../model.ts';
+import { Place, type Finding } from './findings.ts';
+import type { Translation } from './translate.ts';
+
+/** Returns the permission bits of a file of the project. */
+type ModeOf = (path: string) => number | undefined;
+
+/** Names where a container behaves differently than under Compose because of what its service leaves unset. */
+export function defaultDifferences(
+  model: ComposeModel,
+  { Services }: Translation['request'],
+  modeOf: ModeOf,
+): Finding[] {
+  const findings: Finding[] = [];
+  for (const { Name, Spec } of Services) {
+    const service = model.services[Name];
+    if (service === undefined) continue;
+    const place = new Place(findings, ['services', Name]);
+    const isJob = Object.keys(Spec['Mode'] ?? {}).some((mode) => mode.endsWith('Job'));
+    if (!isJob) noteLifecycle(service, place, Services.length > 1);
+    if (Object.values(service.environment ?? {}).includes(null))
+      place.at('environment').changed("a variable without a value does not unset the image's");
+    noteFileModes(model, service, place, modeOf);
+  }
+  return findings;
+}
+
+function noteLifecycle(
+  { restart, scale, deploy = {} }: ComposeService,
+  place: Place,
+  hasPeers: boolean,
+): void {
+  if (restart === undefined && deploy.restart_policy === undefined)
+    place.changed('without "restart", it restarts after a failure');
+  if (hasPeers && (deploy.replicas ?? scale ?? 1) > 1 && deploy.endpoint_mode === undefined)
+    place.changed('its name has one load-balanced address; tasks.NAME lists the replicas');
+}
+
+/** Compose mounts the file itself. That matters for a script, and for a key that a program wants private. */
+function noteFileModes(
+  model: ComposeModel,
+  service: ComposeService,
+  place: Place,
+  modeOf: ModeOf,
+): void {
+  for (const kind of ['secrets', 'configs'] as const) {
+    for (const [index, { source, mode }] of (service[kind] ?? []).entries()) {
+      const file = model[kind]?.[source]?.file;
+      const local = file === undefined || mode !== undefined ? undefined : modeOf(file);
+      if (local !== undefined && (local & 0o555) !== 0o444)
+        place
+          .at(kind, index)
+          .changed('the file loses its mode and owner: set "mode" and "uid" (default 0444, root)');
+    }
+  }
+}

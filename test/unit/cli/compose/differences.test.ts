@@ -1,0 +1,27 @@
+import { expect, test } from 'vitest';
+
+import { defaultDifferences } from '../../../../cli/compose/translate/differences.ts';
+import { translateProject } from '../../../../cli/compose/translate/translate.ts';
+
+const modes = { plain: 0o644, key: 0o600, script: 0o755 };
+const secrets = Object.fromEntries(Object.keys(modes).map((name) => [name, { name, file: name }]));
+
+test.for([
+  [{}, undefined],
+  [{ restart: undefined }, 'restarts after a failure'],
+  [{ restart: undefined, deploy: { mode: 'replicated-job' } }, undefined],
+  [{ restart: undefined, deploy: { restart_policy: {} } }, undefined],
+  [{ scale: 2 }, 'load-balanced'],
+  [{ scale: 2, deploy: { endpoint_mode: 'dnsrr' } }, undefined],
+  [{ environment: { A: null, B: null } }, 'does not unset'],
+  [{ secrets: [{ source: 'plain' }, { source: 'key', mode: 0o400 }] }, undefined],
+  [{ secrets: [{ source: 'key' }] }, 'loses its mode'],
+  [{ secrets: [{ source: 'script' }] }, 'loses its mode'],
+])('the note on %j: %s', ([keys, text]) => {
+  const db = { image: 'db', restart: 'always' };
+  const model = { name: 'shop', secrets, services: { db, app: { ...db, ...keys } } };
+  const { request } = translateProject(model, { readFile: () => new Uint8Array(1) });
+  expect(defaultDifferences(model, request, (path) => modes[path])).toMatchObject(
+    text ? [{ message: expect.stringContaining(text) }] : [],
+  );
+});
