@@ -109,8 +109,8 @@ async function checkStartup(cluster: Cluster): Promise<void> {
   await expect.poll(async () => (await inTask('echo yes >/ready')).code, patiently).toBe(0);
   await expect.poll(states, patiently).toMatch(/^Running[^\n]*$/);
   await expect
-    .poll(async () => (await inTask('busybox wget -O- http://me/ready')).stderr, patiently)
-    .toContain('10.77.0.200');
+    .poll(async () => (await inTask('busybox wget -O- http://10.77.0.200/ready')).stdout, patiently)
+    .toBe('yes');
   await docker(manager, 'service rm slow');
   await docker(manager, 'network rm own');
 }
