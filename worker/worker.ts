@@ -457,7 +457,7 @@ function withFeatures(
       ...encryption,
       ...(pushed?.keeper ? [Capability.imageArchives] : []),
       ...(volumes ? [Capability.volumes] : []),
-      ...(volumes?.trees ? [Capability.fileTrees] : []),
+      ...(volumes?.trees ? [Capability.fileTrees, Capability.mountOwners] : []),
     ],
     volumes: description.engineAvailable ? volumes?.inventory.current : undefined,
     wireguardKey: networks.encryption.publicKey,

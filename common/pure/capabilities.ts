@@ -53,6 +53,8 @@ export const Capability = {
   compose: 'compose',
   /** The node mounts file trees and seeds volumes (`proto/trees.proto`). */
   fileTrees: 'file-trees',
+  /** The node applies the label `shoal.files.owners`, and creates mount points in a project's read-only volumes. */
+  mountOwners: 'mount-owners',
   /** The node reports the traffic of its HTTP routes (`proto/traffic.proto`). */
   traffic: 'traffic',
   /** The node enforces the guards of HTTP routes and reads the PROXY protocol. No task needs it: any other node answers 503 for a guarded route. */

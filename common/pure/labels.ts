@@ -20,7 +20,7 @@ interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks' | '
   /** The key in `featureLevel` of the cluster level that the labels need. */
   readonly feature: Feature;
   /** What carries the labels; a service by default. */
-  readonly on?: 'service or container' | 'node' | 'cluster';
+  readonly on?: 'service or container' | 'container' | 'node' | 'cluster';
   /** True if the feature's parser checks the values. Otherwise admission checks the allowed words. */
   readonly hasParser?: true;
   readonly labels: Readonly<Record<string, LabelDescription>>;
@@ -311,6 +311,17 @@ const groups = {
       },
     },
   },
+  owners: {
+    page: 'file-trees.md#the-label',
+    feature: 'composeMounts',
+    on: 'container',
+    capability: 'mount-owners',
+    replacesTasks: 'yes',
+    hasParser: true,
+    labels: {
+      owners: { name: 'shoal.files.owners', values: 'UID:GID:MODE:/TARGET, separated by commas' },
+    },
+  },
   node: {
     page: 'volumes.md#move-it',
     feature: 'volumes',
@@ -395,6 +406,7 @@ export const VerbLabel: Names<'verbs'> = namesOf('verbs');
 export const disposableLabel: string = groups.imageVolumes.labels.disposable.name;
 export const groupLabel: string = groups.placementGroups.labels.group.name;
 export const filesLabel: string = groups.files.labels.files.name;
+export const ownersLabel: string = groups.owners.labels.owners.name;
 export const keepVolumesLabel: string = groups.node.labels.keepVolumes.name;
 export const rebootLabel: string = groups.node.labels.reboot.name;
 export const replacesLabel: string = groups.successors.labels.replaces.name;

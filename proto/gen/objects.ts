@@ -5563,6 +5563,8 @@ export interface StackMemory {
   readonly volumes: readonly string[];
   /** The last known origin, without its commit. */
   readonly origin: StackOrigin | undefined;
+  /** What else the client has decided about each project path. Only the client reads the values. */
+  readonly pathStates: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -5574,6 +5576,7 @@ export function newStackMemory(fields: Partial<StackMemory> = {}): StackMemory {
     pathClasses: fields.pathClasses ?? noEntries,
     volumes: fields.volumes ?? noItems,
     origin: fields.origin,
+    pathStates: fields.pathStates ?? noEntries,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -5599,10 +5602,11 @@ export function writeStackMemory(writer: Writer, value: StackMemory): void {
     writeStackOrigin(writer, value.origin);
     writer.finish(mark);
   }
+  writer.stringMap(1210, value.pathStates);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackMemoryFields: readonly number[] = [1, 2, 3, 150];
+const stackMemoryFields: readonly number[] = [1, 2, 3, 150, 151];
 
 export function readStackMemory(reader: Reader): StackMemory {
   const value: Draft<StackMemory> = {
@@ -5610,6 +5614,7 @@ export function readStackMemory(reader: Reader): StackMemory {
     pathClasses: noEntries,
     volumes: noItems,
     origin: undefined,
+    pathStates: noEntries,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -5630,6 +5635,9 @@ export function readStackMemory(reader: Reader): StackMemory {
         reader.leave(outerEnd);
         break;
       }
+      case 1210:
+        value.pathStates = reader.stringEntry('pathStates', value.pathStates);
+        break;
       default:
         unknown = reader.skip(tag, stackMemoryFields, unknown);
     }

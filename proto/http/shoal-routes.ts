@@ -20,6 +20,7 @@ import type * as routes from './routes.ts';
 import type { SecretUsage } from './secret-usage.ts';
 import type { ServiceChanges } from './service-changes.ts';
 import type * as stacks from './stacks.ts';
+import type { StackPaths } from './stack-paths.ts';
 import type { TimelineQuery, TimelineReport } from './timeline.ts';
 import type { ApiToken, NewToken, NewTokenRequest } from './tokens.ts';
 import type { SeedRequest, SeedState, TreeHashes } from './trees.ts';
@@ -176,6 +177,8 @@ export const shoalRoutes = {
   'POST /shoal/trees/missing': operator as Post<TreeHashes, TreeHashes>,
   /** Stores a file tree's archive on a majority of the managers. `hash` is its SHA-256. */
   'POST /shoal/trees/:hash/upload': { ...operator, status: 204 } as Post<Uint8Array, void>,
+  /** What the cluster knows about the relative paths of a project. The stack need not exist. */
+  'GET /shoal/stacks/:name/paths': operator as Route<StackPaths>,
   /** Whether a volume has a pending seed, and whether it can get one. */
   'GET /shoal/seeds': operator as Route<SeedState, OfVolume>,
   /** Makes a file tree the first content of a volume; 409 if the volume has data or is in use. */

@@ -44,6 +44,8 @@ export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   readonly PathClasses?: Readonly<Record<string, string>> | undefined;
   /** For a part of a project: the `VolumeNodes` of the whole project's plan. New data gets its home there. */
   readonly PreferredNodes?: Readonly<Record<string, string>> | undefined;
+  /** What else the client has decided about each path, which the stack remembers likewise. Only the client reads the values. */
+  readonly PathStates?: Readonly<Record<string, string>> | undefined;
   /** For a plan only: the images that will be pushed first, each with its id if that is known. */
   readonly PendingImages?:
     | readonly { readonly Tag: string; readonly ID?: string | undefined }[]

@@ -41,6 +41,7 @@ export interface Project {
   readonly origin?: StackOrigin | undefined;
   readonly isNamedByFolder?: boolean;
   readonly pathClasses: ReadonlyMap<string, string>;
+  readonly pathStates: ReadonlyMap<string, string>;
   /** Node ids, by volume or host path. */
   readonly preferredNodes: ReadonlyMap<string, string>;
   /** The id, or an empty text, by tag. */

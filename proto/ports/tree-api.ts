@@ -1,3 +1,4 @@
+import type { StackPaths } from '../http/stack-paths.ts';
 import type { SeedState } from '../http/trees.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
 
@@ -7,6 +8,7 @@ export interface TreeApi {
   missing(context: RequestContext, hashes: readonly string[]): Promise<readonly string[]>;
   /** Resolves once a majority of the managers has the archive. */
   upload(context: RequestContext, hash: string, archive: Uint8Array): Promise<void>;
+  stackPaths(context: RequestContext, stack: string): Promise<StackPaths>;
   seedState(context: RequestContext, volume: string): Promise<SeedState>;
   /** Replaces the volume's pending seed. @throws ShoalError `conflict` if the volume has data or is in use */
   seed(context: RequestContext, volume: string, hash: string): Promise<void>;

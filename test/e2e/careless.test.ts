@@ -11,6 +11,7 @@ import { imageSteps } from './careless/image-steps.ts';
 import { fetchSteps } from './careless/fetch-steps.ts';
 import { firstStartSteps } from './careless/first-start-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
+import { mountSteps } from './careless/mount-steps.ts';
 import { oneOffSteps } from './careless/one-off-steps.ts';
 import { readmeSteps } from './careless/readme-steps.ts';
 import { readySteps } from './careless/ready-steps.ts';
@@ -45,6 +46,10 @@ describe('one-offs', () => {
 
 describe("a README's instructions", { tags: ['long'] }, () => {
   readmeSteps(cluster);
+});
+
+describe('mounts as under Compose', { tags: ['long'] }, () => {
+  mountSteps(cluster);
 });
 
 describe('limits of the proxy', () => {

@@ -10,6 +10,7 @@ import { callRoute } from '../shoal-api.ts';
 import { ProjectImages } from '../stack/images.ts';
 import { onlyServices } from '../stack/partial.ts';
 import { prepareProject } from '../stack/project.ts';
+import { getStackPaths } from '../stack/stack-paths.ts';
 import { noteText } from '../stack/render/stacks.ts';
 import { imageOf } from '../../compose/translate/service.ts';
 import {
@@ -103,7 +104,12 @@ export async function runComposePull(
   const names = new Set(wanted.filter((name) => model.services[name]?.build === undefined));
   if (names.size === 0) return;
   const { request, paths } = onlyServices(
-    prepareProject(project, disk, found.stack?.PathClasses ?? {}),
+    prepareProject(
+      project,
+      disk,
+      found.stack?.PathClasses ?? {},
+      await getStackPaths(context, project, signal),
+    ),
     names,
   );
   const body = {

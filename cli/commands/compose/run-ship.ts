@@ -41,6 +41,7 @@ export async function shipServices(
     Origin: disk.origin(project.directory),
     NamedByFolder: project.isNamedByFolder,
     PathClasses: classes,
+    PathStates: shipment.prepared.states,
     PreferredNodes: await preferredNodes(context, part, signal),
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;

@@ -14,6 +14,7 @@ import type { DeployArgs } from '../stack/deploy.ts';
 import { followRelease } from '../stack/follow.ts';
 import { onlyServices } from '../stack/partial.ts';
 import { prepareProject, type PreparedProject } from '../stack/project.ts';
+import { getStackPaths } from '../stack/stack-paths.ts';
 import { withLostData } from '../stack/upload-trees.ts';
 import { getStack, type ProjectArgs } from './find-stack.ts';
 import { loadProject } from './project.ts';
@@ -109,13 +110,14 @@ async function createOneOff(
   const read = async (): Promise<Loaded> => {
     const stack = await getStack(context, name, signal);
     const classes = await withLostData(context, name, stack?.PathClasses ?? {}, signal);
-    const whole = (): PreparedProject => prepareProject(given, args.disk, classes);
+    const known = await getStackPaths(context, project, signal);
+    const whole = (): PreparedProject => prepareProject(given, args.disk, classes, known);
     return {
       ...args,
       project,
       stack,
       whole,
-      prepared: prepareProject(project, args.disk, classes),
+      prepared: prepareProject(project, args.disk, classes, known),
     };
   };
   let loaded = await read();
@@ -145,9 +147,10 @@ async function createOneOff(
 function partOfOneOff({ prepared, service, flags, whole }: Loaded): PreparedProject {
   const part = onlyServices(prepared, new Set([service]));
   if (flags.volume === undefined) return part;
-  const declared = whole().classes;
+  const { classes: declared, states = {} } = whole();
   const classes = Object.entries(part.classes).filter(([path, one]) => declared[path] === one);
-  return { ...part, classes: Object.fromEntries(classes) };
+  const kept = Object.entries(states).filter(([path]) => part.states?.[path] !== undefined);
+  return { ...part, classes: Object.fromEntries(classes), states: Object.fromEntries(kept) };
 }
 
 function streamsOf(

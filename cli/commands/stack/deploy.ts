@@ -21,6 +21,7 @@ import { onlyServices } from './partial.ts';
 import { checkMeantAsStack } from './service-hint.ts';
 import { acceptPlan, timeoutSeconds } from './plan.ts';
 import { pathQuestions, pathText, prepareProject, type PreparedProject } from './project.ts';
+import { getStackPaths } from './stack-paths.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
 import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
 import { checkSharingSupport } from './older-sharing.ts';
@@ -58,7 +59,8 @@ export async function runDeploy(
   if (stack !== undefined && stack in project.model.services && flags.file?.includes('-') !== true)
     await checkMeantAsStack(context, { stack, flags, host }, signal);
   const known = await remembered(context, name, signal);
-  const whole = prepareProject(project, disk, known.PathClasses);
+  const cluster = await getStackPaths(context, project, signal);
+  const whole = prepareProject(project, disk, known.PathClasses, cluster);
   const prepared = chosenPart(project, args, whole);
   const part = { name, part: prepared, whole: (): PreparedProject => whole, stack: known };
   const { request, paths, recipes } = prepared;
@@ -69,6 +71,7 @@ export async function runDeploy(
     Origin: disk.origin(project.directory),
     NamedByFolder: project.isNamedByFolder,
     PathClasses: prepared.classes,
+    PathStates: prepared.states,
     PreferredNodes: prepared === whole ? undefined : await preferredNodes(context, part, signal),
     TimeoutSeconds,
   };

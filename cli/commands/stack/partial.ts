@@ -29,6 +29,9 @@ export function onlyServices(
     },
     recipes: project.recipes.filter(({ tags }) => tags.some((tag) => isUsed(JSON.stringify(tag)))),
     paths,
+    states:
+      project.states &&
+      Object.fromEntries(Object.entries(project.states).filter(([path]) => !left.has(path))),
     // A data path whose class the stack remembers is never uploaded again.
     classes: Object.fromEntries(
       Object.entries(project.classes).filter(([path]) => !left.has(path)),

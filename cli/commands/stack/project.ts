@@ -1,6 +1,7 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
+import type { StackPaths } from '../../../proto/http/stack-paths.ts';
 import { readRecipes, type Recipe } from '../../compose/build/recipes.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeMount } from '../../compose/model.ts';
@@ -21,6 +22,7 @@ export interface PreparedProject extends Pick<Translation, 'request'> {
   readonly recipes: readonly Recipe[];
   readonly paths: readonly ProjectPath[];
   readonly classes: Readonly<Record<string, string>>;
+  readonly states: StackPaths['States'] | undefined;
   /** True for a service's mount of a project path. */
   readonly isInProject: (service: string, mount: ComposeMount) => boolean;
   /** The keys that are changed or ignored, as `FILE:LINE: KEY: MESSAGE`. */
@@ -37,12 +39,18 @@ export function prepareProject(
   loaded: ComposeProject,
   disk: ProjectDisk,
   remembered: Readonly<Record<string, string>>,
+  cluster?: StackPaths,
 ): PreparedProject {
   const project = { ...loaded, model: withInheritedMounts(loaded.model) };
-  const { paths, classes, projectMount, ...read } = readProjectPaths(project, disk, remembered);
   const absolute = (path: string): string =>
     path.startsWith('/') ? path : `${project.directory}/${path}`;
-  const { findings, request, builds } = translateProject(project.model, {
+  const { paths, classes, states, projectMount, ...read } = readProjectPaths(
+    project,
+    disk,
+    remembered,
+    cluster,
+  );
+  const { findings, request, builds } = translateProject(read.model, {
     projectMount,
     variable: project.variable,
     readFile: (path) => readFile(disk, absolute(path)),
@@ -63,7 +71,16 @@ export function prepareProject(
   );
   const isInProject: PreparedProject['isInProject'] = (service, mount) =>
     mount.type === 'bind' && projectMount(service, mount) !== undefined;
-  return { request, recipes, paths, classes, isInProject, notes: all.map(text), foldedNotes };
+  return {
+    request,
+    recipes,
+    paths,
+    classes,
+    states,
+    isInProject,
+    notes: all.map(text),
+    foldedNotes,
+  };
 }
 
 /** A finding without the name of its service, network or volume, and without positions in lists. */

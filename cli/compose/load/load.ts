@@ -8,7 +8,15 @@ import { presentTree } from './present.ts';
 import { project } from './project-keys.ts';
 import { withoutEmptyKeys } from './shape.ts';
 import { type ComposeHost, Sources } from './sources.ts';
-import { entriesOf, type Origin, type Problem, type Tree, treeAt } from './tree.ts';
+import {
+  entriesOf,
+  itemsOf,
+  type Origin,
+  type Problem,
+  textAt,
+  type Tree,
+  treeAt,
+} from './tree.ts';
 
 export interface ComposeProject {
   readonly model: ComposeModel;
@@ -22,6 +30,8 @@ export interface ComposeProject {
   readonly variable: (name: string) => string | undefined;
   /** True if a bind mount's source, which is absolute in the model, was written as a relative path. */
   readonly isRelativeSource: (path: string) => boolean;
+  /** The sources that any service mounts for writing, also one whose profile is not active. */
+  readonly writtenSources: readonly string[];
 }
 
 /** Errors and warnings are lines of the form `FILE:LINE: KEY: MESSAGE`, and have no variable's value. */
@@ -84,6 +94,10 @@ function loadProject(options: ComposeOptions, sources: Sources): ComposeProject 
     locate: (path) => placeOf(nearestOrigin(tree, path), host),
     variable: (name) => found.variables(name) ?? assembly.includedVariables.get(name),
     isRelativeSource: (path) => assembly.relativeSources.has(path),
+    writtenSources: [...entriesOf(treeAt(declared, 'services')).values()]
+      .flatMap((service) => itemsOf(treeAt(service, 'volumes')))
+      .filter((mount) => textAt(mount, 'read_only') !== 'true')
+      .flatMap((mount) => textAt(mount, 'source') ?? []),
   };
 }
 

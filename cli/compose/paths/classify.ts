@@ -24,6 +24,8 @@ export interface PathFacts {
   readonly real: string | undefined;
   readonly shown: string;
   readonly isWritten: boolean;
+  /** No service can write to it through any mount, and the cluster has no data for it. */
+  readonly isUnwritten: boolean;
   readonly declared: PathClass | undefined;
   readonly remembered: string | undefined;
 }
@@ -31,7 +33,7 @@ export interface PathFacts {
 /** Files that only keep a directory in git. */
 const placeholder = /(?:^|\/)\.(?:gitkeep|gitignore|keep|placeholder|empty)$/;
 /** Names with an extension, apart from those that are common for directories. */
-const fileLike =
+export const fileLike: RegExp =
   /[^/.]\.(?:conf|cfg|cnf|ini|json|ya?ml|toml|xml|env|properties|txt|pem|crt|key|sh|sql|py|js|php|lua|html?|db|sqlite3?|log|template)$|\/(?:\.env|[A-Z][a-z]+file)$/;
 const dataFile =
   /^(?:PG_VERSION|pgdata|ibdata1|aria_log_control|WiredTiger|CURRENT|appendonlydir|uploads|lost\+found)$|\.(?:rdb|aof|db|sqlite3?|wal|ibd|mdb)$/i;
@@ -46,6 +48,11 @@ export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
   const declared = facts.declared ?? (remembered === lostData ? 'data' : undefined);
   const kind = real === undefined ? undefined : disk.status(real)?.kind;
   if (kind === 'special') throw refusal('it is a socket, a pipe or a device');
+  if (facts.isUnwritten && declared === undefined && isShippedDirectory(disk, facts))
+    return {
+      pathClass: 'config',
+      reason: real ? 'it is mounted read-only' : 'it is mounted read-only, and does not exist here',
+    };
   if (remembered === 'data' && declared !== 'config')
     return { pathClass: 'empty', reason: 'an earlier release made it data' };
   if (declared === 'config' || (declared === undefined && remembered === 'config')) {
@@ -65,13 +72,25 @@ export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
       throw refusal('it does not exist, and it is named like a file: create it');
     return { pathClass: 'empty', reason: 'it does not exist here' };
   }
-  const names = disk.list(real).filter((name) => !placeholder.test(name));
+  const names = contentOf(disk, real);
   if (names.length === 0) return { pathClass: 'empty', reason: 'it is empty here' };
   if (remembered === lostData)
     return { pathClass: 'data', reason: 'the cluster has lost its upload' };
   if (declared !== undefined) return { pathClass: declared, reason: 'x-shoal.mounts says so' };
   if (!facts.isWritten) return { pathClass: 'config', reason: 'it is mounted read-only' };
   return classifyContent(disk, real, names);
+}
+
+/** The names in a directory, without those that only keep it in git. */
+export function contentOf(disk: ProjectDisk, directory: string): string[] {
+  return disk.list(directory).filter((name) => !placeholder.test(name));
+}
+
+/** An empty volume that an earlier release has made stays until there is a file to ship. */
+function isShippedDirectory(disk: ProjectDisk, { real, shown, remembered }: PathFacts): boolean {
+  if (real === undefined) return remembered === undefined && !fileLike.test(shown);
+  if (disk.status(real)?.kind !== 'directory') return false;
+  return remembered === undefined || (remembered === 'data' && contentOf(disk, real).length > 0);
 }
 
 function classifyContent(disk: ProjectDisk, real: string, names: readonly string[]): Classified {
@@ -94,7 +113,7 @@ export function mayHoldData(path: string, isFile: boolean, target: string): bool
 
 function isIgnoredDirectory(disk: ProjectDisk, real: string): boolean {
   if (disk.status(real)?.kind !== 'directory') return false;
-  const names = disk.list(real).filter((name) => !placeholder.test(name));
+  const names = contentOf(disk, real);
   const { pathClass, isGuess = false } = classifyContent(disk, real, names);
   return names.length > 0 && pathClass === 'data' && !isGuess;
 }

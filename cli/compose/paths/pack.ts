@@ -22,9 +22,14 @@ export interface PackedTree {
 export interface PackOptions {
   /** Keeps every owner. Otherwise whatever everyone can read belongs to root, so that the hash does not depend on who deploys. */
   readonly keepsOwners: boolean;
+  /** Also keeps the owner of what everyone can read but not execute or enter. */
+  readonly keepsExecutors?: boolean;
   /** Paths below the root whose content is left out. */
   readonly isLeftOut: (path: string) => boolean;
 }
+
+/** What the engine creates for a bind mount whose source is missing. */
+const missingRoot: FileStatus = { kind: 'directory', mode: 0o755, uid: 0, gid: 0, size: 0 };
 
 /**
  * Packs a file or directory. Links are stored, never followed. The limits are checked before any
@@ -37,7 +42,7 @@ export function packTree(disk: ProjectDisk, root: string, options: PackOptions):
   const skipped: string[] = [];
   let bytes = 0;
   const visit = (path: string): void => {
-    const status = disk.status(root + path);
+    const status = disk.status(root + path) ?? (path === '' ? missingRoot : undefined);
     if (status === undefined) throw refusal(`${root}${path} was removed while it was read`);
     if (status.kind === 'special') {
       skipped.push(path.slice(1));
@@ -51,12 +56,14 @@ export function packTree(disk: ProjectDisk, root: string, options: PackOptions):
       throw new ShoalError('limitExceeded', `it has more than ${maxTreeEntries} files`);
     if (bytes > maxTreeBytes)
       throw new ShoalError('limitExceeded', `it is larger than ${humanBytes(maxTreeBytes)}`);
-    if (status.kind !== 'directory' || isLeftOut) return;
+    if (status.kind !== 'directory' || isLeftOut || status === missingRoot) return;
     for (const name of disk.list(root + path).toSorted()) visit(`${path}/${name}`);
   };
   visit('');
   const entries = found.map(({ path, status: { kind, mode, uid, gid } }): TreeEntry => {
-    const isOwned = options.keepsOwners || (mode & 0o004) === 0;
+    const isRestricted =
+      options.keepsExecutors === true && (mode & 0o110) !== 0 && (mode & 0o001) === 0;
+    const isOwned = options.keepsOwners || isRestricted || (mode & 0o004) === 0;
     const entry = { path: path.slice(1), mode, uid: isOwned ? uid : 0, gid: isOwned ? gid : 0 };
     if (kind === 'file') return { ...entry, kind, data: disk.read(root + path) };
     if (kind === 'link') return { ...entry, kind, mode: 0o777, data: disk.readLink(root + path) };

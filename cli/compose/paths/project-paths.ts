@@ -1,34 +1,22 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { filesLabel } from '../../../common/pure/labels.ts';
-import { formatTreeReference } from '../../../common/pure/tree-mounts.ts';
-import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
-import type { ComposeModel, ComposeMount } from '../model.ts';
+import type { StackPaths } from '../../../proto/http/stack-paths.ts';
+import type { ComposeModel } from '../model.ts';
 import { Place, type Finding } from '../translate/findings.ts';
-import { literal, pathVolumeName } from '../translate/names.ts';
-import type { ProjectFacts, ProjectMount } from '../translate/scope.ts';
-import {
-  classifyPath,
-  lostData,
-  mayHoldData,
-  type Classified,
-  type PathClass,
-} from './classify.ts';
-import { isWithin, relativePath, type ProjectDisk } from './disk.ts';
+import { pathVolumeName } from '../translate/names.ts';
+import type { ProjectFacts } from '../translate/scope.ts';
+import { classifyPath, fileLike, lostData, type Classified, type PathClass } from './classify.ts';
+import { isWithin, type ProjectDisk } from './disk.ts';
 import { findDatabase } from './find-database.ts';
 import { packTree, type PackedTree, type PackOptions } from './pack.ts';
-import { projectUses, type ProjectSource, type Use } from './uses.ts';
+import { checkLocalEdits } from './local-edits.ts';
+import { PathMemory, type PathScope } from './memory.ts';
+import { nestedUses, withAddedMounts } from './nesting.ts';
+import { dataOwner, withFirstOwner } from './owners.ts';
+import { dataAround, mountsOf, rootOf, type MountedPath } from './path-mounts.ts';
+import { isWriter, projectUses, type ProjectSource, type Use } from './uses.ts';
 
 /** A file or directory of the project that services mount. */
-export interface ProjectPath extends Classified {
-  /** Such as `./data`. */
-  readonly path: string;
-  readonly services: readonly string[];
-  /** The volume that holds the data, or the writable copy of the configuration. */
-  readonly volume: string | undefined;
-  /** The known database whose files it holds. */
-  readonly database?: string | undefined;
-  /** The configuration to ship, or the data to upload once the user has agreed. */
-  readonly tree: PackedTree | undefined;
+export interface ProjectPath extends MountedPath {
   /** Replaces `tree` for data that is too large for one. The directories `leftOut` below it have their own volumes. */
   readonly large?: { readonly directory: string; readonly leftOut: readonly string[] } | undefined;
 }
@@ -37,6 +25,9 @@ export interface ProjectPaths {
   readonly paths: readonly ProjectPath[];
   /** The classes for the stack to remember, those of earlier releases included. */
   readonly classes: Readonly<Record<string, string>>;
+  readonly states: PathMemory['states'];
+  /** The model to translate, with the mounts that nested paths add. */
+  readonly model: ComposeModel;
   readonly findings: readonly Finding[];
   readonly projectMount: ProjectFacts['projectMount'];
 }
@@ -46,84 +37,180 @@ export function readProjectPaths(
   project: ProjectSource,
   disk: ProjectDisk,
   remembered: Readonly<Record<string, string>>,
+  cluster?: StackPaths,
 ): ProjectPaths {
   const findings: Finding[] = [];
+  const memory = new PathMemory(project, remembered, cluster);
   const uses = projectUses(project, new Place(findings));
-  const classified = new Map<string, Classified>();
-  const usesOf = (source: string): Use[] => uses.filter((use) => use.source === source);
-  const isWritten = (source: string): boolean =>
-    usesOf(source).some(({ mount }) => mount.read_only !== true);
-  const shown = (source: string): string => relativePath(source, project.directory);
+  const reading: Reading = { project, disk, memory, uses, classified: new Map() };
   const attempt = (source: string, step: () => void): void => {
     try {
       step();
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      usesOf(source)[0]?.place.refused(`${shown(source)}: ${error.message}`);
+      usesOf(reading, source)[0]?.place.refused(`${memory.shown(source)}: ${error.message}`);
     }
   };
-
-  for (const source of sourcesOf(uses, (path) => remembered[shown(path)])) {
-    attempt(source, () => {
-      const real = realSource(project, disk, source);
-      const declared = usesOf(source).find((use) => use.declared)?.declared;
-      const before = remembered[shown(source)];
-      const isFile = real !== undefined && disk.status(real)?.kind === 'file';
-      const around = dataAround(classified, source);
-      if (around !== undefined && !isFile && (declared ?? before) === undefined) return;
-      if (around !== undefined && usesOf(around).length > 0)
-        usesOf(source)[0]?.place.changed(
-          `${shown(source)} is kept apart from ${shown(around)}: a mount of ${shown(around)} does not show its files`,
-        );
-      const facts = { real, shown: shown(source), declared, remembered: before };
-      classified.set(source, classifyPath(disk, { ...facts, isWritten: isWritten(source) }));
-    });
-  }
-
+  const sources = sourcesOf(reading);
+  for (const source of sources) attempt(source, () => classify(reading, source));
   const paths = new Map<string, ProjectPath>();
-  for (const [source, one] of classified) {
-    attempt(source, () => {
-      const isLeftOut = (path: string): boolean =>
-        (one.pathClass === 'config' && path === '.git') ||
-        (classified.get(`${source}/${path}`)?.pathClass ?? 'config') !== 'config';
-      const hasVolume = one.pathClass !== 'config' || isWritten(source);
-      const tree = packPath(disk, source, one.pathClass, { keepsOwners: hasVolume, isLeftOut });
-      if (tree?.skipped.length)
-        usesOf(source)[0]?.place.changed(
-          `${shown(source)}: sockets, pipes and devices are left out`,
-        );
-      paths.set(source, {
-        ...one,
-        path: shown(source),
-        database: hasVolume ? findDatabase(disk, source) : undefined,
-        services: [...new Set(usesOf(source).map(({ service }) => service))],
-        volume: hasVolume ? pathVolumeName(project.model.name, shown(source)) : undefined,
-        tree,
-        large: one.pathClass === 'data' && !tree ? largeData(disk, source, classified) : undefined,
-      });
-    });
+  for (const [source, one] of reading.classified)
+    attempt(source, () => void paths.set(source, readPath(reading, source, one)));
+  const owners = new Map<string, string | undefined>();
+  for (const source of sources) {
+    const root = rootOf(paths, source);
+    const { pathClass = 'config' } = paths.get(root) ?? {};
+    const data = { source, root, isUploaded: pathClass === 'data' };
+    if (pathClass !== 'config')
+      attempt(
+        source,
+        () => void owners.set(source, dataOwner(reading, data, usesOf(reading, source))),
+      );
   }
 
   const kept = Object.entries(remembered).filter(([, one]) => one !== lostData);
-  const classes = { ...Object.fromEntries(kept), ...classesOf([...paths.values()]) };
+  const classes = { ...Object.fromEntries(kept), ...classesOf([...paths.values()], remembered) };
   return {
     paths: [...paths.values()],
     classes,
+    states: memory.states,
+    model: withAddedMounts(project.model, uses),
     findings,
-    projectMount: mountsOf(project.model, uses, paths),
+    projectMount: mountsOf(project.model, uses, paths, owners),
   };
+}
+
+interface Reading extends PathScope {
+  readonly uses: Use[];
+  readonly classified: Map<string, Classified>;
+}
+
+function usesOf({ uses }: Reading, source: string): Use[] {
+  return uses.filter((use) => use.source === source);
+}
+
+/** Gives a path a class, unless it is a subdirectory in the volume of the data around it. */
+function classify(reading: Reading, source: string): void {
+  const { project, disk, memory, uses, classified } = reading;
+  const own = usesOf(reading, source);
+  const real = realSource(project, disk, source);
+  const declared = own.find((use) => use.declared)?.declared;
+  const remembered = memory.classOf(source);
+  const isFile = real !== undefined && disk.status(real)?.kind === 'file';
+  const around = dataAround(classified, source);
+  if (around !== undefined && !isFile && (declared ?? remembered) === undefined) {
+    if (!memory.isSupported || memory.cluster?.Subpaths === true) return;
+    // A file that a container has yet to create cannot have its own volume.
+    if (memory.classOf(around) !== undefined || (real === undefined && fileLike.test(source))) {
+      own[0]?.place.changed(
+        `${memory.shown(source)} lies in the volume of ${memory.shown(around)}, so its node needs Docker Engine 26`,
+      );
+      return;
+    }
+  }
+  uses.push(...nestedUses(reading, source, uses));
+  const isUnwritten =
+    !usesOf(reading, source).some(isWriter) &&
+    project.writtenSources?.includes(source) !== true &&
+    !uses.some((use) => isWriter(use) && isWithin(use.source, source)) &&
+    !memory.isFilled(source);
+  const facts = { real, shown: memory.shown(source), declared, remembered, isUnwritten };
+  const isWritten = own.some(isWriter) || (around !== undefined && !isUnwritten);
+  const one = classifyPath(disk, { ...facts, isWritten });
+  // A part of data is data, whether or not the engines can mount it from the same volume.
+  const outer =
+    isFile || (declared ?? remembered) !== undefined ? undefined : classified.get(around ?? '');
+  classified.set(
+    source,
+    outer && one.pathClass !== 'empty' && real
+      ? { pathClass: outer.pathClass, reason: 'it lies in data' }
+      : one,
+  );
+}
+
+function readPath(reading: Reading, source: string, one: Classified): ProjectPath {
+  const { project, disk, memory, classified } = reading;
+  const uses = usesOf(reading, source);
+  const path = memory.shown(source);
+  const hasVolume = one.pathClass !== 'config' || uses.some(isWriter);
+  const tree = treeOf(reading, source, one.pathClass, hasVolume);
+  if (tree?.skipped.length)
+    uses[0]?.place.changed(`${path}: sockets, pipes and devices are left out`);
+  if (one.pathClass !== 'config') {
+    const isLeftOut = (below: string): boolean => classified.has(source + below);
+    const inside = reading.uses.filter((use) => rootOf(classified, use.source) === source);
+    checkLocalEdits(reading, { source, isUploaded: one.pathClass === 'data', isLeftOut }, [
+      ...uses,
+      ...inside,
+    ]);
+  }
+  const other = memory.cluster?.Others.find(({ Path }) => mayBeSame(reading, source, Path));
+  if (other !== undefined)
+    uses[0]?.place.changed(
+      `the stack ${other.Stack} has its own copy of ${other.Path}; to share ${path} with it, mount an external volume in both`,
+    );
+  return {
+    ...one,
+    path,
+    database: hasVolume ? findDatabase(disk, source) : undefined,
+    services: [...new Set(uses.map(({ service }) => service))],
+    volume: hasVolume ? pathVolumeName(project.model.name, path) : undefined,
+    tree,
+    large: one.pathClass === 'data' && !tree ? largeData(disk, source, classified) : undefined,
+  };
+}
+
+/** The cluster does not know another project's directory, so only the ends of the paths are compared. */
+function mayBeSame({ memory }: Reading, source: string, other: string): boolean {
+  const end = other.replace(/^\.\.?(?:\/\.\.)*/, '');
+  const path = memory.shown(source);
+  const canMeet = path.startsWith('../') || (other.startsWith('../') && end.length >= path.length);
+  return canMeet && end !== '' && source.endsWith(end);
+}
+
+function treeOf(
+  reading: Reading,
+  source: string,
+  pathClass: PathClass,
+  keepsOwners: boolean,
+): PackedTree | undefined {
+  const { disk, memory, classified } = reading;
+  const isLeftOut = (path: string): boolean =>
+    (pathClass === 'config' && path === '.git') ||
+    (classified.get(`${source}/${path}`)?.pathClass ?? 'config') !== 'config';
+  const options = { keepsOwners, isLeftOut };
+  const deployed = memory.cluster?.Trees ?? [];
+  // Read-only files that a release before 0.4.0 has shipped keep their hash until they change.
+  if (
+    !keepsOwners &&
+    memory.get(source, 'checkout') === undefined &&
+    (!memory.isSupported || deployed.length > 0)
+  ) {
+    const older = packPath(disk, source, pathClass, options);
+    if (!memory.isSupported || deployed.includes(older?.hash ?? '')) return older;
+  }
+  const owned = withFirstOwner(reading, source, usesOf(reading, source));
+  return packPath(owned, source, pathClass, { ...options, keepsExecutors: true });
 }
 
 /**
  * The paths to classify, each after those around it. What an earlier release wrote to a path is in
  * the volume of the data around it, also if that is no longer mounted.
  */
-function sourcesOf(uses: readonly Use[], classOf: (path: string) => string | undefined): string[] {
+function sourcesOf({ uses, memory, disk }: Reading): string[] {
+  const classOf = (path: string): string | undefined => memory.classOf(path);
   const sources = uses.flatMap(({ source, declared }) => {
     const around = parentsOf(source).findLast((parent) => classOf(parent) === 'data');
     return (declared ?? classOf(source)) === undefined && around ? [around, source] : [source];
   });
-  return [...new Set(sources)].sort();
+  // A directory keeps showing a nested volume that no service mounts by itself any more.
+  const nested = sources.flatMap((source) =>
+    memory
+      .below(source)
+      .filter((path) => memory.get(path, `in ${memory.shown(source)}`) === 'shown')
+      .filter((path) => classOf(path) === 'data' || disk.realPath(path) !== undefined),
+  );
+  return [...new Set([...sources, ...nested])].sort();
 }
 
 /** Outermost first. */
@@ -131,11 +218,16 @@ function parentsOf(path: string): string[] {
   return [...path.matchAll(/(?<=.)\//g)].map(({ index }) => path.slice(0, index));
 }
 
-/** Read-only configuration is not remembered: nothing of it is kept on a node. */
-function classesOf(paths: readonly ProjectPath[]): Record<string, string> {
+/** Read-only configuration is remembered only in place of data: nothing of it is kept on a node. */
+function classesOf(
+  paths: readonly ProjectPath[],
+  remembered: ProjectPaths['classes'],
+): Record<string, string> {
   return Object.fromEntries(
     paths.flatMap(({ path, pathClass, volume }) =>
-      volume === undefined ? [] : [[path, pathClass === 'config' ? 'config' : 'data']],
+      volume === undefined && remembered[path] !== 'data'
+        ? []
+        : [[path, pathClass === 'config' ? 'config' : 'data']],
     ),
   );
 }
@@ -193,69 +285,4 @@ function largeData(
     .filter(([other, { pathClass }]) => pathClass !== 'config' && other.startsWith(`${source}/`))
     .map(([other]) => other.slice(source.length + 1));
   return { directory: disk.realPath(source) ?? source, leftOut };
-}
-
-function mountsOf(
-  model: ComposeModel,
-  uses: readonly Use[],
-  paths: ReadonlyMap<string, ProjectPath>,
-): ProjectFacts['projectMount'] {
-  return (service, mount) => {
-    const source = uses.find((use) => use.mount === mount)?.source;
-    if (source === undefined) return undefined;
-    const root = paths.has(source) ? source : (dataAround(paths, source) ?? source);
-    const path = paths.get(root);
-    // A path without a class has been refused.
-    return path
-      ? mountOf(model, service, mount, path, source.slice(root.length + 1))
-      : { hasHome: false };
-  };
-}
-
-/** The innermost data directory that a path lies in. Services that mount either must see the same files. */
-function dataAround(paths: ReadonlyMap<string, Classified>, source: string): string | undefined {
-  return [...paths].findLast(
-    ([other, { pathClass }]) => pathClass !== 'config' && isWithin(source, other),
-  )?.[0];
-}
-
-function mountOf(
-  { name: stack, services }: ComposeModel,
-  service: string,
-  { target, read_only: ReadOnly }: ComposeMount,
-  { path, pathClass, volume, tree, database: Name }: ProjectPath,
-  subpath: string,
-): ProjectMount {
-  const mount = {
-    Type: 'volume',
-    Source: volume,
-    Target: literal(target),
-    ReadOnly,
-    // Unlike a volume, a bind mount hides what the image has at the target.
-    VolumeOptions: {
-      NoCopy: true,
-      Subpath: subpath || undefined,
-      Labels: { [stackNamespaceLabel]: stack },
-    },
-  };
-  const database = Name && volume && subpath === '' ? { Volume: volume, Name } : undefined;
-  if (pathClass !== 'config') return { mount, hasHome: true, database };
-  const entry = formatTreeReference({
-    hash: tree?.hash ?? '',
-    target,
-    writable: volume !== undefined,
-  });
-  const labels = { [filesLabel]: entry };
-  if (volume === undefined) return { labels, hasHome: false };
-  const { scale = 1, deploy = {} } = services[service] ?? {};
-  const hasHome = (deploy.replicas ?? scale) <= 1;
-  const isData = mayHoldData(path, tree?.isFile === true, target);
-  return {
-    mount,
-    labels,
-    hasHome,
-    hasData: hasHome && isData,
-    dataCopy: isData ? volume : undefined,
-    database,
-  };
 }

@@ -8,6 +8,8 @@ export interface ProjectSource {
   readonly directory: string;
   /** True if the Compose file wrote this path as a relative one. */
   readonly isRelativeSource: (path: string) => boolean;
+  /** The paths that any service mounts for writing, also one whose profile is not active. */
+  readonly writtenSources?: readonly string[];
 }
 
 /** One service's mount of a path of the project. */
@@ -17,6 +19,12 @@ export interface Use {
   readonly source: string;
   readonly place: Place;
   readonly declared: PathClass | undefined;
+  /** The Compose file mounts only a directory around the path. */
+  readonly isAdded?: boolean;
+}
+
+export function isWriter({ mount }: Use): boolean {
+  return mount.read_only !== true;
 }
 
 /** Lists the bind mounts that are relative or lie in the project's directory. All others are paths of the host. */

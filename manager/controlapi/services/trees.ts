@@ -1,5 +1,6 @@
 import type { ApiRole } from '../../../common/pure/api-roles.ts';
-import { filesLabel, labelError } from '../../../common/pure/labels.ts';
+import { filesLabel, labelError, ownersLabel } from '../../../common/pure/labels.ts';
+import { parseMountOwners } from '../../../common/pure/mount-owners.ts';
 import {
   cleanTarget,
   parseTreeReferences,
@@ -43,6 +44,9 @@ export function withTrees(
 ): ServiceSpec {
   const { task } = spec;
   if (task?.container === undefined) return spec;
+  const owners = task.container.labels.get(ownersLabel);
+  const isNew = owners !== current?.task?.container?.labels.get(ownersLabel);
+  if (isNew && parseMountOwners(owners).size > 0) checkLabelLevel(view, ownersLabel);
   const label = labelsInEffect(treeLabels, spec, current).get(filesLabel);
   const references = label === undefined ? [] : parseTreeReferences(label);
   if (references.length > 0) checkLabelLevel(view, filesLabel);

@@ -15,14 +15,21 @@ import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
 import { admitService } from '../services/admission.ts';
 import type { Planned } from './plan.ts';
-import { busyText, putMemory, StackLock, stalePlan, type StagingParts } from './staging.ts';
+import {
+  busyText,
+  knowsPaths,
+  putMemory,
+  StackLock,
+  stalePlan,
+  type StagingParts,
+} from './staging.ts';
 
 /** @throws ShoalError `conflict` if a new plan may succeed */
 export async function storeOneOff(
   parts: StagingParts & { readonly calendar: Calendar },
   context: RequestContext,
   { plan, creations, services: [service] }: Planned,
-  { pathClasses, origin }: Project,
+  { pathClasses, pathStates, origin }: Project,
 ): Promise<OneOffCreated> {
   invariant(service !== undefined, 'a plan without errors has its service');
   const { spec } = service;
@@ -33,7 +40,7 @@ export async function storeOneOff(
     return { ...change, reason: 'service create', result: { ID: service.id, Name: spec.name } };
   };
   const isKnown = (view: StoreView, { memory }: StackRow): boolean =>
-    [...pathClasses].every(([path, one]) => memory.pathClasses.get(path) === one) &&
+    knowsPaths(memory, { pathClasses, pathStates }) &&
     volumesOfStack(view, name, [spec]).every((one) => memory.volumes.includes(one));
   const checkFree = (view: StoreView, stack: StackRow | undefined): void => {
     if (isRestoring(view))
@@ -66,6 +73,7 @@ export async function storeOneOff(
         const memory = putMemory(stack, {
           volumes,
           pathClasses,
+          pathStates,
           origin: stack.memory.origin ?? origin,
         });
         return { ...change, ops: [...change.ops, memory, putReleases(stack, { lock: undefined })] };

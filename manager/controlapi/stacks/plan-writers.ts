@@ -17,6 +17,7 @@ import { isJobSpec } from '../../store/job.ts';
 import { addsRisk, databaseRisk, hasSeparateCopies, replicasText } from '../services/writers.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
+import { warnOfUnshared } from './plan-unshared.ts';
 
 /** Refuses a second writer of a database. What runs already is only warned about, unless the project changes that service. */
 export function checkPlannedWriters(
@@ -25,6 +26,7 @@ export function checkPlannedWriters(
   isRollback: boolean,
 ): void {
   const { view } = draft;
+  warnOfUnshared(draft, services);
   for (const service of services) {
     const { name: Service, action, spec, before, volumeFacts } = service;
     if (action === 'remove' || action === 'orphan') continue;

@@ -103,7 +103,8 @@ export async function removeStack(
       const isGone = withVolumes && left.length === 0;
       const pathClasses = isGone ? new Map<string, string>() : row.memory.pathClasses;
       const origin = isGone ? undefined : row.memory.origin;
-      const value = { ...row.memory, pathClasses, origin, volumes: left };
+      const pathStates = isGone ? new Map<string, string>() : row.memory.pathStates;
+      const value = { ...row.memory, pathClasses, pathStates, origin, volumes: left };
       const memory = putOp({ ...homeOf.stackMemory, key: stack }, { kind: 'stackMemory', value });
       const change = stagingChange([memory, putReleases(row, { lock: undefined })]);
       return { ...change, reason: reasonAs('stackRemove', stack) };

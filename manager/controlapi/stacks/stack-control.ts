@@ -45,6 +45,7 @@ import { removeStack } from './removal.ts';
 import { goalOfRelease, rollbackTarget } from './rollback.ts';
 import {
   busyText,
+  knowsPaths,
   putMemory,
   stalePlan,
   startRelease,
@@ -137,12 +138,12 @@ export class StackControl implements StackApi {
       { stack, accepted: options.HostPaths },
       { ...project, ...nothingPending, oneOff: undefined },
     );
-    const { pathClasses } = project;
+    const { pathClasses, pathStates } = project;
     const origin = hasFeature(staging.proposer.view, 'stackOrigins') ? project.origin : undefined;
     return await this.#start(
       staging,
       caller,
-      { ...checked, pathClasses, origin, rollbackTo: 0 },
+      { ...checked, pathClasses, pathStates, origin, rollbackTo: 0 },
       options,
     );
   }
@@ -206,6 +207,7 @@ export class StackControl implements StackApi {
     const staged = {
       ...checked,
       pathClasses: new Map(),
+      pathStates: new Map(),
       origin: target.origin,
       rollbackTo: target.number,
     };
@@ -372,18 +374,16 @@ export class StackControl implements StackApi {
   async #remember(
     context: RequestContext,
     name: string,
-    { pathClasses, origin }: Pick<Staged, 'pathClasses' | 'origin'>,
+    { pathClasses, pathStates, origin }: Pick<Staged, 'pathClasses' | 'pathStates' | 'origin'>,
   ): Promise<void> {
     const known = this.#parts.proposer.view.row(Table.stacks, name)?.memory;
-    const hasClasses = [...pathClasses].every(
-      ([path, one]) => known?.pathClasses.get(path) === one,
-    );
+    const hasClasses = knowsPaths(known, { pathClasses, pathStates });
     if (hasClasses && nextOrigin(known?.origin, origin) === known?.origin) return;
     await submitChange(this.#parts, context, (view) => {
       const stack = view.row(Table.stacks, name);
       if (stack === undefined) throw stalePlan(name);
       const reason = reasonAs(hasClasses ? 'stackOrigin' : 'stackPaths', name);
-      const ops = [putMemory(stack, { pathClasses, origin })];
+      const ops = [putMemory(stack, { pathClasses, pathStates, origin })];
       return { reason, reads: [readReleases(stack)], claims: [], ops, result: undefined };
     });
   }

@@ -64,6 +64,7 @@ export interface Staged extends Planned {
   readonly rollbackTo: number;
   readonly origin: StackOrigin | undefined;
   readonly pathClasses: ReadonlyMap<string, string>;
+  readonly pathStates: ReadonlyMap<string, string>;
 }
 
 const actions: Readonly<Record<ServicePlan['action'], PartAction>> = {
@@ -254,7 +255,7 @@ function startChange(
   staged: Staged & Pick<Naming, 'key'>,
   begun: Release,
 ): Change<number> {
-  const { services, timeoutMs, rollbackTo, pathClasses, key, origin } = staged;
+  const { services, timeoutMs, rollbackTo, pathClasses, pathStates, key, origin } = staged;
   const latest = latestRelease(stack);
   const present = servicesOfStack(view, stack.id);
   const changed = services.filter(({ action }) => action !== 'unchanged' && action !== 'orphan');
@@ -284,21 +285,32 @@ function startChange(
     reads: present.map((row) => readServiceSpec(row.id, row)),
     claims: [],
     ops: [
-      putMemory(stack, { nameKey: key, volumes, pathClasses, origin }),
+      putMemory(stack, { nameKey: key, volumes, pathClasses, pathStates, origin }),
       putReleases(stack, { history, lock: undefined }),
     ],
     result: release.number,
   };
 }
 
-/** Changes what a stack remembers. Path classes are added to the known ones, and an unknown origin erases none. */
+/** Changes what a stack remembers. Path classes and states are added to the known ones, and an unknown origin erases none. */
 export function putMemory({ id, memory }: StackRow, change: Partial<StackMemory>): Op {
   const pathClasses = new Map([...memory.pathClasses, ...(change.pathClasses ?? [])]);
   const value = {
     ...memory,
     ...change,
     pathClasses,
+    pathStates: new Map([...memory.pathStates, ...(change.pathStates ?? [])]),
     origin: nextOrigin(memory.origin, change.origin),
   };
   return putOp({ ...homeOf.stackMemory, key: id }, { kind: 'stackMemory', value });
+}
+
+/** True if `putMemory` would change nothing about the paths. */
+export function knowsPaths(
+  memory: StackMemory | undefined,
+  paths: Pick<Staged, 'pathClasses' | 'pathStates'>,
+): boolean {
+  return (['pathClasses', 'pathStates'] as const).every((key) =>
+    [...paths[key]].every(([path, one]) => memory?.[key].get(path) === one),
+  );
 }

@@ -15,6 +15,8 @@ import {
   type FindSeedRequest,
   type FindSeedResponse,
 } from '../../../proto/gen/trees.ts';
+import type { StackPaths } from '../../../proto/http/stack-paths.ts';
+import { stackPaths } from '../../releases/stack-paths.ts';
 import type { SeedState } from '../../../proto/http/trees.ts';
 import type { SeedsServer } from '../../../proto/rpc/trees.ts';
 import {
@@ -75,6 +77,10 @@ export class TreeControl implements TreeApi, SeedsServer {
       ),
     );
     await this.#awaitMajority(keeper, hash, context.signal);
+  }
+
+  async stackPaths({ signal }: RequestContext, stack: string): Promise<StackPaths> {
+    return stackPaths(await this.#freshView(signal), stack);
   }
 
   async seedState({ signal }: RequestContext, volume: string): Promise<SeedState> {

@@ -1,6 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
-import { serviceLabels } from '../../../common/pure/labels.ts';
+import { ownersLabel, serviceLabels } from '../../../common/pure/labels.ts';
 import { isEncrypted, isOverlay } from '../../../common/pure/network-kinds.ts';
 import { fileReferences } from '../../../common/pure/file-references.ts';
 import { needsFullTemplates } from '../../../common/pure/template/spec-templates.ts';
@@ -37,6 +37,7 @@ const features: Readonly<Record<Capability, string>> = {
   volumes: 'volume moves',
   compose: 'port addresses and other Compose behaviours',
   'file-trees': 'file trees',
+  'mount-owners': 'owners of project directories',
   traffic: 'traffic reports',
   'route-guards': 'route guards',
   'held-requests': 'scale to zero',
@@ -57,6 +58,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   if (container?.pushedImage === true) needed.push(Capability.images);
   const isSeeded = container?.mounts.some(({ source }) => pendingSeed(view, source) !== undefined);
   if (hashesOf(spec).length > 0 || isSeeded === true) needed.push(Capability.fileTrees);
+  if (container?.labels.has(ownersLabel) === true) needed.push(Capability.mountOwners);
   if (hasContainerOptions(spec.task)) needed.push(Capability.containerOptions);
   if (hasSharesOrHooks(spec.task)) needed.push(Capability.sharing);
   // At cluster level 1, `shoal.*` labels have no effect, and older managers place such tasks on any

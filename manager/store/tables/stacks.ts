@@ -56,7 +56,8 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'memory',
       versionProperty: 'specVersion',
       empty: newStackMemory,
-      levelOf: ({ origin }: StackMemory) => levelNeeded({ stackOrigins: origin !== undefined }),
+      levelOf: ({ origin, pathStates }: StackMemory) =>
+        levelNeeded({ stackOrigins: origin !== undefined, composeMounts: pathStates.size > 0 }),
     },
     {
       facet: Facet.lifecycle,

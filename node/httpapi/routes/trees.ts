@@ -34,6 +34,9 @@ export function treeRoutes({ control, clock }: ApiParts): readonly Route[] {
       return { Hashes: await control.cluster().trees.missing(context, hashes) };
     }),
     shoalRoute('POST /shoal/trees/:hash/upload', upload, { deadlineMs: undefined }),
+    shoalRoute('GET /shoal/stacks/:name/paths', ({ params, context }) =>
+      control.cluster().trees.stackPaths(context, params.name),
+    ),
     shoalRoute('GET /shoal/seeds', ({ query, context }) =>
       control.cluster().trees.seedState(context, query.get('name') ?? ''),
     ),

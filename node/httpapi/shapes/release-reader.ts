@@ -69,7 +69,8 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     oneOff: readOneOff(body.child('OneOff'), names.size),
     origin: readOrigin(body.child('Origin')),
     isNamedByFolder: body.flag('NamedByFolder'),
-    pathClasses: readPathClasses(body),
+    pathClasses: readPathMap(body, 'PathClasses', pathClassesLengthMax),
+    pathStates: readPathMap(body, 'PathStates', 8 * pathClassesLengthMax),
     preferredNodes: body.textMap('PreferredNodes'),
     pendingImages: new Map(pending.map((image) => [image.text('Tag'), image.text('ID')])),
     pendingTrees: body.texts('PendingTrees'),
@@ -171,13 +172,14 @@ function readOrigin(fields: JsonFields | undefined): StackOrigin | undefined {
   return newStackOrigin({ remote: plainRemote(remote), path, commit });
 }
 
-function readPathClasses(body: JsonFields): ReadonlyMap<string, string> {
-  const classes = body.textMap('PathClasses');
-  if ([...classes].flat().join('').length <= pathClassesLengthMax) return classes;
-  throw new ShoalError(
-    'limitExceeded',
-    `PathClasses may have at most ${pathClassesLengthMax} characters`,
-  );
+function readPathMap(
+  body: JsonFields,
+  key: string,
+  lengthMax: number,
+): ReadonlyMap<string, string> {
+  const map = body.textMap(key);
+  if ([...map].flat().join('').length <= lengthMax) return map;
+  throw new ShoalError('limitExceeded', `${key} may have at most ${lengthMax} characters`);
 }
 
 /** @throws ShoalError `invalidArgument` */

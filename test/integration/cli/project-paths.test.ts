@@ -201,7 +201,7 @@ test('a path inside data that has a class of its own is named', () => {
     remembered: { './data/uploads': 'data' },
   });
   expect(messages).toEqual([
-    './data/uploads is kept apart from ./data: a mount of ./data does not show its files',
+    './data/uploads is kept apart from ./data, because they were deployed with separate data: a write through one mount does not show in the other',
   ]);
 });
 

@@ -4,6 +4,8 @@ import type { Log } from '../../../common/ports/log.ts';
 import type { HostVolume, VolumeHost } from '../../../proto/ports/volume-host.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { TreeEntry } from '../../../common/pure/file-tree.ts';
+import { ownersLabel } from '../../../common/pure/labels.ts';
+import { parseMountOwners, rootTarget } from '../../../common/pure/mount-owners.ts';
 import { cleanTarget, conflictNotice, waitingForFiles } from '../../../common/pure/tree-mounts.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
@@ -65,6 +67,7 @@ export class NodeTrees {
       for (const mount of given.filter(({ Type }) => Type === 'volume'))
         await this.#prepareVolume(mount, assignment, signal);
       const { mounts, notice } = await this.#withCopies(given, trees, signal);
+      await this.#makeMountPoints(mounts, signal);
       return { mounts: await this.#withReadOnly(mounts, trees, signal), notice };
     } catch (cause) {
       const isPassing =
@@ -134,12 +137,36 @@ export class NodeTrees {
   ): Promise<void> {
     if (assignment.volumesToSeed.includes(mount.Source ?? ''))
       await this.#onVolume(mount, signal, (volume) => this.#seed(volume, signal));
-    // These options mark a project's data. Under Compose it is a bind mount, whose source is created.
-    const { Subpath, NoCopy, Labels, DriverConfig } = mount.VolumeOptions ?? {};
-    if (Subpath === undefined || !NoCopy || DriverConfig || !Labels?.[stackNamespaceLabel]) return;
-    await this.#onVolume(mount, signal, (volume) =>
-      this.#parts.host.makeDirectories(volume, cleanTarget(Subpath).slice(1), signal),
-    );
+    if (!isProjectPath(mount)) return;
+    const { host } = this.#parts;
+    const owners = parseMountOwners(assignment.spec?.container?.labels.get(ownersLabel));
+    const owner = owners.get(cleanTarget(mount.Target));
+    const path = cleanTarget(mount.VolumeOptions?.Subpath ?? '').slice(1);
+    const rootOwner = owners.get(rootTarget(mount.Source ?? ''));
+    if (path === '' && owner === undefined) return;
+    await this.#onVolume(mount, signal, async (volume) => {
+      if (rootOwner !== undefined) await host.own(volume, '', rootOwner, signal);
+      // Under Compose it is a bind mount, whose source is created.
+      await host.makeDirectories(volume, path, signal);
+      if (owner !== undefined) await host.own(volume, path, owner, signal);
+    });
+  }
+
+  /** The engine cannot create the mount point of a volume inside a read-only one. */
+  async #makeMountPoints(mounts: readonly MountBody[], signal: AbortSignal): Promise<void> {
+    const points = mounts.map(({ Type, Target }) => ({
+      path: cleanTarget(Target),
+      isFile: Type === 'bind',
+    }));
+    for (const mount of mounts.filter((one) => one.ReadOnly === true && isProjectPath(one))) {
+      for (const { path, isFile } of pointsBelow(cleanTarget(mount.Target), points)) {
+        const whole = cleanTarget(`${mount.VolumeOptions?.Subpath ?? ''}/${path}`).slice(1);
+        if (!isFile)
+          await this.#onVolume(mount, signal, (volume) =>
+            this.#parts.host.makeDirectories(volume, whole, signal),
+          );
+      }
+    }
   }
 
   /** The seed ends before any container starts, so a volume with data either has it or must not get it. */
@@ -249,6 +276,15 @@ export class NodeTrees {
       this.#released.notify();
     }
   }
+}
+
+/** These options mark a volume that stands for a path of a project. */
+function isProjectPath({ VolumeOptions: options }: MountBody): boolean {
+  return (
+    options?.NoCopy === true &&
+    !options.DriverConfig &&
+    Boolean(options.Labels?.[stackNamespaceLabel])
+  );
 }
 
 function noticeOf(conflicts: readonly string[]): string {

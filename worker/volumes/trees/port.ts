@@ -1,5 +1,6 @@
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { TreeEntry } from '../../../common/pure/file-tree.ts';
+import type { Ownership } from '../../../common/pure/mount-owners.ts';
 
 /** One variant of a tree. Its entries are loaded only if the node lacks it. */
 export interface TreeSource {
@@ -37,6 +38,8 @@ export interface TreeHost {
   seed(volume: HostVolume, entries: readonly TreeEntry[], signal: AbortSignal): Promise<void>;
   /** Brings a writable copy to this version, except for what a container has written. */
   updateCopy(volume: HostVolume, source: TreeSource, signal: AbortSignal): Promise<CopyUpdate>;
+  /** Gives the directory at a relative path an owner and a mode, if it is empty and no container has chosen others. */
+  own(volume: HostVolume, path: string, wanted: Ownership, signal: AbortSignal): Promise<void>;
   /** Creates the missing directories of a relative path. It stops at anything else, such as a link. */
   makeDirectories(volume: HostVolume, path: string, signal: AbortSignal): Promise<void>;
 }

@@ -68,7 +68,10 @@ function newNode() {
   };
   const start = (wanted, mounts = [], volumesToSeed = []) =>
     trees.provide(
-      newAssignment({ spec: { container: { trees: wanted.map(newTreeMount) } }, volumesToSeed }),
+      newAssignment({
+        spec: { container: { trees: wanted.map(newTreeMount), labels: new Map() } },
+        volumesToSeed,
+      }),
       mounts,
       signal,
     );
@@ -300,4 +303,19 @@ test("a missing subdirectory of a project's data is created, but not behind a li
   fs.symlinkSync(root, join(data, 'out'));
   await start('out/new');
   expect(fs.existsSync(join(root, 'new'))).toBe(false);
+});
+
+test("an empty volume gets its owner, and neither a container's choice nor data is touched", async () => {
+  const VolumeOptions = { NoCopy: true, Labels: { 'com.docker.stack.namespace': 'shop' } };
+  const ownerAfter = async (uid) => {
+    const labels = new Map([['shoal.files.owners', `${uid}:1:770:/data`]]);
+    const mount = { Type: 'volume', Source: 'v', Target: '/data/', VolumeOptions };
+    await node.trees.provide(newAssignment({ spec: { container: { labels } } }), [mount], signal);
+    return fs.statSync(data).uid;
+  };
+  expect([await ownerAfter(1000), await ownerAfter(2000)]).toEqual([1000, 2000]);
+  fs.chownSync(data, 999, 999);
+  expect(await ownerAfter(2000)).toBe(999);
+  fs.writeFileSync(join(data, 'rows'), '');
+  expect(await ownerAfter(3000)).toBe(999);
 });

@@ -21,11 +21,13 @@ import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import type { TreeEntry } from '../../../../common/pure/file-tree.ts';
 import { hostIdOf, remappedRoot, type RemappedRoot } from '../../../../common/pure/id-mapping.ts';
+import type { Ownership } from '../../../../common/pure/mount-owners.ts';
 import { SingleFlight } from '../../../../common/run/single-flight.ts';
 import type { CopyUpdate, TreeHost, TreeSource } from '../../trees/port.ts';
 import { hasNoEntry, requireVisible } from '../engine-volume-host.ts';
 import { explained, unless } from '../file-errors.ts';
 import { openBeneath, openDirectory, pathIn } from './beneath.ts';
+import { ownIfEmpty } from './empty-owner.ts';
 import { settle, unpack } from './unpack.ts';
 import { sha256, updateCopy } from './writable-copy.ts';
 
@@ -151,6 +153,21 @@ export class EngineTreeHost implements TreeHost {
     );
   }
 
+  async own(
+    volume: HostVolume,
+    path: string,
+    wanted: Ownership,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { name, directory } = requireVisible(volume);
+    const { remapped = { uid: 0, gid: 0 } } = await this.#place(signal);
+    const [owned = wanted] = await this.#owned([wanted], signal);
+    await explained(
+      `set the owner of volume ${name}`,
+      ownIfEmpty(directory, path, owned, { ...remapped, mode: 0o755 }),
+    );
+  }
+
   async makeDirectories(volume: HostVolume, path: string, signal: AbortSignal): Promise<void> {
     const { name: volumeName, directory } = requireVisible(volume);
     const { remapped = { uid: 0, gid: 0 } } = await this.#place(signal);
@@ -194,7 +211,10 @@ export class EngineTreeHost implements TreeHost {
   }
 
   /** Gives the entries the host's ids. */
-  async #owned(entries: readonly TreeEntry[], signal: AbortSignal): Promise<readonly TreeEntry[]> {
+  async #owned<Entry extends Ownership>(
+    entries: readonly Entry[],
+    signal: AbortSignal,
+  ): Promise<readonly Entry[]> {
     const { remapped } = await this.#place(signal);
     if (remapped === undefined) return entries;
     const read = (path: string): Promise<string> => readFile(path, 'utf8').catch(() => '');

@@ -1,0 +1,26 @@
+import type { StackPaths } from '../../../proto/http/stack-paths.ts';
+import { projectUses, type ProjectSource } from '../../compose/paths/uses.ts';
+import { Place } from '../../compose/translate/findings.ts';
+import { isNotFound } from '../resources.ts';
+import type { CommandContext } from '../context.ts';
+import { callRoute } from '../shoal-api.ts';
+
+/** Undefined if the project mounts none of its paths, or the manager is older than 0.4.0. */
+export async function getStackPaths(
+  context: CommandContext,
+  project: ProjectSource,
+  signal: AbortSignal,
+): Promise<StackPaths | undefined> {
+  if (projectUses(project, new Place([])).length === 0) return undefined;
+  try {
+    return await callRoute(
+      context,
+      'GET /shoal/stacks/:name/paths',
+      { name: project.model.name },
+      signal,
+    );
+  } catch (error) {
+    if (isNotFound(error)) return undefined;
+    throw error;
+  }
+}
