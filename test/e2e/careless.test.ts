@@ -10,6 +10,7 @@ import { faultSteps } from './careless/fault-steps.ts';
 import { imageSteps } from './careless/image-steps.ts';
 import { fetchSteps } from './careless/fetch-steps.ts';
 import { firstStartSteps } from './careless/first-start-steps.ts';
+import { groupSteps } from './careless/group-steps.ts';
 import { limitSteps } from './careless/limit-steps.ts';
 import { mountSteps } from './careless/mount-steps.ts';
 import { oneOffSteps } from './careless/one-off-steps.ts';
@@ -50,6 +51,10 @@ describe("a README's instructions", { tags: ['long'] }, () => {
 
 describe('mounts as under Compose', { tags: ['long'] }, () => {
   mountSteps(cluster);
+});
+
+describe('placement groups', { tags: ['long'] }, () => {
+  groupSteps(cluster);
 });
 
 describe('limits of the proxy', () => {
