@@ -58,6 +58,8 @@ export class Hooks {
   /** `status` with the progress. */
   mark(status: TaskStatus): TaskStatus {
     if (!this.isPending && !status.readiness?.pendingHooks) return status;
+    if (status.readiness?.obstacle === 'share')
+      return { ...status, readiness: { ...status.readiness, pendingHooks: this.#pending } };
     const isShown = this.#fault !== '' || (this.isPending && status.state <= TaskState.running);
     const readiness = newTaskReadiness({
       openPorts: status.readiness?.openPorts ?? [],

@@ -64,9 +64,14 @@ export function sidecarSteps(cluster: Cluster): void {
       onTestFinished(async () => {
         await cluster.run('shoal stack rm --volumes --yes side; shoal stack rm hook');
       }, patience.timeout);
-      const first = await deploy(cluster, 'side', project(cluster, '1'), '--timeout 60s');
-      console.log(first.stdout);
-      expect(first.code, first.stdout).toBe(0);
+      const post_start = [{ command: 'cat /missing' }];
+      const failing = deploy(cluster, 'hook', {
+        services: { web: web(cluster, 'hook', { post_start }) },
+      });
+      const first = await deploy(cluster, 'side', project(cluster, '1'), '--timeout 90s');
+      const failed = await failing;
+      expect.soft(failed.stdout).toMatch(/the post_start command exited with code 1: .*missing/);
+      expect(first.code, `${first.stdout}`).toBe(0);
       await serves();
       for (const kind of ['ipc', 'pid'])
         expect.soft(await namespace('probe', kind)).toBe(await namespace('files', kind));
@@ -81,7 +86,7 @@ export function sidecarSteps(cluster: Cluster): void {
         .toBe('started /app 7\nstopping /app 7\nstarted /app 7');
       expect
         .soft(await cluster.run(`shoal compose run --rm -T app ${lookUp} </dev/null`, 'side'))
-        .toMatchObject({ code: 0, stderr: expect.any(String) });
+        .toMatchObject({ code: 0 });
 
       await expectComposeToKeepOff(cluster);
 
@@ -93,18 +98,16 @@ export function sidecarSteps(cluster: Cluster): void {
         expect((await cluster.container('side_vpn')).id).not.toBe(id);
         await serves();
       }, patience);
-      const second = await deploy(cluster, 'side', project(cluster, '2'), '--timeout 60s');
-      console.log(second.stdout);
+      const second = await deploy(cluster, 'side', project(cluster, '2'), '--timeout 90s');
       expect.soft(second.code, second.stdout).toBe(0);
       await must('shoal compose stop; shoal compose start');
       await serves();
 
-      const post_start = [{ command: 'cat /missing' }];
-      const failed = await deploy(cluster, 'hook', {
-        services: { web: web(cluster, 'hook', { post_start }) },
-      });
-      console.log(failed.stdout, (await cluster.run('shoal status')).stdout);
-      expect(failed.stdout).toMatch(/the post_start command exited with code 1: .*missing/);
+      const other = cluster.bed.hosts.find((one) => one !== host);
+      await must(`shoal volume move side_named ${other.name}`);
+      await vi.waitFor(serves, patience);
+      expect((await cluster.container('side_app')).host).toBe(other);
+      expect(await cluster.exec('side_probe', 'cat /files/hooks')).toContain('stopping');
     },
   );
 }
