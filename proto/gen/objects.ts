@@ -1708,6 +1708,8 @@ export interface VolumeCopy {
   readonly hasOwnFiles: boolean;
   /** The copy holds only the files of a file tree, which the next task would get again. */
   readonly isOnlyShipped: boolean;
+  /** Also, no shipped path is missing or differs in content, and not all files are empty. Such a copy fails over. */
+  readonly isReplaceable: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1724,6 +1726,7 @@ export function newVolumeCopy(fields: Partial<VolumeCopy> = {}): VolumeCopy {
     databaseFile: fields.databaseFile ?? '',
     hasOwnFiles: fields.hasOwnFiles ?? false,
     isOnlyShipped: fields.isOnlyShipped ?? false,
+    isReplaceable: fields.isReplaceable ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1754,10 +1757,11 @@ export function writeVolumeCopy(writer: Writer, value: VolumeCopy): void {
   if (value.databaseFile !== '') writer.string(1058, value.databaseFile);
   if (value.hasOwnFiles) writer.bool(1064, value.hasOwnFiles);
   if (value.isOnlyShipped) writer.bool(1120, value.isOnlyShipped);
+  if (value.isReplaceable) writer.bool(1128, value.isReplaceable);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeCopyFields: readonly number[] = [1, 2, 3, 4, 130, 131, 132, 133, 140];
+const volumeCopyFields: readonly number[] = [1, 2, 3, 4, 130, 131, 132, 133, 140, 141];
 
 export function readVolumeCopy(reader: Reader): VolumeCopy {
   const value: Draft<VolumeCopy> = {
@@ -1770,6 +1774,7 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
     databaseFile: '',
     hasOwnFiles: false,
     isOnlyShipped: false,
+    isReplaceable: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1804,6 +1809,9 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
         break;
       case 1120:
         value.isOnlyShipped = reader.bool('isOnlyShipped');
+        break;
+      case 1128:
+        value.isReplaceable = reader.bool('isReplaceable');
         break;
       default:
         unknown = reader.skip(tag, volumeCopyFields, unknown);

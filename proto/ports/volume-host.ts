@@ -37,7 +37,7 @@ export interface TreeUsage {
 
 export type VolumeContents = Pick<
   VolumeCopy,
-  'database' | 'databaseFile' | 'hasOwnFiles' | 'isOnlyShipped'
+  'database' | 'databaseFile' | 'hasOwnFiles' | 'isOnlyShipped' | 'isReplaceable'
 >;
 
 export interface DeviceVolume {

@@ -6,6 +6,7 @@
  */
 import { describe } from 'vitest';
 
+import { failoverSteps } from './careless/failover-steps.ts';
 import { faultSteps } from './careless/fault-steps.ts';
 import { imageSteps } from './careless/image-steps.ts';
 import { fetchSteps } from './careless/fetch-steps.ts';
@@ -59,6 +60,10 @@ describe('placement groups', { tags: ['long'] }, () => {
 
 describe('limits of the proxy', () => {
   limitSteps(cluster);
+});
+
+describe('a file that is mounted without :ro', { tags: ['long'] }, () => {
+  failoverSteps(cluster);
 });
 
 describe('faults and status', () => {

@@ -134,6 +134,11 @@ export class LocalCopies {
     return users[0]?.containerName;
   }
 
+  /** Reads the copy now. True if it has exactly the files that were shipped into it, so that replacing it loses nothing. */
+  async isReplaceable(volume: HostVolume, signal: AbortSignal): Promise<boolean> {
+    return (await this.host.contents?.(volume, signal))?.isReplaceable === true;
+  }
+
   /** True while the job that holds the copy has called `excludeContainers`. */
   excludesContainers(name: string): boolean {
     return this.#holders.get(name)?.excludesContainers === true;

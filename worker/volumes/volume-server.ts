@@ -132,9 +132,11 @@ export class VolumeServer implements NodeVolumesServer {
       if (volume === undefined && (onlyStale || !isHostPath(name)))
         return newRemoveVolumeResponse({});
       // An outdated request is refused before it can disturb a starting task.
-      if (volume && onlyStale) requireStale(volume, onlyStale);
+      if (volume && onlyStale) await this.#requireStale(volume, onlyStale, hold.signal);
       if (volume && onlyRecord) requireRecord(volume, onlyRecord);
       await hold.excludeContainers();
+      // A task that has just ended may have written since the first check.
+      if (volume && onlyStale) await this.#requireStale(volume, onlyStale, hold.signal);
       const leftovers = isHostPath(name) ? [] : await this.#endedTasks(name, hold.signal);
       const freedBytes = volume && (await this.#sizeOf(volume, onlyStale, hold.signal));
       for (const user of leftovers) await this.#removeContainer(user, hold.signal);
@@ -218,6 +220,17 @@ export class VolumeServer implements NodeVolumesServer {
     return usages;
   }
 
+  async #requireStale(volume: HostVolume, request: CopyRecord, signal: AbortSignal): Promise<void> {
+    const { record } = volume;
+    if (record?.lineage !== request.lineage)
+      throw notStale(volume, 'no move of this volume has left it');
+    const isLive = record.state === CopyState.copyLive;
+    if (isLive && !(await this.#parts.copies.isReplaceable(volume, signal)))
+      throw notStale(volume, 'tasks may have written to it');
+    if (record.generation > request.generation)
+      throw notStale(volume, 'it is newer than the request');
+  }
+
   /** The size of a copy that is about to be removed. @throws ShoalError if it must be stale and has diverged */
   async #sizeOf(
     volume: HostVolume,
@@ -270,13 +283,6 @@ function usageOf({ record }: HostVolume, usage: TreeUsage): CopyUsage {
   const changedSinceSeal =
     record?.state === CopyState.copySealed && record.sealedFingerprint !== fingerprint;
   return newCopyUsage({ sizeBytes, files, changedAtMs, changedSinceSeal });
-}
-
-function requireStale(volume: HostVolume, { lineage, generation }: CopyRecord): void {
-  const { record } = volume;
-  if (record?.lineage !== lineage) throw notStale(volume, 'no move of this volume has left it');
-  if (record.state === CopyState.copyLive) throw notStale(volume, 'tasks may have written to it');
-  if (record.generation > generation) throw notStale(volume, 'it is newer than the request');
 }
 
 function requireRecord({ name, record }: HostVolume, expected: CopyRecord): void {

@@ -18,7 +18,7 @@ import type {
   VolumeHomeInfo,
   VolumeOperationInfo,
 } from '../../../proto/http/volumes.ts';
-import { homeName, homeNode, nodeName, standingOf } from '../../volumes/rules/copies.ts';
+import { copyOn, homeName, homeNode, nodeName, standingOf } from '../../volumes/rules/copies.ts';
 import { isMovedAway } from '../../volumes/rules/holds.ts';
 import { usesOfTask, type VolumeUse } from '../../volumes/rules/mounts.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
@@ -161,7 +161,11 @@ function standing(
   const perNode = users.filter(({ bond }) => bond === 'per-node');
   if (perNode.some(({ nodeId }) => nodeId === node.id || copy.record === undefined))
     return 'per-node';
-  return usage?.changedSinceSeal === true ? 'diverged' : standingOf(row, copy);
+  // Only the inventory looks at a copy's contents.
+  const isReplaceable = copyOn(node, row.id)?.isReplaceable === true;
+  return usage?.changedSinceSeal === true
+    ? 'diverged'
+    : standingOf(row, { ...copy, isReplaceable });
 }
 
 function copyView(found: FoundCopy, State: CopyStanding): VolumeCopyInfo {

@@ -71,6 +71,8 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'volume adopt': '{volume} was adopted {where}',
     'volume adopted': '{volume} was adopted {where}',
     'volume recover': '{volume} was recovered {where}',
+    'volume failed over':
+      '{volume} starts from the shipped files {where}, because its unchanged copy is on a node that is down',
     'volume found': 'a newer copy of {volume} was found {where}',
     'volume is gone, so the next task starts empty':
       '{volume} is gone {where}, so the next task starts empty',

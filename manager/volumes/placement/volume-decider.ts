@@ -5,7 +5,7 @@ import { Facet, Table, TaskState, VolumeOperationState } from '../../../proto/ge
 import { adoptionOf, newerCopy } from '../rules/adoption.ts';
 import { beginSeries } from '../rules/backups.ts';
 import { activeOperation, putHome, putOperation, readVolume, setHome } from '../rules/changes.ts';
-import { copyOn, homeNode, isReporting, nodeName } from '../rules/copies.ts';
+import { copyOn, homeNode, isDown, isReporting, nodeName } from '../rules/copies.ts';
 import { mayHaveHomes, needsHome, usesOfTask } from '../rules/mounts.ts';
 import { isHostPath } from '../rules/policy.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../rules/users.ts';
@@ -28,6 +28,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { planEviction } from './eviction.ts';
+import { planFailover } from './failover.ts';
 import { dataChange, hasVanished } from '../rules/vanished.ts';
 
 const volumePrefix = 'volume/';
@@ -35,8 +36,8 @@ const servicePrefix = serviceKey('');
 
 /**
  * Decider for the homes of volumes. It adopts a copy that exists already, follows the newest copy
- * when the stored home is out of date, and starts the moves that drains and constraints need. The
- * scheduler claims the home of a volume that no node has.
+ * when the stored home is out of date, starts the moves that drains and constraints need, and fails
+ * unchanged copies over. The scheduler claims the home of a volume that no node has.
  */
 export class VolumeDecider implements Decider {
   readonly name = 'volumes';
@@ -87,7 +88,7 @@ export class VolumeDecider implements Decider {
     const draft =
       followNewest(view, volume, now) ?? notePresence(view, volume) ?? noteData(view, volume, now);
     if (draft !== undefined) return { sets: [draft], wakeAtMs: undefined, more: true };
-    return planEviction(view, volume, now);
+    return (isDown(homeNode(view, volume)) ? planFailover : planEviction)(view, volume, now);
   }
 }
 

@@ -46,11 +46,12 @@ export function isDown(node: NodeRow | undefined): boolean {
  */
 export function standingOf(
   { home }: VolumeRow,
-  { record }: VolumeCopy,
+  { record, isReplaceable }: VolumeCopy,
 ): 'stale' | 'partial' | 'diverged' {
   if (record?.lineage !== home.lineage || record.generation > home.generation) return 'diverged';
   if (record.state === CopyState.copyIncoming) return 'partial';
-  return record.state === CopyState.copySealed ? 'stale' : 'diverged';
+  const hasFailedOver = isReplaceable && record.generation < home.generation;
+  return record.state === CopyState.copySealed || hasFailedOver ? 'stale' : 'diverged';
 }
 
 /** The name that `node ls` shows. A node that has never connected has only its id. */

@@ -4,7 +4,7 @@ import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf, copyOn, homeNode } from './copies.ts';
 import { isBound } from './mounts.ts';
-import { slotsBoundTo, volumeRow, type SlotUses } from './users.ts';
+import { mayMount, slotsBoundTo, volumeRow, type SlotUses } from './users.ts';
 import { isShipped } from './writers.ts';
 
 export function getsShippedFiles(view: StoreView, name: string): boolean {
@@ -19,6 +19,17 @@ export function holdsOnlyShipped(view: StoreView, row: VolumeRow | undefined): b
     ? copyOn(home, row.id)?.isOnlyShipped === true
     : hasFeature(view, 'vanishedData') && copiesOf(view, row.id).length === 0;
   return isUnchanged && getsShippedFiles(view, row.id);
+}
+
+/** True when, by the home's last report, the next task would get the same files on any other node. */
+export function mayFailOver(view: StoreView, row: VolumeRow): boolean {
+  const { id, home } = row;
+  if (!hasFeature(view, 'copyFailover') || home.hadData) return false;
+  // A finished job creates no copy on the node that it has failed over to.
+  const isUnused = home.generation > 1 && !home.established && row.operation === undefined;
+  if (!(copyOn(homeNode(view, row), id)?.isReplaceable ?? isUnused)) return false;
+  const users = slotsBoundTo(view, id).filter(({ service }) => mayMount(service, id));
+  return users.length > 0 && users.every(({ service }) => isShipped(service.current.spec, id));
 }
 
 /** True when read-only mounts would free the slot from every home. */

@@ -57,6 +57,7 @@ async function replaceableCopy(
     record?.state === CopyState.copySealed && record.sealedFingerprint === fingerprint;
   const isSpare = isOurs && (isStale || record.state === CopyState.copyIncoming);
   if (overwrite || isSpare || (record === undefined && isEmpty)) return { volume, sizeBytes };
+  if (isOurs && (await copies.isReplaceable(volume, end.hold.signal))) return { volume, sizeBytes };
   const what = isOurs
     ? `its copy of volume ${name} has diverged and may hold writes that the home lacks`
     : `it has another volume named ${name}`;

@@ -13,9 +13,12 @@ import { maxTreeEntries } from '../../../common/pure/file-tree.ts';
 import { unless } from './file-errors.ts';
 import { hold, openBeneath, pathIn } from './trees/beneath.ts';
 import { readShipped, recordName } from './trees/shipped-record.ts';
+import { hasSignature } from './trees/writable-copy.ts';
 
 /** The shipped files whose time is compared. New files are found among all. */
 const timedFilesMax = 2000;
+/** The most that one poll reads of files whose inode has changed, as by `chown` or a move. */
+const hashedBytesMax = 16 * 1024 * 1024;
 const wholeTree = { depth: Infinity, directories: maxTreeEntries, entries: maxTreeEntries + 2 };
 
 interface Entry {
@@ -35,9 +38,37 @@ export async function readContents(root: string, signal: AbortSignal): Promise<V
       (mayBeSqlite(path) && (await isSqlite(place)) ? 'SQLite' : undefined);
     if (database === undefined) continue;
     const node = database === 'RabbitMQ' ? await newestRabbitNode(root, signal) : undefined;
-    return { database, databaseFile: node ?? path, hasOwnFiles, isOnlyShipped: false };
+    return {
+      database,
+      databaseFile: node ?? path,
+      hasOwnFiles,
+      isOnlyShipped: false,
+      isReplaceable: false,
+    };
   }
-  return { database: '', databaseFile: '', hasOwnFiles, isOnlyShipped: differs === false };
+  const isOnlyShipped = differs === false;
+  const isReplaceable = isOnlyShipped && (await equalsShipped(root, signal));
+  return { database: '', databaseFile: '', hasOwnFiles, isOnlyShipped, isReplaceable };
+}
+
+/** Also finds deletions, links and edits that keep the mtime. Empty files, such as `acme.json`, are there to be filled, so they alone do not count. */
+async function equalsShipped(root: string, signal: AbortSignal): Promise<boolean> {
+  const { mtimeMs = 0 } = (await unless(['ENOENT'], lstat(`${root}/${recordName}`))) ?? {};
+  const { shipped } = await readShipped(root);
+  const missing = new Set(shipped.keys().filter((path) => path !== ''));
+  let [hasContent, hashedBytes] = [false, 0];
+  for await (const { path, place, dirent } of walk(root, wholeTree, signal)) {
+    const isKnown = missing.delete(path);
+    if (dirent.isDirectory() || path === recordName) continue;
+    const status = await unless(['ENOENT'], lstat(place));
+    if (status === undefined || (!isKnown && status.size > 0)) return false;
+    hasContent ||= status.size > 0 && !dirent.name.startsWith('.git');
+    if (!isKnown || status.ctimeMs < mtimeMs) continue;
+    hashedBytes += status.size;
+    if (hashedBytes > hashedBytesMax || !(await hasSignature(place, shipped.get(path) ?? [])))
+      return false;
+  }
+  return hasContent && missing.size === 0;
 }
 
 /** RabbitMQ has one directory for each host name under which it has run. */

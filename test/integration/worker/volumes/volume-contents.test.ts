@@ -48,6 +48,35 @@ test.each(['logo', '2026/12/27/upload'])('sees that a container has written %s',
   expect(await read()).toMatchObject({ hasOwnFiles: true, isOnlyShipped: false });
 });
 
+test.each([
+  ['that is untouched', 'a=1', () => undefined, true],
+  ['with another mode', 'a=1', (file) => fs.chmodSync(file, 0o600), true],
+  ['that is empty', '', () => undefined, false],
+  ['that is a database', 'SQLite format 3\0', () => undefined, false],
+  ['that was deleted', 'a=1', (file) => fs.rmSync(file), false],
+  ['with a new link', 'a=1', (file) => fs.symlinkSync(file, `${file}.enabled`), false],
+  [
+    'that was edited under an old mtime',
+    'a=1',
+    (file) => {
+      fs.writeFileSync(file, 'a=2');
+      fs.utimesSync(file, 1, 1);
+    },
+    false,
+  ],
+])('says whether a shipped file %s may fail over', async (_, text, change, isReplaceable) => {
+  const { root, read } = volume();
+  const entry = { mode: 0o644, uid: 0, gid: 0, data: Buffer.from(text), kind: 'file' };
+  const load = async () => [
+    { ...entry, path: '', kind: 'directory' },
+    { ...entry, path: 'app.db' },
+    { ...entry, path: 'other' },
+  ];
+  await updateCopy(root, { version: '0', load }, signal);
+  change(join(root, 'app.db'));
+  expect(await read()).toMatchObject({ isReplaceable });
+});
+
 test('names the directory that RabbitMQ has used last', async () => {
   const { root, write, read } = volume();
   for (const name of ['old', 'new', 'new-plugins-expand']) write(`mnesia/rabbit@${name}/file`, '');

@@ -230,6 +230,14 @@ describe('the destination', () => {
     expect(world.b.files('data')).toEqual(world.a.files('data'));
   });
 
+  test('replaces a former home that has only the shipped files', async () => {
+    const world = new World();
+    world.b.write('data', 'file', 'shipped');
+    world.b.setRecord('data', record(CopyState.copyLive, 1));
+    world.b.contents = async () => ({ isReplaceable: true });
+    expect(await world.move()).toEqual(moved);
+  });
+
   test('keeps a copy that is written to between the checks and the first pass', async () => {
     const world = new World();
     await world.clock.settle();

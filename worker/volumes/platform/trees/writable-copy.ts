@@ -220,6 +220,12 @@ async function signatureOf({ kind, data, mode, uid, gid }: TreeEntry): Promise<s
   return `${content} ${mode}:${uid}:${gid}`;
 }
 
+/** True when the content at `place` is that of one of the signatures. */
+export async function hasSignature(place: string, signatures: readonly string[]): Promise<boolean> {
+  const found = await look(place);
+  return found !== undefined && signatures.some((one) => one.startsWith(`${found.content} `));
+}
+
 async function look(place: string): Promise<Found | undefined> {
   await using held = await hold(place);
   if (held === undefined) return undefined;

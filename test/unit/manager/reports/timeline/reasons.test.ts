@@ -57,7 +57,7 @@ const catalogue = {
     task completed|node is gone|node reboots|group is on another node|node no longer meets constraints|move cancelled|no suitable node
     volume is moved, restored or backed up|tasks cannot be allocated|waiting for db to be healthy|something new`,
   'update volumes/data status': `volume created: data on n1|volume adopt: /srv/a on n1|volume adopted: data on n1
-    volume recover: data on n1, from its stale copy|volume found: data on n1|volume remove: data
+    volume recover: data on n1, from its stale copy|volume found: data on n1|volume failed over: conf on n1|volume remove: data
     volume is gone, so the next task starts empty: data on n1|shared volumes placed: data, logs on n1|host path placed: /srv/pg on n1
     volume was never created, so the next task may use another node: data on n1|volume prune: data on n1, n2
     volume move: data, logs to n2|volume move failed: data|volume move cancelled: data|volume stays: data on n1

@@ -1,14 +1,19 @@
 import { expect, test } from 'vitest';
 
 import { Capability } from '../../../../../common/pure/capabilities.ts';
+import { keepVolumesLabel } from '../../../../../common/pure/labels.ts';
 import { removeNodeChange } from '../../../../../manager/controlapi/nodes/node.ts';
 import { tiedReplicaRisks } from '../../../../../manager/reports/risks/tied-replicas.ts';
-import { newCopyRecord, NodeState } from '../../../../../proto/gen/objects.ts';
-import { newTreeMount, newVolumeSettings } from '../../../../../proto/gen/specs.ts';
+import { CopyState, newCopyRecord, NodeState } from '../../../../../proto/gen/objects.ts';
+import {
+  newTreeMount,
+  newVolumeSettings,
+  NodeAvailability,
+} from '../../../../../proto/gen/specs.ts';
 import { HomesRig, volumeSpec } from '../../../../lib/manager/homes-rig.ts';
 
 /** `web` runs on n1, with shipped files in `conf`. */
-function deployed({ isOnlyShipped = true, ...options } = {}) {
+function deployed({ isOnlyShipped = true, isReplaceable = false, ...options } = {}) {
   const rig = new HomesRig();
   for (const id of ['n1', 'n2', 'n3'])
     rig.nodeDescription(id, { capabilities: Object.values(Capability) });
@@ -28,7 +33,11 @@ function deployed({ isOnlyShipped = true, ...options } = {}) {
     },
   });
   const { lineage, generation } = rig.volume('conf').home;
-  rig.copy('n1', 'conf', { record: newCopyRecord({ lineage, generation }), isOnlyShipped });
+  rig.copy('n1', 'conf', {
+    record: newCopyRecord({ lineage, generation }),
+    isOnlyShipped,
+    isReplaceable,
+  });
   rig.run();
   return rig;
 }
@@ -63,4 +72,54 @@ test.for([
   { constraints: ['node.id==n1'] },
 ])('a service with %o is no such risk', (options) => {
   expect(tiedReplicaRisks(deployed(options))).toEqual([]);
+});
+
+function lose(rig, node) {
+  rig.nodeState(node, NodeState.nodeDown);
+  rig.run(60_000);
+  return rig.volume('conf').home.nodeId;
+}
+
+function report(rig, node, { state = CopyState.copyLive, generation = 1, ...contents }) {
+  const { lineage } = rig.volume('conf').home;
+  rig.copy(node, 'conf', { record: newCopyRecord({ lineage, generation, state }), ...contents });
+}
+
+const unchanged = { isOnlyShipped: true, isReplaceable: true };
+
+test.for([
+  ['unchanged', unchanged, [], 'n1'],
+  ['changed', { hasOwnFiles: true }, ['diverged'], 'n3'],
+])('an unchanged copy fails over, and returns %s', ([, contents, problems, next]) => {
+  const rig = deployed({ ...unchanged, replicas: 1, labels: { 'shoal.volumes': 'exclusive' } });
+  expect(lose(rig, 'n1')).toBe('n2');
+  report(rig, 'n2', { ...unchanged, generation: 2 });
+  report(rig, 'n1', contents);
+  rig.nodeState('n1', NodeState.nodeReady);
+  rig.run();
+  expect(rig.running('web')).toEqual(['1@n2']);
+  expect(rig.problems().map(({ Kind }) => Kind)).toEqual(problems);
+  expect(lose(rig, 'n2')).toBe(next);
+});
+
+test.for([
+  { isReplaceable: false },
+  { mounts: ['conf', 'data'] },
+  { constraints: ['node.id==n1'] },
+])('a service with %o waits for its node', (options) => {
+  expect(lose(deployed({ ...unchanged, ...options }), 'n1')).toBe('n1');
+});
+
+test('a copy does not fail over onto old data or half a move', () => {
+  const rig = deployed(unchanged);
+  report(rig, 'n2', { state: CopyState.copySealed });
+  report(rig, 'n3', { ...unchanged, state: CopyState.copyIncoming });
+  expect(lose(rig, 'n1')).toBe('n1');
+});
+
+test('a copy does not fail over during a planned reboot', () => {
+  const rig = deployed(unchanged);
+  const labels = new Map([[keepVolumesLabel, 'reboot']]);
+  rig.nodeSpec('n1', { availability: NodeAvailability.drain, labels });
+  expect(lose(rig, 'n1')).toBe('n1');
 });
