@@ -7,7 +7,7 @@ import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeMount } from '../../compose/model.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { readProjectPaths, type ProjectPath } from '../../compose/paths/project-paths.ts';
-import { defaultDifferences } from '../../compose/translate/differences.ts';
+import { runtimeDifferences } from '../../compose/translate/differences.ts';
 import type { Finding } from '../../compose/translate/findings.ts';
 import { withInheritedMounts } from '../../compose/translate/sharing.ts';
 import { translateProject, type Translation } from '../../compose/translate/translate.ts';
@@ -65,7 +65,7 @@ export function prepareProject(
   if (refused.length > 0) throw new CliError(refused.map(text).join('\n'));
   const modeOf = (path: string): number | undefined =>
     disk.status(disk.realPath(absolute(path)) ?? absolute(path))?.mode;
-  all.push(...defaultDifferences(project.model, request, modeOf));
+  all.push(...runtimeDifferences(project.model, request, modeOf));
   const foldedNotes = [...Map.groupBy(all, topicOf).values()].flatMap(([first, ...rest]) =>
     first === undefined ? [] : text(first) + printable(repeatsText(rest)),
   );

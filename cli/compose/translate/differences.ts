@@ -5,8 +5,8 @@ import type { Translation } from './translate.ts';
 /** Returns the permission bits of a file of the project. */
 type ModeOf = (path: string) => number | undefined;
 
-/** Names where a container behaves differently than under Compose because of what its service leaves unset. */
-export function defaultDifferences(
+/** Names where a container behaves differently than under Compose, although all keys of its service apply. */
+export function runtimeDifferences(
   model: ComposeModel,
   { Services }: Translation['request'],
   modeOf: ModeOf,
@@ -20,18 +20,21 @@ export function defaultDifferences(
     if (!isJob) noteLifecycle(service, place, Services.length > 1);
     if (Object.values(service.environment ?? {}).includes(null))
       place.at('environment').changed("a variable without a value does not unset the image's");
+    if (service.volumes_from?.some((from) => /^[^:]+:ro$/.test(from)))
+      place.at('volumes_from').changed(':ro makes the mounts read-only, which Compose may not');
     noteFileModes(model, service, place, modeOf);
   }
   return findings;
 }
 
 function noteLifecycle(
-  { restart, scale, deploy = {} }: ComposeService,
+  { restart, scale, pre_stop, deploy = {} }: ComposeService,
   place: Place,
   hasPeers: boolean,
 ): void {
   if (restart === undefined && deploy.restart_policy === undefined)
     place.changed('without "restart", it restarts after a failure');
+  if (pre_stop?.length) place.at('pre_stop').changed('it also runs before an update');
   if (hasPeers && (deploy.replicas ?? scale ?? 1) > 1 && deploy.endpoint_mode === undefined)
     place.changed('its name has one load-balanced address; tasks.NAME lists the replicas');
 }

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 
-import { defaultDifferences } from '../../../../cli/compose/translate/differences.ts';
+import { runtimeDifferences } from '../../../../cli/compose/translate/differences.ts';
 import { translateProject } from '../../../../cli/compose/translate/translate.ts';
 
 const modes = { plain: 0o644, key: 0o600, script: 0o755 };
@@ -11,6 +11,8 @@ test.for([
   [{ restart: undefined }, 'restarts after a failure'],
   [{ restart: undefined, deploy: { mode: 'replicated-job' } }, undefined],
   [{ restart: undefined, deploy: { restart_policy: {} } }, undefined],
+  [{ pre_stop: [{ command: ['true'] }] }, 'before an update'],
+  [{ volumes_from: ['db:ro'] }, 'read-only'],
   [{ scale: 2 }, 'load-balanced'],
   [{ scale: 2, deploy: { endpoint_mode: 'dnsrr' } }, undefined],
   [{ environment: { A: null, B: null } }, 'does not unset'],
@@ -21,7 +23,7 @@ test.for([
   const db = { image: 'db', restart: 'always' };
   const model = { name: 'shop', secrets, services: { db, app: { ...db, ...keys } } };
   const { request } = translateProject(model, { readFile: () => new Uint8Array(1) });
-  expect(defaultDifferences(model, request, (path) => modes[path])).toMatchObject(
+  expect(runtimeDifferences(model, request, (path) => modes[path])).toMatchObject(
     text ? [{ message: expect.stringContaining(text) }] : [],
   );
 });
