@@ -6,6 +6,7 @@ import { useSession } from './api/session.ts';
 import { useRoute } from './api/use-live.ts';
 import { NotFoundPage, Page } from './components/page.tsx';
 import { Sidebar } from './components/sidebar.tsx';
+import { StackRunNotices } from './components/stack-run-notices.tsx';
 import { type Cluster, indexCluster } from './model/cluster.ts';
 import { isJob } from './model/health.ts';
 import { nameOf, parseRoute, type Route } from './model/route.ts';
@@ -68,6 +69,7 @@ export function Shell({ onLogOut }: { readonly onLogOut: () => void }): VNode {
             This page may be out of date: {trouble}. Trying again…
           </p>
         )}
+        <StackRunNotices />
         {cluster === undefined ? <Page title="Loading…" /> : pageOf(route, cluster)}
       </main>
     </div>

@@ -1,8 +1,7 @@
-import { VerbLabel } from '../../common/pure/labels.ts';
 import { parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { Node, Service, Task } from '../../proto/http/docker-objects.ts';
 import type { Info } from '../../proto/http/docker-responses.ts';
-import type { Port, ServiceSpec } from '../../proto/http/docker-specs.ts';
+import type { Port } from '../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../proto/http/sparse.ts';
 
 /** A published port, of a service or of one task. */
@@ -46,11 +45,6 @@ export interface ServiceStatusView {
   readonly running: number;
   readonly desired: number;
   readonly completed: number;
-}
-
-/** True after `shoal compose stop`. */
-export function hasStopMark(spec: Sparse<ServiceSpec>): boolean {
-  return spec?.Labels?.[VerbLabel.stopped]?.trim().toLowerCase() === 'true';
 }
 
 /** The fields of a task that the CLI displays. */
@@ -196,11 +190,6 @@ export function readTask(value: Sparse<Task>): TaskView {
     createdMs: timeMs(value?.CreatedAt),
     changedMs: timeMs(value?.Status?.Timestamp),
   };
-}
-
-/** True for a task of a stopped service whose container will start again. */
-export function isKeptStopped({ state, desiredState }: TaskView): boolean {
-  return state === 'shutdown' && desiredState === 'running';
 }
 
 /** Go's zero time lies in the year 1 and means "unknown", as a missing time does. */

@@ -1,3 +1,4 @@
+import { errorCodeHeader } from '../../proto/http/error-codes.ts';
 import type { bearerProtocolPrefix } from '../../proto/http/terminal.ts';
 
 const bearerPrefix: typeof bearerProtocolPrefix = 'shoal.bearer.';
@@ -5,10 +6,12 @@ const bearerPrefix: typeof bearerProtocolPrefix = 'shoal.bearer.';
 /** A response with an error status, or status 0 if none came. */
 export class ApiError extends Error {
   readonly status: number;
+  readonly code: string | undefined;
 
-  constructor(status: number, message: string) {
+  constructor(status: number, message: string, code?: string) {
     super(message);
     this.status = status;
+    this.code = code;
   }
 }
 
@@ -57,7 +60,11 @@ export class Client {
     if (response.status === 401 || response.status === 429) this.#onRejected();
     const body = (await response.json().catch(() => ({}))) as { readonly message?: string };
     const message = body.message?.replace(/^rpc error: .*? desc = /, '');
-    throw new ApiError(response.status, message ?? `status ${response.status}`);
+    throw new ApiError(
+      response.status,
+      message ?? `status ${response.status}`,
+      response.headers.get(errorCodeHeader) ?? undefined,
+    );
   }
 }
 

@@ -5,6 +5,7 @@ import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type { ResponseOf } from '../../proto/http/shoal-routes.ts';
 import { Client } from './client.ts';
 import { EventFeed } from './event-feed.ts';
+import { StackRuns } from './stack-runs.ts';
 
 export interface Session {
   readonly name: string;
@@ -14,6 +15,7 @@ export interface Session {
   readonly mayReadLogs: boolean;
   readonly client: Client;
   readonly feed: EventFeed;
+  readonly stackRuns: StackRuns;
 }
 
 const tokenKey = 'shoal.token';
@@ -43,6 +45,7 @@ export async function logIn(token: string, onRejected: () => void): Promise<Sess
     mayReadLogs: Role !== 'monitor',
     client,
     feed: new EventFeed(client),
+    stackRuns: new StackRuns(client),
   };
 }
 

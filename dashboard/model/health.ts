@@ -61,11 +61,17 @@ export function problemHealth({ Severity }: Problem): Health {
 
 /** The kind of the service's problem, or else what the service is doing. */
 export function serviceHealth(service: ShownService): Health {
-  const { Running, Desired, LastRun, Condition, problem } = service;
+  const { Running, IsStopped, problem } = service;
   if (problem !== undefined) {
     const words = problem.Kind.replace(/^(?:service|job)-/, '').replaceAll('-', ' ');
     return { ...problemHealth(problem), label: capitalize(words) };
   }
+  if (IsStopped !== true) return activityOf(service);
+  return Running > 0 ? { tone: 'busy', label: 'Stopping' } : { tone: 'idle', label: 'Stopped' };
+}
+
+function activityOf(service: ServiceSummary): Health {
+  const { Running, Desired, LastRun, Condition } = service;
   if (isJob(service)) return runs[LastRun ?? ''] ?? { tone: 'idle', label: 'Scheduled' };
   if (isDone(service)) return { tone: 'good', label: 'Complete' };
   const rollout = rolloutHealth(service);

@@ -6,7 +6,7 @@ import type {
 } from '../../proto/http/stacks.ts';
 import type { Cluster, ShownService } from './cluster.ts';
 import { capitalize, count } from './format.ts';
-import { type Health, serviceHealth, type Tone } from './health.ts';
+import { type Health, isJob, serviceHealth, type Tone } from './health.ts';
 
 const verdicts: Readonly<Record<ReleaseStateName, Health>> = {
   running: { tone: 'busy', label: 'Releasing' },
@@ -46,7 +46,8 @@ export function servicesOf({ Services }: StackSummary, cluster: Cluster): readon
 /** The release in progress, or else the state of the stack's services. */
 export function stackHealth(stack: StackSummary, cluster: Cluster): Health {
   if (stack.Release && isInProgress(stack.Release)) return releaseHealth(stack.Release);
-  const healths = servicesOf(stack, cluster).map(serviceHealth);
+  const services = servicesOf(stack, cluster);
+  const healths = services.map(serviceHealth);
   const troubled = healths.filter(({ tone }) => tone === 'bad' || tone === 'warn');
   if (troubled.length > 0) {
     const tone = troubled.some((health) => health.tone === 'bad') ? 'bad' : 'warn';
@@ -54,5 +55,13 @@ export function stackHealth(stack: StackSummary, cluster: Cluster): Health {
   }
   const isUp = healths.some(({ tone }) => tone === 'good');
   const rest: Health = isUp ? { tone: 'good', label: 'Healthy' } : { tone: 'idle', label: 'Idle' };
-  return healths.find(({ tone }) => tone === 'busy') ?? rest;
+  return healths.find(({ tone }) => tone === 'busy') ?? stoppedHealth(services) ?? rest;
+}
+
+function stoppedHealth(services: readonly ShownService[]): Health | undefined {
+  const stopped = services.filter(({ IsStopped }) => IsStopped).length;
+  if (stopped === 0) return undefined;
+  return services.every((service) => service.IsStopped === true || isJob(service))
+    ? { tone: 'idle', label: 'Stopped' }
+    : { tone: 'warn', label: `${stopped} stopped` };
 }

@@ -24,6 +24,7 @@ import { messageOf, progressOf, restorationOf, type PartProgress } from './progr
 import {
   activeRelease,
   currentRelease,
+  isMember,
   keptReleases,
   latestRelease,
   partsOf,
@@ -74,10 +75,19 @@ function stackSummary(
   const latest = latestRelease(stack);
   const parts = stack?.releases.history.flatMap((release) => partsOf(view, release)) ?? [];
   const names = new Map(parts.map(({ spec }) => [spec.service?.name, spec.name]));
+  const dependencies = new Map(
+    parts
+      .filter(isMember)
+      .map(({ spec: { service, dependsOn } }) => [
+        service?.name,
+        dependsOn.length > 0 ? dependsOn.map((on) => on.name) : undefined,
+      ]),
+  );
   const listed = services.map(({ id, current: { spec } }) => ({
     Name: names.get(spec.name) ?? shortName(name, spec),
     ID: id,
     ServiceName: spec.name,
+    DependsOn: dependencies.get(spec.name),
   }));
   return {
     Name: name,

@@ -57,6 +57,8 @@ export interface ServiceSummary {
   readonly HasCanary?: boolean | undefined;
   /** True while the service is scaled to zero until a request comes. */
   readonly IsAsleep?: boolean | undefined;
+  /** True while the service has the label `shoal.stopped`. */
+  readonly IsStopped?: boolean | undefined;
   /** The state of a job's newest run. */
   readonly LastRun?: 'active' | 'complete' | 'failed' | 'replaced' | undefined;
   /** While tasks are missing or a job has failed: the newest error in a slot without a running task. */

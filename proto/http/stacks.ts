@@ -221,6 +221,8 @@ export interface StackSummary {
     readonly ID: string;
     /** The service's name in the cluster. */
     readonly ServiceName: string;
+    /** The `Name` of each service in its `depends_on`. Absent if it has none, and before 0.4.0. */
+    readonly DependsOn?: readonly string[] | undefined;
   }[];
   /** The latest release. */
   readonly Release?: ReleaseSummary | undefined;

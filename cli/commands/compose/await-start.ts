@@ -1,4 +1,5 @@
 import type { ServiceCondition } from '../../../proto/http/conditions.ts';
+import { hasReached } from '../../../proto/http/stop-start.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { listTasks } from '../resources.ts';
@@ -11,7 +12,6 @@ const silentMs = 3000;
 
 interface Start {
   readonly services: readonly StackService[];
-  /** `up` is enough for a dependent to start. `ready` includes the watch for a crash. */
   readonly goal: 'up' | 'ready';
   readonly untilMs: number;
 }
@@ -32,8 +32,7 @@ export async function awaitServices(
       const condition = conditions.find((one) => one.ID === ID);
       if (condition === undefined) throw new CliError(printable(`${Name} was removed`));
       const { State, Cause } = condition;
-      if (State === 'ready' || State === 'done' || (goal === 'up' && Cause === 'monitoring'))
-        continue;
+      if (hasReached(condition, goal)) continue;
       result = undefined;
       if (State === 'failed' || nowMs >= untilMs) {
         const what = State === 'failed' ? 'has failed' : 'is not ready in time';

@@ -1,4 +1,5 @@
 /** `compose exec` and `cp`. */
+import { isKeptStopped } from '../../../proto/http/stop-start.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
 import { apiPath, listTasks } from '../resources.ts';
@@ -7,7 +8,7 @@ import type { DeployArgs } from '../stack/deploy.ts';
 import { type ExecFlags, runExec } from '../task/exec.ts';
 import { findStack, type ProjectArgs, serviceOf } from './find-stack.ts';
 import { containerName } from './inspect.ts';
-import { isKeptStopped, type TaskView } from '../../render/views.ts';
+import type { TaskView } from '../../render/views.ts';
 
 interface ReplicaArgs extends ProjectArgs {
   readonly service: string;

@@ -63,11 +63,3 @@ export async function editService(
     }
   }
 }
-
-/** Returns the spec with these labels. An undefined value removes its label. */
-export function withLabels(
-  spec: Sparse<ServiceSpec>,
-  labels: Readonly<Record<string, string | undefined>>,
-): object {
-  return { ...spec, Labels: { ...spec?.Labels, ...labels } };
-}

@@ -1,5 +1,6 @@
 /** `compose down`. */
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import { inWaves, withDependencies } from '../../../proto/http/stop-start.ts';
 import { pathVolumeName } from '../../compose/translate/names.ts';
 import { printable } from '../../render/text.ts';
 import type { TaskView } from '../../render/views.ts';
@@ -10,7 +11,6 @@ import { awaitStop } from './await-stop.ts';
 import { type ChangeArgs, findOwnStack, requireCurrentManager } from './deployed.ts';
 import { deployedOf } from './find-stack.ts';
 import { knownDependencies, type StopFlags, stopServices } from './lifecycle.ts';
-import { inWaves, withDependencies } from './selection.ts';
 
 /**
  * Removes the stack, or the named services with those that depend on them, and waits for the end of their tasks.

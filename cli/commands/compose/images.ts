@@ -1,5 +1,6 @@
 /** `compose build` and `pull`. */
 import { VerbLabel } from '../../../common/pure/labels.ts';
+import { withDependencies, withLabels } from '../../../proto/http/stop-start.ts';
 import { readRecipes } from '../../compose/build/recipes.ts';
 import { printable } from '../../render/text.ts';
 import { readService } from '../../render/views.ts';
@@ -13,16 +14,10 @@ import { prepareProject } from '../stack/project.ts';
 import { getStackPaths } from '../stack/stack-paths.ts';
 import { noteText } from '../stack/render/stacks.ts';
 import { imageOf } from '../../compose/translate/service.ts';
-import {
-  type ChangeArgs,
-  editService,
-  findOwnStack,
-  requireCurrentManager,
-  withLabels,
-} from './deployed.ts';
+import { type ChangeArgs, editService, findOwnStack, requireCurrentManager } from './deployed.ts';
 import type { StackService } from './find-stack.ts';
 import { loadProject } from './project.ts';
-import { dependenciesOf, namedIn, withDependencies } from './selection.ts';
+import { dependenciesOf, namedIn } from './selection.ts';
 
 export interface BuildFlags {
   readonly cache: boolean;

@@ -1,10 +1,11 @@
 /** `compose ps`, `ls` and `logs`. */
 import type { Service } from '../../../proto/http/docker-objects.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
+import { hasStopMark } from '../../../proto/http/stop-start.ts';
 import { humanAgo } from '../../render/age.ts';
 import { renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';
-import { hasStopMark, readService, type TaskView } from '../../render/views.ts';
+import { readService, type TaskView } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
 import { askList, listNodes, listTasks } from '../resources.ts';
 import { runStackLogs, type ServiceLogsFlags } from '../service/logs.ts';

@@ -1,29 +1,26 @@
 /** `compose stop`, `start` and `restart`. */
-import { filesLabel, CronLabel, VerbLabel } from '../../../common/pure/labels.ts';
+import { filesLabel, CronLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
+import {
+  hasExited,
+  inWaves,
+  isKeptStopped,
+  startedSpec,
+  startSeconds,
+  stoppedSpec,
+  withDependencies,
+} from '../../../proto/http/stop-start.ts';
 import { loadCompose } from '../../compose/load/load.ts';
 import { printable } from '../../render/text.ts';
-import { isKeptStopped, hasStopMark, readService, type TaskView } from '../../render/views.ts';
+import { readService, type TaskView } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { getService, listTasks } from '../resources.ts';
 import { waitForService } from '../service/wait.ts';
 import { awaitStop } from './await-stop.ts';
-import {
-  type ChangeArgs,
-  editService,
-  findOwnStack,
-  requireCurrentManager,
-  withLabels,
-} from './deployed.ts';
+import { type ChangeArgs, editService, findOwnStack, requireCurrentManager } from './deployed.ts';
 import { deployedOf, type FoundStack, serviceOf, type StackService } from './find-stack.ts';
-import {
-  type Dependencies,
-  dependenciesOf,
-  inWaves,
-  withDependencies,
-  withRestarted,
-} from './selection.ts';
+import { type Dependencies, dependenciesOf, withRestarted } from './selection.ts';
 import { awaitServices } from './await-start.ts';
 import { callRoute } from '../shoal-api.ts';
 import { adviseOnOutage } from '../outage.ts';
@@ -35,8 +32,6 @@ export interface StopFlags {
 
 type Waves = readonly (readonly StackService[])[];
 
-/** The same as for a release. */
-const startSeconds = 600;
 const liveStates: ReadonlySet<string> = new Set(['preparing', 'ready', 'starting', 'running']);
 
 /** Stops each service before its dependencies, and waits until its containers have ended. */
@@ -61,13 +56,12 @@ export async function stopServices(
   { timeout }: StopFlags,
   signal: AbortSignal,
 ): Promise<void> {
-  const marks = { [VerbLabel.stopped]: 'true', [VerbLabel.stopTimeout]: timeout?.toString() };
   const service: string[] = [];
   for (const { ID } of services) {
     const edit = (Spec: Sparse<ServiceSpec>): object | undefined => {
       if (readService({ Spec }).mode.endsWith('job')) return undefined;
       service.push(ID);
-      return hasStopMark(Spec) ? undefined : withLabels(Spec, marks);
+      return stoppedSpec(Spec, timeout);
     };
     await editService(context, ID, edit, signal);
   }
@@ -92,9 +86,7 @@ export async function runComposeStart(
   const services = await chosen(context, { found, args, names, verb: 'start' }, signal);
   requireCurrentManager(found, 'start');
   const conditions = await callRoute(context, 'GET /shoal/conditions', { query: {} }, signal);
-  const ended = conditions.filter(
-    ({ State, Cause, Working }) => Working === 0 && (State === 'done' || Cause === 'ended'),
-  );
+  const ended = conditions.filter(hasExited);
   const stopFirst = services.filter(({ ID }) => ended.some((one) => one.ID === ID));
   await bringUp(context, inWaves(dependencies, services), { ...args.flags, stopFirst }, signal);
   report(context, services, 'started');
@@ -207,9 +199,6 @@ async function bringUp(
   },
   signal: AbortSignal,
 ): Promise<void> {
-  const marks = { [VerbLabel.stopped]: undefined, [VerbLabel.stopTimeout]: undefined };
-  const edit = (spec: Sparse<ServiceSpec>): object | undefined =>
-    hasStopMark(spec) ? withLabels(spec, marks) : undefined;
   let untilMs = context.clock.nowMs() + 1000 * (options.waitTimeout || startSeconds);
   for (const services of waves) {
     const stopMs = context.clock.nowMs();
@@ -223,7 +212,7 @@ async function bringUp(
     } finally {
       // Ctrl-C during a restart must not leave a service stopped.
       for (const { ID } of services)
-        await editService(context, ID, edit, new AbortController().signal).catch(
+        await editService(context, ID, startedSpec, new AbortController().signal).catch(
           adviseOnOutage('A service may still be stopped: run "shoal compose start".'),
         );
     }

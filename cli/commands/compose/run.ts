@@ -3,6 +3,7 @@ import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { disposableLabel } from '../../../common/pure/labels.ts';
 import type { OneOffCreated } from '../../../proto/http/one-offs.ts';
 import type { Stack } from '../../../proto/http/stacks.ts';
+import { withDependencies } from '../../../proto/http/stop-start.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeService } from '../../compose/model.ts';
 import { printable } from '../../render/text.ts';
@@ -20,7 +21,7 @@ import { getStack, type ProjectArgs } from './find-stack.ts';
 import { loadProject } from './project.ts';
 import { attachOneOff, awaitStart, holdOneOff } from './run-attach.ts';
 import { shipServices } from './run-ship.ts';
-import { namedIn, dependenciesOf, withDependencies } from './selection.ts';
+import { namedIn, dependenciesOf } from './selection.ts';
 import { asComposeFailure } from './up.ts';
 import { withMount } from './run-mounts.ts';
 

@@ -23,31 +23,10 @@ export function namedIn(model: ComposeModel, names: readonly string[]): readonly
   throw new CliError(printable(`no such service: ${unknown}: the project has ${all.join(', ')}`));
 }
 
-export function withDependencies(all: Dependencies, names: readonly string[]): ReadonlySet<string> {
-  const found = new Set(names);
-  for (const name of found) for (const other of Object.keys(all.get(name) ?? {})) found.add(other);
-  return found;
-}
-
 /** Adds the services that depend on one of `names` with `restart: true`. */
 export function withRestarted(all: Dependencies, names: readonly string[]): ReadonlySet<string> {
   const found = new Set(names);
   for (const name of found)
     for (const [other, on] of all) if (on[name]?.restart === true) found.add(other);
   return found;
-}
-
-/** Groups services so that each comes after its dependencies. */
-export function inWaves<Service extends { readonly Name: string }>(
-  all: Dependencies,
-  services: readonly Service[],
-): readonly (readonly Service[])[] {
-  if (services.length === 0) return [];
-  const waits = ({ Name }: Service): boolean => {
-    const needed = withDependencies(all, [Name]);
-    return services.some((other) => other.Name !== Name && needed.has(other.Name));
-  };
-  const later = services.filter(waits);
-  if (later.length === services.length) return [services];
-  return [services.filter((one) => !later.includes(one)), ...inWaves(all, later)];
 }

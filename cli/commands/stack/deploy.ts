@@ -1,4 +1,5 @@
 import type { DeployRequest, Stack, StackPlan } from '../../../proto/http/stacks.ts';
+import { withDependencies } from '../../../proto/http/stop-start.ts';
 import type { ComposeOptions } from '../../compose/load/discover.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeHost } from '../../compose/load/sources.ts';
@@ -16,7 +17,7 @@ import { callRoute } from '../shoal-api.ts';
 import { followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
 import { importLargeData, planLargeData } from './large-data.ts';
-import { dependenciesOf, namedIn, withDependencies } from '../compose/selection.ts';
+import { dependenciesOf, namedIn } from '../compose/selection.ts';
 import { onlyServices } from './partial.ts';
 import { checkMeantAsStack } from './service-hint.ts';
 import { acceptPlan, timeoutSeconds } from './plan.ts';

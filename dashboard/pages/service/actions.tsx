@@ -33,7 +33,7 @@ export function ServiceActions(props: ActionsProps): VNode {
           />
         </Action>
       )}
-      {!isJob(summary) && (
+      {!isJob(summary) && !summary.IsStopped && (
         <Action verb="Restart" subject={name} run={() => restartService(client, service.ID)}>
           <p>
             New tasks replace all running ones, in the order and at the pace of an update. The

@@ -21,7 +21,7 @@ import { ExplanationCard } from './explanation.tsx';
 import { LogsCard } from './logs.tsx';
 import { RolloutCard } from './rollout.tsx';
 import { RouteCard } from './route.tsx';
-import { VolumesCard } from './volumes.tsx';
+import { VolumesCard } from '../../components/volumes-card.tsx';
 
 export function ServicePage({
   cluster,

@@ -8,10 +8,13 @@ import { releasePollMs, useStacks } from '../../api/use-stacks.ts';
 import { Card, Empty } from '../../components/card.tsx';
 import { NotFoundPage, Page } from '../../components/page.tsx';
 import { ServiceTable } from '../../components/service-table.tsx';
+import { StackVolumesCard } from '../../components/volumes-card.tsx';
 import type { Cluster } from '../../model/cluster.ts';
 import { count } from '../../model/format.ts';
 import { hrefOf, stackHref } from '../../model/route.ts';
 import { isInProgress, servicesOf, stackHealth } from '../../model/stacks.ts';
+import { StackActions } from './actions.tsx';
+import { AddressesCard } from './addresses.tsx';
 import { ProgressCard } from './progress.tsx';
 import { ReleasesCard } from './releases.tsx';
 
@@ -45,11 +48,14 @@ function FoundStack({
       title={name}
       health={stackHealth(stack, cluster)}
       subtitle={`Stack of ${count(services.length, 'service')}`}
+      actions={!isInProgress(latest) && <StackActions name={name} services={services} />}
     >
       {latest && isInProgress(latest) && <ProgressCard name={name} release={latest} />}
       <Card title="Services">
         {services.length === 0 ? <Empty>No services.</Empty> : <ServiceTable services={services} />}
       </Card>
+      <AddressesCard cluster={cluster} stack={stack} />
+      {details.data && <StackVolumesCard stack={details.data} />}
       {mayReadLogs && services.length > 0 && <LogSearchCard cluster={cluster} stack={stack} />}
       <ReleasesCard name={name} stack={details} />
     </Page>

@@ -1,5 +1,6 @@
 import type { NodeView, ServiceView, TaskView } from '../../../proto/ports/cluster-api.ts';
 import { openCanary } from '../../../manager/specs/open-canary.ts';
+import { isStopped } from '../../../manager/store/replicas.ts';
 import { JobRunState, NodeState, TaskState, UpdateState } from '../../../proto/gen/objects.ts';
 import type {
   ClusterSummary,
@@ -173,6 +174,7 @@ function writeService(
         : { State: enumName(updateStateNames, lifecycle.updateState), Message: lifecycle.message },
     HasCanary: openCanary(lifecycle) && true,
     IsAsleep: isShownAsleep(spec) || undefined,
+    IsStopped: isStopped(spec) || undefined,
     LastRun: run && runNames[run.state],
     Error: error,
   };

@@ -157,11 +157,119 @@ test('a restart changes only the 64-bit counter, and its canary counts as an ext
   await expectSound();
 }, 90_000);
 
+test('a stack shows its addresses and volumes, and is stopped, started and restarted', async () => {
+  const { page, daemon } = ui;
+  const starts = [];
+  const program = ({ name }) => {
+    starts.push(name);
+    return { health: { afterMs: 10, status: 'healthy' }, stopMs: 300 };
+  };
+  daemon.engine.addImage({ reference: 'shop:1', hasHealthcheck: true, program });
+  await daemon.ask('POST', '/shoal/route-settings', { HTTPPort: 24935, HTTPSPort: 24936 });
+  // The fake engine has no volumes.
+  const json = ['shop', 'blog'].map((name) => ({
+    Name: `${name}_data`,
+    Services: [`${name}_db`],
+    Home: { Node: 'one', State: 'ready' },
+    Copies: [],
+  }));
+  await page.route('**/shoal/volumes?*', (route) => route.fulfill({ json }));
+  const Ports = ['tcp', 'udp'].map((Protocol) => ({
+    Protocol,
+    TargetPort: 80,
+    PublishedPort: 24937,
+    PublishMode: 'host',
+  }));
+  const Services = [
+    {
+      Name: 'db',
+      Spec: { Name: 'shop_db', TaskTemplate: { ContainerSpec: { Image: 'shop:1' } } },
+    },
+    {
+      Name: 'app',
+      DependsOn: [{ Service: 'db', Condition: 'healthy', Required: true }],
+      Spec: {
+        Name: 'shop_app',
+        EndpointSpec: { Ports },
+        TaskTemplate: { ContainerSpec: { Image: 'shop:1' } },
+      },
+    },
+  ];
+  expect(
+    (await daemon.ask('POST', '/shoal/stacks/shop/releases', { Services })).json.message,
+  ).toBeUndefined();
+  await daemon.until(
+    'the release succeeds',
+    async () => (await inspect('/shoal/stacks/shop')).Release.State === 'succeeded',
+  );
+  const stack = { 'com.docker.stack.namespace': 'shop' };
+  await create(
+    'shop_report',
+    {},
+    { Mode: { ReplicatedJob: {} }, Labels: { ...stack, 'shoal.cron.schedule': '@yearly' } },
+  );
+  await create(
+    'shop_site',
+    {},
+    { Mode: { Replicated: { Replicas: 0 } }, Labels: { ...stack, 'shoal.http.host': 'shop.test' } },
+  );
+  const job = await inspect('/services/shop_report');
+  const containers = starts.splice(0);
+  const notice = (hasText) => page.locator('.notice').filter({ hasText }).waitFor();
+  const badge = (text) => page.locator('.page-title').getByText(text, { exact: true }).waitFor();
+
+  await follow(page, 'Stacks', 'shop');
+  await card('Volumes').getByRole('link', { name: 'shop_data' }).waitFor();
+  expect(await card('Volumes').getByRole('link').count()).toBe(1);
+  const links = () =>
+    card('Addresses')
+      .getByRole('link')
+      .evaluateAll((all) => all.map(({ href }) => href));
+  await expect.poll(links).toEqual(['http://shop.test:24935/', 'http://127.0.0.130:24937/']);
+
+  await confirm('Stop');
+  await notice('shop has stopped');
+  await badge('Stopped');
+  expect(await card('Services').getByText('Stopped').count()).toBe(3);
+  await button('Start').click();
+  await notice('shop has started');
+  expect(starts.splice(0)).toEqual(containers);
+  await confirm('Restart');
+  await notice('shop has restarted');
+  expect(starts.splice(0)).toEqual(containers);
+  expect(await inspect('/services/shop_report')).toEqual(job);
+
+  // A restart that fails starts what it has stopped.
+  await page.route('**/tasks?*', (route) =>
+    route.fulfill({ status: 400, json: { message: markup } }),
+  );
+  await confirm('Restart');
+  await notice(markup);
+  expect((await inspect('/services/shop_db')).Spec.Labels['shoal.stopped']).toBeUndefined();
+
+  // A reload asks first, and the next page reports the restart that it has cut off.
+  await page.route('**/tasks?*', () => undefined);
+  await confirm('Restart');
+  await badge('2 stopped');
+  page.removeAllListeners('dialog');
+  const asked = page.waitForEvent('dialog').then((dialog) => dialog.accept());
+  await Promise.all([asked, page.reload()]);
+  await page.unroute('**/tasks?*');
+  await notice('shop has not finished restarting');
+  await badge('2 stopped');
+  await expectSound();
+  await button('Start').click();
+  await notice('shop has started');
+  await badge('Healthy');
+  expect(await page.evaluate('Object.keys(localStorage)')).toEqual([]);
+}, 150_000);
+
 test('a monitor gets no search, no buttons and no values of variables', async () => {
   await logIn('monitor');
   await follow(ui.page, 'Stacks', 'blog');
   await card('Releases').waitFor();
   expect(await card('Search logs').count()).toBe(0);
+  expect(await button(/Stop|Start|Restart/).count()).toBe(0);
   await follow(ui.page, 'blog_api');
   await card('Changes').getByLabel('From').selectOption('Release 1');
   await card('Changes').getByText('hidden from the monitor role').first().waitFor();
