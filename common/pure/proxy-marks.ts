@@ -10,11 +10,15 @@ export function proxiesAskedFor(
   const kinds: ProxyKind[] = [];
   if (has(/^traefik\./i) && !isHiddenFromTraefik(labels)) kinds.push('traefik');
   if (has(/^caddy(?:_\d+)?(?:\.|$)/)) kinds.push('caddy');
-  if (variables.some((name) => /^VIRTUAL_HOST(?:_MULTIPORTS)?$/.test(name)))
-    kinds.push('nginx-proxy');
+  if (variables.some(isProxyVariable)) kinds.push('nginx-proxy');
   return kinds;
 }
 
 export function isHiddenFromTraefik(labels: ReadonlyMap<string, string>): boolean {
   return labels.get('traefik.enable')?.toLowerCase() === 'false';
+}
+
+/** True for a variable, as `NAME` or `NAME=value`, that makes nginx-proxy route to its container. */
+export function isProxyVariable(entry: string): boolean {
+  return /^VIRTUAL_HOST(?:_MULTIPORTS)?(?:=|$)/.test(entry);
 }

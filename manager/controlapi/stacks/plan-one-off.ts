@@ -2,6 +2,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { hostOptionLabels } from '../../../common/pure/host-options.ts';
 import { filesLabel, HookLabel, ShareLabel } from '../../../common/pure/labels.ts';
+import { isProxyVariable } from '../../../common/pure/proxy-marks.ts';
 import * as specs from '../../../proto/gen/specs.ts';
 import type { Mount, ServiceSpec, TaskSpec } from '../../../proto/gen/specs.ts';
 import type { OneOffOptions } from '../../../proto/http/one-offs.ts';
@@ -71,9 +72,10 @@ function taskOf(task: TaskSpec, constraints: readonly string[]): TaskSpec {
   const healthcheck = specs.newHealthConfig({ test: ['NONE'] });
   // By default, Traefik sends requests to every container, and groups them by their Compose service.
   const labels = new Map([...(container?.labels ?? []), ['traefik.enable', 'false']]);
+  const env = container?.env.filter((entry) => !isProxyVariable(entry)) ?? [];
   return {
     ...task,
-    container: container && { ...container, labels, healthcheck },
+    container: container && { ...container, labels, env, healthcheck },
     networks: task.networks.map((network) => ({ ...network, aliases: [] })),
     reservations: reservations && { ...reservations, nanoCpus: 0, memoryBytes: 0 },
     restart: specs.newRestartPolicy({ condition: specs.RestartCondition.restartNone }),

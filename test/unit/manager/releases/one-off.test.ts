@@ -44,7 +44,7 @@ test('a one-off writes beside its service, without its names and ports, once its
   const served = { ...web, hostname: 'www', ports: [{ target: 80, published: '8080' }], labels };
   await rig.deploy({ web: served }, { volumes });
   const { ID, spec, task, start, readOnly } = await run(rig, {
-    web: { ...served, image: 'web:hang' },
+    web: { ...served, image: 'web:hang', environment: { A: '1', VIRTUAL_HOST: 'shop.test' } },
   });
   rig.run(10_000);
   expect(rig.started).toEqual(['web web:1']);
@@ -52,6 +52,7 @@ test('a one-off writes beside its service, without its names and ports, once its
   expect(rig.started).toHaveLength(2);
   expect(readOnly).toEqual([]);
   expect(spec.task.container.labels.get('traefik.enable')).toBe('false');
+  expect(spec.task.container.env).toEqual(['A=1']);
   expect(task().nodeId).toBe(rig.view.tasksOfService(rig.named('web').id)[0].nodeId);
   expect(overlaySetOf(rig.view, ID)).toMatchObject({
     ports: [],
