@@ -1,4 +1,5 @@
 import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { shortList } from '../../../../proto/http/doctor-report.ts';
 import type {
   PlannedGroup,
   PlannedPath,
@@ -91,7 +92,7 @@ function serviceText(service: PlannedService): string {
     `${Action}${Job ? ' job' : ''}${Changes.length > 0 ? `: ${Changes.join(', ')}` : ''}`,
     rerunText(service),
     Node ? `on ${Node}` : '',
-    SharesNodeWith.length > 0 ? `shares a node with ${SharesNodeWith.join(', ')}` : '',
+    SharesNodeWith.length > 0 ? `shares a node with ${shortList(SharesNodeWith)}` : '',
     restarts ? downtime : '',
   ]
     .filter(Boolean)
