@@ -39,6 +39,10 @@ export function nestedUses(scope: PathScope, source: string, uses: readonly Use[
         return [];
       }
       memory.set(source, fact, 'shown');
+      const writer = group.find(({ outer }) => isWriter(outer));
+      writer?.outer.place.changed(
+        `${writer.target} is a mount of its own, so removing it fails, and so does a rename or a hard link across it`,
+      );
     }
     return group.map(({ outer, target }) => ({
       ...outer,

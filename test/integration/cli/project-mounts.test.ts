@@ -126,6 +126,7 @@ test('nested paths share a volume, also after an engine upgrade and without the 
     'src:/app data:/data data-up:/data/up src-static:/app/static',
     'src-static:/s data-up:/up',
   ]);
+  expect(first.notes).toContain('/app/static is a mount of its own');
   expect(deploy('true', { Subpaths: true }).request).toEqual(first.request);
   services.web = [];
   expect(deploy('true').mounts).toEqual([first.mounts[0], '']);
