@@ -25,7 +25,7 @@ function project(given, classes = {}) {
   return (line, facts = {}) => {
     const services = Object.entries(given).map(([name, one]) => [
       name,
-      { image: 'a', ...(Array.isArray(one) ? { volumes: one } : one) },
+      { image: 'a', restart: 'always', ...(Array.isArray(one) ? { volumes: one } : one) },
     ]);
     const file = join(cwd, 'compose.yaml');
     fs.writeFileSync(
