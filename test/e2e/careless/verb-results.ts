@@ -22,7 +22,8 @@ const lines = [
   'C up -d >&2; C exec -d app touch /detached; C exec app touch /kept',
   'C exec app nothing >&2',
   'echo four > version; C build >&2; C restart -t 0 app; C exec app cat /version /kept /detached',
-  'C stop -t 1; C ps --services; C cp app:/version out; C cp out app:/in; cat out',
+  // Compose prints an empty list as an empty line.
+  'C stop -t 1; C ps --services | xargs; C cp app:/version out; C cp out app:/in; cat out',
   `C run --rm db touch ${data}/repaired`,
   `C start; C exec app cat /in /kept; C exec db ls ${data}/repaired`,
   'C up task >log 2>&1; grep -o finished log | sort -u',
