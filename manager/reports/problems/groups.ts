@@ -1,14 +1,16 @@
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
+import { isOfStopped } from '../../specs/stopped.ts';
 import { isOpen, type Member } from '../../volumes/rules/group-member.ts';
 import { placeOfGroup } from '../../volumes/rules/group-node.ts';
 import { splitsOf } from '../../volumes/rules/group-splits.ts';
 import { groupsAmong, placedTasks } from '../../volumes/rules/groups.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
 
-/** Services that run apart from their placement group. A task that is being moved, or whose node is down or drained, does not count. */
+/** Services that run apart from their placement group. A task that is stopped or being moved, or whose node is down or drained, does not count. */
 export function* groupFindings({ view }: ProblemSources): Steps<readonly Finding[]> {
   const nodesOf = ({ service }: Member): readonly string[] =>
     placedTasks(view, service)
+      .filter((task) => !isOfStopped(view, task))
       .filter(({ move, nodeId }) => move === undefined && isOpen(view.node(nodeId)))
       .map(({ nodeId }) => nodeId);
   const splits = yield* mapInSteps(groupsAmong(view), (services) =>

@@ -25,6 +25,7 @@ import {
 } from '../../store/decider.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
 import { keyPages } from '../../store/key-pages.ts';
+import { isStopped } from '../../store/replicas.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { mayRegroup, placeOfGroup, type GroupPlace } from '../rules/group-node.ts';
@@ -88,6 +89,8 @@ export function followersOf(view: StoreView, { members, nodes }: GroupPlace): re
   const strays = members.flatMap(({ service, pins }) => {
     const node = nodes.get(service.id);
     if (node === undefined || pins.length > 0 || service.job !== undefined) return [];
+    // A replacement would run. The kept container follows after its start.
+    if (isStopped(service.current.spec)) return [];
     const tasks = placedTasks(view, service).filter(
       (task) => task.nodeId !== node.id && tieOf(view, task) === 'free',
     );

@@ -90,6 +90,14 @@ class Rig extends ReleasesRig {
     return this.live(...names).map(({ id }) => id);
   }
 
+  async setStopped(name, isStopped) {
+    const { id, current } = this.named(name);
+    const labels = new Map([...current.spec.labels, ['shoal.stopped', String(isStopped)]]);
+    const spec = { ...current.spec, labels, group: undefined };
+    await this.api.updateService(this.caller.context, id, current.version, spec);
+    this.run(1000);
+  }
+
   drain(id, availability = NodeAvailability.drain) {
     this.nodeSpec(id, { availability });
     this.run(1000);
@@ -194,19 +202,31 @@ describe('a running group', () => {
   it('stays together through updates, stops, crash loops and rebalances', async () => {
     const { rig } = await deployed({ traefik, web: site });
     await rig.up({ traefik, web: { ...site, image: 'web:2', scale: 3 } });
-    for (const stopped of ['true', 'false']) {
-      const { id, current } = rig.named('web');
-      const labels = new Map([...current.spec.labels, ['shoal.stopped', stopped]]);
-      await rig.api.updateService(rig.caller.context, id, current.version, {
-        ...current.spec,
-        labels,
-        group: undefined,
-      });
-      rig.run(1000);
-    }
+    for (const isStopped of [true, false]) await rig.setStopped('web', isStopped);
     expect([rig.where(), rig.live().length]).toEqual(['n1', 4]);
     expect(hasOtherNode(rig.view, rig.live('web')[0])).toBe(false);
     expect(whyNeverMoved(rig.view, rig.named('web'))).toBe('placement group');
+  });
+
+  it.for(['move', 'drain'])('takes stopped members along in a %s, and starts none', async (how) => {
+    const rig = new Rig();
+    for (const id of ['n1', 'n2', 'n3'])
+      rig.nodeDescription(id, { levelMax: 4 });
+    await rig.up(project);
+    for (const name of ['b', 'web']) await rig.setStopped(name, true);
+    expect(rig.ids('b', 'web')).toHaveLength(3);
+    const before = new Set([...rig.view.tasks()].map(({ id }) => id));
+    if (how === 'drain') rig.drain('n1');
+    const moved = how === 'drain' ? rig.commitMoves() : await rig.move('shop_a', 'n2');
+    expect(moved).toEqual(['shop_a', 'shop_b']);
+    rig.run(90_000);
+    if (how === 'move') expect(rig.where('web')).toBe('n1');
+    const stopped = ['b', 'web'].flatMap((name) => rig.view.tasksOfService(rig.named(name).id));
+    expect(stopped.map(({ id }) => id).filter((id) => !before.has(id))).toEqual([]);
+    expect(rig.problems()).toEqual([]);
+    for (const name of ['b', 'web']) await rig.setStopped(name, false);
+    rig.run(90_000);
+    expect([rig.where(), rig.live().length]).toEqual(['n2', 5]);
   });
 
   it('runs on a drained node until its volumes have moved', async () => {

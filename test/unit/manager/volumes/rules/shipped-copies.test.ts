@@ -6,6 +6,8 @@ import { removeNodeChange } from '../../../../../manager/controlapi/nodes/node.t
 import { tiedReplicaRisks } from '../../../../../manager/reports/risks/tied-replicas.ts';
 import { CopyState, newCopyRecord, NodeState } from '../../../../../proto/gen/objects.ts';
 import {
+  LinkRole,
+  newGroupLink,
   newTreeMount,
   newVolumeSettings,
   NodeAvailability,
@@ -13,7 +15,7 @@ import {
 import { HomesRig, volumeSpec } from '../../../../lib/manager/homes-rig.ts';
 
 /** `web` runs on n1, with shipped files in `conf`. */
-function deployed({ isOnlyShipped = true, isReplaceable = false, ...options } = {}) {
+function deployed({ isOnlyShipped = true, isReplaceable = false, group, ...options } = {}) {
   const rig = new HomesRig();
   for (const id of ['n1', 'n2', 'n3'])
     rig.nodeDescription(id, { capabilities: Object.values(Capability) });
@@ -28,6 +30,7 @@ function deployed({ isOnlyShipped = true, isReplaceable = false, ...options } = 
   rig.createOld('web', {
     spec: {
       ...rest,
+      group,
       volumes: newVolumeSettings({ firstSlot: 1, labels: rest.labels }),
       task: { ...task, container: { ...task.container, trees } },
     },
@@ -122,4 +125,22 @@ test('a copy does not fail over during a planned reboot', () => {
   const labels = new Map([[keepVolumesLabel, 'reboot']]);
   rig.nodeSpec('n1', { availability: NodeAvailability.drain, labels });
   expect(lose(rig, 'n1')).toBe('n1');
+});
+
+test.for([
+  ['fails over with its group', [], 'n2'],
+  ['waits with the data of its group', ['data'], 'n1'],
+])('the unchanged copy of a proxy %s', ([, mounts, node]) => {
+  const groupAs = (role) => ({ nodeId: '', links: [newGroupLink({ key: 'proxy', role })] });
+  const rig = deployed({ ...unchanged, replicas: 1, group: groupAs(LinkRole.linkHub) });
+  const labels = { 'shoal.volumes': 'exclusive' };
+  const spec = { ...volumeSpec('site', { mounts, labels }), group: groupAs(LinkRole.linkGuest) };
+  const volumes = newVolumeSettings({ firstSlot: 1, labels: spec.labels });
+  rig.createOld('site', { spec: { ...spec, volumes } });
+  rig.run();
+  expect(rig.running('site')).toEqual(['1@n1']);
+  expect(lose(rig, 'n1')).toBe(node);
+  rig.nodeState('n1', NodeState.nodeReady);
+  rig.run(60_000);
+  expect([...rig.running('web'), ...rig.running('site')]).toEqual([`1@${node}`, `1@${node}`]);
 });
