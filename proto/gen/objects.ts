@@ -8840,6 +8840,8 @@ export interface TaskReadiness {
   /** The `post_start` commands that have yet to succeed, and the engine's id for the first of them. Only the node's journal keeps them. */
   readonly pendingHooks: number;
   readonly hookExecId: string;
+  /** How a `pre_stop` command failed before the container's last stop. */
+  readonly stopFault: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -8853,6 +8855,7 @@ export function newTaskReadiness(fields: Partial<TaskReadiness> = {}): TaskReadi
     openPorts: fields.openPorts ?? noItems,
     pendingHooks: fields.pendingHooks ?? 0,
     hookExecId: fields.hookExecId ?? '',
+    stopFault: fields.stopFault ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -8880,10 +8883,11 @@ export function writeTaskReadiness(writer: Writer, value: TaskReadiness): void {
   }
   if (value.pendingHooks !== 0) writer.uint32(40, value.pendingHooks, 'TaskReadiness.pendingHooks');
   if (value.hookExecId !== '') writer.string(50, value.hookExecId);
+  if (value.stopFault !== '') writer.string(58, value.stopFault);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const taskReadinessFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const taskReadinessFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readTaskReadiness(reader: Reader): TaskReadiness {
   const value: Draft<TaskReadiness> = {
@@ -8893,6 +8897,7 @@ export function readTaskReadiness(reader: Reader): TaskReadiness {
     openPorts: noItems,
     pendingHooks: 0,
     hookExecId: '',
+    stopFault: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -8918,6 +8923,9 @@ export function readTaskReadiness(reader: Reader): TaskReadiness {
         break;
       case 50:
         value.hookExecId = reader.string('hookExecId');
+        break;
+      case 58:
+        value.stopFault = reader.string('stopFault');
         break;
       default:
         unknown = reader.skip(tag, taskReadinessFields, unknown);

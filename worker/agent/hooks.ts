@@ -25,11 +25,13 @@ export class Hooks {
   #execId: string;
   #fault: string;
   #hasRunPreStop = false;
+  #stopFault: string;
 
   constructor(parts: HookParts, { readiness = newTaskReadiness() }: TaskStatus) {
     this.#parts = parts;
     this.#pending = readiness.pendingHooks;
     this.#execId = readiness.hookExecId;
+    this.#stopFault = readiness.stopFault;
     this.#fault = this.#pending > 0 && readiness.isLasting ? readiness.detail : '';
   }
 
@@ -46,6 +48,7 @@ export class Hooks {
   beforeStart(assignment: Assignment, { restart }: TaskStatus): void {
     if (restart === undefined || restart.isSuspended || this.isPending) this.reset(assignment);
     this.#hasRunPreStop = false;
+    this.#stopFault = '';
   }
 
   /** Makes every `post_start` command due. */
@@ -55,8 +58,17 @@ export class Hooks {
     this.#fault = '';
   }
 
-  /** `status` with the progress. */
-  mark(status: TaskStatus): TaskStatus {
+  /** `status` with the progress of `post_start` and the failure of `pre_stop`. */
+  mark(given: TaskStatus): TaskStatus {
+    const status = this.#withProgress(given);
+    if (this.#stopFault === (status.readiness?.stopFault ?? '')) return status;
+    return {
+      ...status,
+      readiness: newTaskReadiness({ ...status.readiness, stopFault: this.#stopFault }),
+    };
+  }
+
+  #withProgress(status: TaskStatus): TaskStatus {
     if (!this.isPending && !status.readiness?.pendingHooks) return status;
     if (status.readiness?.obstacle === 'share')
       return { ...status, readiness: { ...status.readiness, pendingHooks: this.#pending } };
@@ -118,6 +130,7 @@ export class Hooks {
             const execId = await executor.createHook(assignment, 'pre_stop', index, inner);
             const { exitCode } = await executor.finishHook(execId, inner);
             if (exitCode === 0) continue;
+            this.#stopFault = `a pre_stop command failed with exit code ${exitCode}`;
             log.at('warn', 'a pre_stop command failed; stopping the container', {
               taskId,
               serviceName,
@@ -129,6 +142,10 @@ export class Hooks {
       );
     } catch (error) {
       if (signal.aborted || !isShoalError(error)) throw error;
+      this.#stopFault =
+        error.code === 'timeout'
+          ? 'a pre_stop command did not finish within stop_grace_period'
+          : 'a pre_stop command could not run';
       log.at('warn', 'a pre_stop command did not finish; stopping the container', {
         taskId,
         serviceName,

@@ -1,11 +1,12 @@
 /** `compose down`. */
+import { HookLabel } from '../../../common/pure/labels.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { inWaves, withDependencies } from '../../../proto/http/stop-start.ts';
 import { pathVolumeName } from '../../compose/translate/names.ts';
 import { printable } from '../../render/text.ts';
 import type { TaskView } from '../../render/views.ts';
 import { type CommandContext, usageError } from '../context.ts';
-import { apiPath, askList, listTasks } from '../resources.ts';
+import { apiPath, askList, listServices, listTasks } from '../resources.ts';
 import { runStackRm, type StackRmFlags } from '../stack/remove.ts';
 import { awaitStop } from './await-stop.ts';
 import { type ChangeArgs, findOwnStack, requireCurrentManager } from './deployed.ts';
@@ -45,7 +46,11 @@ export async function runComposeDown(
   // The removal stops all at once, but a service may need its dependencies until it has ended.
   const prepare = async (): Promise<void> => {
     if (stack.Contents === undefined) return;
-    for (const wave of flags.timeout === undefined ? waves.slice(0, -1) : waves)
+    // A failed `pre_stop` shows only while its service exists.
+    const label = [`${stackNamespaceLabel}=${name}`, HookLabel.pre_stop];
+    const stopsAll =
+      flags.timeout !== undefined || (await listServices(context, { label }, signal)).length > 0;
+    for (const wave of stopsAll ? waves : waves.slice(0, -1))
       await stopServices(context, wave, flags, signal);
   };
   if (services.length === 0) {

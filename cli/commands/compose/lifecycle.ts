@@ -1,5 +1,5 @@
 /** `compose stop`, `start` and `restart`. */
-import { filesLabel, CronLabel } from '../../../common/pure/labels.ts';
+import { filesLabel, CronLabel, HookLabel } from '../../../common/pure/labels.ts';
 import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import {
@@ -49,7 +49,10 @@ export async function runComposeStop(
   }
 }
 
-/** Leaves jobs alone. Ends when the services have only tasks whose container is stopped and kept. */
+/**
+ * Leaves jobs alone. Ends when the services have only tasks whose container is stopped and kept.
+ * @throws CliError if a `pre_stop` command has failed in this stop
+ */
 export async function stopServices(
   context: CommandContext,
   services: readonly StackService[],
@@ -57,17 +60,28 @@ export async function stopServices(
   signal: AbortSignal,
 ): Promise<void> {
   const service: string[] = [];
-  for (const { ID } of services) {
+  const hooked = new Map<string, string>();
+  for (const { ID, Name } of services) {
     const edit = (Spec: Sparse<ServiceSpec>): object | undefined => {
       if (readService({ Spec }).mode.endsWith('job')) return undefined;
       service.push(ID);
-      return stoppedSpec(Spec, timeout);
+      const stopped = stoppedSpec(Spec, timeout);
+      if (stopped && Spec?.Labels?.[HookLabel.pre_stop]) hooked.set(ID, Name);
+      return stopped;
     };
     await editService(context, ID, edit, signal);
   }
   const remaining = async (): Promise<readonly TaskView[]> =>
     (await listTasks(context, { service }, signal)).filter((task) => !isKeptStopped(task));
   if (service.length > 0) await awaitStop(context, remaining, signal);
+  if (hooked.size === 0) return;
+  const faults = (await listTasks(context, { service: [...hooked.keys()] }, signal))
+    .filter((task) => isKeptStopped(task) && task.error !== '')
+    .map(({ serviceId, error }) => printable(`${hooked.get(serviceId)}: ${error}`));
+  if (faults.length > 0)
+    throw new CliError(
+      `${faults.join('\n')}\nThe command has ended early: see "shoal compose ps -a".`,
+    );
 }
 
 /** Starts the services that are stopped or have exited, with their dependencies. */

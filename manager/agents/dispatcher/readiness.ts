@@ -74,6 +74,7 @@ export function storedReadiness(
   const open = new Set(reported.openPorts.map(({ port }) => port));
   const isKnown = obstacleCauses.has(obstacle);
   return newTaskReadiness({
+    stopFault: reported.stopFault.slice(0, limits.taskTextLength),
     ...(isKnown && { obstacle, detail: detail.slice(0, limits.taskTextLength), isLasting }),
     openPorts: asPorts(publishedTargets(task.revision.spec).filter((port) => open.has(port))),
   });

@@ -62,7 +62,7 @@ function shownStatus(task: TaskRow, view: StoreView): TaskStatus {
     timestampMs: shownTimestampMs(task, state),
     message: isKept ? task.error : reportedMessage(task) || implied,
     output: healthNoteOf(task),
-    error: isKept ? '' : shownError(task, view),
+    error: (isKept ? '' : shownError(task, view)) || (task.readiness?.stopFault ?? ''),
     containerId: task.containerId,
     pid: task.pid,
     exitCode: task.exitCode,

@@ -110,6 +110,19 @@ export function sidecarSteps(cluster: Cluster): void {
       expect(await cluster.exec('side_probe', 'cat /files/hooks')).toContain('stopping');
     },
   );
+
+  test(
+    'down removes nothing after a failed pre_stop, until it is repeated',
+    { tags: ['long'] },
+    async () => {
+      const db = { image: `${cluster.registry}/site`, pre_stop: [{ command: 'false' }] };
+      await deploy(cluster, 'dump', { services: { db } });
+      const refusal = await cluster.refusal('shoal compose down', 'dump');
+      expect(refusal).toContain('db: a pre_stop command failed with exit code 1');
+      expect(await cluster.must('shoal compose ps -a --services', 'dump')).toBe('db');
+      await cluster.must('shoal compose down', 'dump');
+    },
+  );
 }
 
 /** Compose gets a project of the stack's name, in which each task would be an orphan or an outdated container. */

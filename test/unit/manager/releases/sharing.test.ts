@@ -5,6 +5,7 @@ import { checkSharingSupport } from '../../../../cli/commands/stack/older-sharin
 import { withInheritedMounts } from '../../../../cli/compose/translate/sharing.ts';
 import { withoutOutput } from '../../../../common/pure/private-text.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
+import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { isLive } from '../../../../manager/store/task-state.ts';
 import { slotsBoundTo, tasksMounting } from '../../../../manager/volumes/rules/users.ts';
@@ -220,6 +221,7 @@ describe('hooks', () => {
     await deploy({ web: {} });
     await pass(20);
     expect([ran(), node.executor.containers.get(id).state]).toEqual(['hook slow', 'exited']);
+    expect(taskView(rig.view.task(id), rig.view).status.error).toContain('did not finish');
   });
 
   test('only the hook gets its variables, and a monitor does not see them', async () => {
