@@ -4,6 +4,7 @@ import { isHiddenFromTraefik } from '../../../common/pure/proxy-marks.ts';
 import { holdsNoData } from '../../../common/pure/system-paths.ts';
 import type { ReleaseGroup, ReleaseLink } from '../../../proto/http/release-request.ts';
 import type { ComposeModel, ComposeMount, ComposeService } from '../model.ts';
+import { configTexts } from './config-texts.ts';
 import { readExtension } from './extension.ts';
 import { Place } from './findings.ts';
 import { objectName } from './names.ts';
@@ -35,7 +36,7 @@ export function findGroups(
   );
   const inner = [
     ...users.map((user) => socketBond(user, willing)),
-    hostBond(willing),
+    hostBond(model, facts, willing),
     ...pathBonds(model, facts, willing),
     ...requiredBonds(model, placed),
   ].filter(({ names }) => names.length > 1);
@@ -121,11 +122,17 @@ function networkBonds(
   ];
 }
 
-function hostBond(entries: readonly Entry[]): Bond {
+function hostBond(model: ComposeModel, facts: ProjectFacts, entries: readonly Entry[]): Bond {
   const isOnHost = ({ network_mode }: ComposeService): boolean => network_mode === 'host';
-  const callsHost = (service: ComposeService): boolean =>
+  const filesOf = ({ volumes = [], configs }: ComposeService, name: string): readonly string[] => {
+    const paths = volumes
+      .filter((mount) => mount.type === 'bind' && facts.projectMount(name, mount) !== undefined)
+      .flatMap(({ source }) => source ?? []);
+    return configTexts(model, facts, paths, configs);
+  };
+  const callsHost = (service: ComposeService, name: string): boolean =>
     /host\.docker\.internal|host-gateway|\b172\.17\.0\.1\b/.test(
-      [settingsOf(service), ...(service.extra_hosts ?? [])].join('\n'),
+      [settingsOf(service), ...(service.extra_hosts ?? []), ...filesOf(service, name)].join('\n'),
     );
   const hasHost = entries.some(([, service]) => isOnHost(service));
   return {
@@ -133,7 +140,9 @@ function hostBond(entries: readonly Entry[]): Bond {
     Role: 'member',
     Reason:
       'host.docker.internal and localhost reach a service on the host network only from its own node',
-    names: hasHost ? namesOf(entries, (service) => isOnHost(service) || callsHost(service)) : [],
+    names: hasHost
+      ? namesOf(entries, (service, name) => isOnHost(service) || callsHost(service, name))
+      : [],
   };
 }
 

@@ -4,8 +4,8 @@ import {
   proxiesAskedFor,
   type ProxyKind,
 } from '../../../common/pure/proxy-marks.ts';
-import { readUtf8 } from '../../../common/pure/utf8.ts';
 import type { ComposeModel, ComposeService } from '../model.ts';
+import { configTexts } from './config-texts.ts';
 import type { ProjectFacts } from './scope.ts';
 
 export interface SocketUser {
@@ -89,15 +89,8 @@ function traefikFiles(
       return ['yml', 'yaml', 'toml'].map((ending) => `${source}/traefik.${ending}`);
     return isStatic(target) ? source : [];
   });
-  const configs = (service.configs ?? [])
-    .filter(({ target }) => isStatic(target))
-    .map(({ source }) => model.configs?.[source]);
-  const texts = [...mounted, ...configs.flatMap((config) => config?.file ?? [])]
-    .map((path) => facts.readFile(path))
-    .flatMap((bytes) => ('error' in bytes ? [] : (readUtf8(bytes, 0, bytes.length) ?? [])));
-  return [...texts, ...configs.flatMap((config) => config?.content ?? [])].map((text) =>
-    text.replaceAll(/#.*/g, ''),
-  );
+  const configs = (service.configs ?? []).filter(({ target }) => isStatic(target));
+  return configTexts(model, facts, mounted, configs);
 }
 
 /** Undefined for a program that asks for the cluster's services. An unknown one sees the whole project under Compose. */

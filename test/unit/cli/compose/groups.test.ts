@@ -11,11 +11,17 @@ const traefik = (...command) => ({ ...socket, image: 'traefik:v3', command });
 const web = { labels: { 'traefik.enable': 'true' } };
 const host = { network_mode: 'host' };
 const caller = { extra_hosts: ['host.docker.internal=host-gateway'] };
+const files = {
+  '/p/calls.conf': 'proxy_pass http://host.docker.internal:8123;',
+  '/p/comment.conf': '# proxy_pass http://host.docker.internal:8123;',
+};
+const configs = { calls: { file: '/p/calls.conf' } };
 const facts = {
-  projectMount: () => undefined,
-  readFile: () =>
+  projectMount: (_, { source }) => (source in files ? {} : undefined),
+  readFile: (path) =>
     Buffer.from(
-      'providers:\n  # swarm:\n  docker:\n    endpoint: tcp://api:2375\n    exposedByDefault: false',
+      files[path] ??
+        'providers:\n  # swarm:\n  docker:\n    endpoint: tcp://api:2375\n    exposedByDefault: false',
     ),
 };
 const volumes = {
@@ -62,6 +68,16 @@ it.each([
   ],
   ['an unknown user of the socket', { tool: socket, web }, 'db tool web'],
   ['the host network', { one: host, two: host, caller }, 'caller one two'],
+  [
+    'the host in a mounted file or a config',
+    {
+      host,
+      one: bind('/p/calls.conf'),
+      two: { configs: [{ source: 'calls' }] },
+      three: bind('/p/comment.conf'),
+    },
+    'host one two',
+  ],
   ['host-gateway without a service on the host', { one: caller, two: caller }, ''],
   [
     'a written system path',
@@ -91,7 +107,7 @@ it.each([
       { networks: { default: null }, ...one },
     ]),
   );
-  const linked = [...findGroups({ name: 'shop', services, volumes }, facts)].filter(
+  const linked = [...findGroups({ name: 'shop', services, volumes, configs }, facts)].filter(
     ([, { Links }]) => Links.some(({ Network }) => !Network),
   );
   expect(
