@@ -78,6 +78,11 @@ export const mountsKey = 'mounts';
 /** Index key of the services that have a link of a placement group. It is not a bucket. */
 export const groupsKey = 'groups';
 
+/** Index key of the services that are a hub of this link. It is not a bucket. */
+export function hubKey(key: string): string {
+  return `hub/${key}`;
+}
+
 /** Index key of the services that have this link. It is not a bucket. */
 export function linkKey(key: string): string {
   return `link/${key}`;

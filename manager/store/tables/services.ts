@@ -10,11 +10,13 @@ import {
 import {
   PortProtocol,
   PublishMode,
+  LinkRole,
   type PortConfig,
   type ServiceSpec,
 } from '../../../proto/gen/specs.ts';
 import {
   groupsKey,
+  hubKey,
   linkKey,
   mountsKey,
   nameKey,
@@ -165,7 +167,12 @@ export const services: TableDescription<ServiceRow, Service> = {
 /** A one-off follows its service's group, and has no say in where that runs. */
 function groupKeys({ group, oneOff }: ServiceSpec): readonly string[] {
   if (group === undefined || oneOff !== undefined) return [];
-  return [groupsKey, ...group.links.map(({ key }) => linkKey(key))];
+  const hubs = group.links.filter(({ role }) => role === LinkRole.linkHub);
+  return [
+    groupsKey,
+    ...group.links.map(({ key }) => linkKey(key)),
+    ...hubs.map(({ key }) => hubKey(key)),
+  ];
 }
 
 function serviceRow(

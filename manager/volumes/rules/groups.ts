@@ -2,7 +2,7 @@
 import { groupLabel, labelWord } from '../../../common/pure/labels.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { LinkRole, type GroupLink, type ServiceSpec } from '../../../proto/gen/specs.ts';
-import { groupsKey, linkKey } from '../../store/buckets.ts';
+import { groupsKey, hubKey, linkKey } from '../../store/buckets.ts';
 import { compareText } from '../../store/order.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
@@ -10,9 +10,13 @@ import type { StoreView } from '../../store/view.ts';
 
 /** The links that count. A guest's link needs a hub, and a service may opt out of all but the required ones. */
 export function linksOf(view: StoreView, spec: ServiceSpec | undefined): readonly GroupLink[] {
-  return keptLinks(spec).filter(
-    ({ key, role }) =>
-      role !== LinkRole.linkGuest || holdersOf(view, key).some((one) => isHub(one, key)),
+  return keptLinks(spec).filter((link) => counts(view, link));
+}
+
+function counts(view: StoreView, { key, role }: GroupLink): boolean {
+  return (
+    role !== LinkRole.linkGuest ||
+    view.rowsBy(Table.services, hubKey(key)).some((one) => isHub(one, key))
   );
 }
 
@@ -56,11 +60,11 @@ export function membersWith(
   const members = new Map([[service.id, service]]);
   const seen = new Set<string>();
   for (const { current } of members.values()) {
-    for (const { key, role } of keptLinks(current.spec).filter(follows)) {
-      const holders = seen.has(key) ? [] : holdersOf(view, key);
-      seen.add(key);
-      if (role === LinkRole.linkGuest && !holders.some((one) => isHub(one, key))) continue;
-      for (const one of holders) members.set(one.id, one);
+    for (const link of keptLinks(current.spec).filter(follows)) {
+      if (seen.has(link.key)) continue;
+      seen.add(link.key);
+      if (!counts(view, link)) continue;
+      for (const one of holdersOf(view, link.key)) members.set(one.id, one);
     }
   }
   return [...members.values()].toSorted((left, right) =>

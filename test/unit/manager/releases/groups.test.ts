@@ -5,6 +5,7 @@ import { groupFindings } from '../../../../manager/reports/problems/groups.ts';
 import { deleteFacetOp, homeOf } from '../../../../manager/store/ops.ts';
 import { isLive, isPlaced } from '../../../../manager/store/task-state.ts';
 import { activeOperation, setHome } from '../../../../manager/volumes/rules/changes.ts';
+import { groupsAmong } from '../../../../manager/volumes/rules/groups.ts';
 import { hasOtherNode } from '../../../../manager/volumes/rules/in-place.ts';
 import { readProject } from '../../../../node/httpapi/shapes/release-reader.ts';
 import { newVolumeInventory, NodeState, Table } from '../../../../proto/gen/objects.ts';
@@ -210,8 +211,7 @@ describe('a running group', () => {
 
   it.for(['move', 'drain'])('takes stopped members along in a %s, and starts none', async (how) => {
     const rig = new Rig();
-    for (const id of ['n1', 'n2', 'n3'])
-      rig.nodeDescription(id, { levelMax: 4 });
+    for (const id of ['n1', 'n2', 'n3']) rig.nodeDescription(id, { levelMax: 4 });
     await rig.up(project);
     for (const name of ['b', 'web']) await rig.setStopped(name, true);
     expect(rig.ids('b', 'web')).toHaveLength(3);
@@ -389,6 +389,18 @@ describe('the network of a proxy', () => {
       `the service shop_web moves to ${home}`,
     );
     expect(rig.where()).toBe(home);
+  });
+
+  it('reads each site once while there is no proxy', async () => {
+    const sites = Array.from({ length: 20 }, (_, index) => [`site${index}`, site]);
+    const { rig } = await deployed(Object.fromEntries(sites), owner);
+    let read = 0;
+    const rowsBy = (table, key) => {
+      const rows = rig.view.rowsBy(table, key);
+      read += rows.length;
+      return rows;
+    };
+    expect([groupsAmong({ rowsBy }), read]).toEqual([[], sites.length]);
   });
 
   it('asks for another deploy of a stack without links', async () => {
