@@ -142,5 +142,6 @@ test.for([
   expect(lose(rig, 'n1')).toBe(node);
   rig.nodeState('n1', NodeState.nodeReady);
   rig.run(60_000);
-  expect([...rig.running('web'), ...rig.running('site')]).toEqual([`1@${node}`, `1@${node}`]);
+  const slot = `1@${String(node)}`;
+  expect([...rig.running('web'), ...rig.running('site')]).toEqual([slot, slot]);
 });
