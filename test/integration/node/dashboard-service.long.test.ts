@@ -211,7 +211,7 @@ test('a stack shows its addresses and volumes, and is stopped, started and resta
   await create(
     'shop_site',
     {},
-    { Mode: { Replicated: { Replicas: 0 } }, Labels: { ...stack, 'shoal.http.host': 'shop.test' } },
+    { Mode: { Replicated: { Replicas: 0 } }, Labels: { ...stack, 'shoal.http.host': 'site.test' } },
   );
   const job = await inspect('/services/shop_report');
   const containers = starts.splice(0);
@@ -225,7 +225,7 @@ test('a stack shows its addresses and volumes, and is stopped, started and resta
     card('Addresses')
       .getByRole('link')
       .evaluateAll((all) => all.map(({ href }) => href));
-  await expect.poll(links).toEqual(['http://shop.test:24935/', 'http://127.0.0.130:24937/']);
+  await expect.poll(links).toEqual(['http://site.test:24935/', 'http://127.0.0.130:24937/']);
 
   await confirm('Stop');
   await notice('shop has stopped');
