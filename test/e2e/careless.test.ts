@@ -17,7 +17,7 @@ import { mountSteps } from './careless/mount-steps.ts';
 import { oneOffSteps } from './careless/one-off-steps.ts';
 import { readmeSteps } from './careless/readme-steps.ts';
 import { readySteps } from './careless/ready-steps.ts';
-import { sidecarSteps } from './careless/sidecar-steps.ts';
+import { preStopStep, sidecarSteps } from './careless/sidecar-steps.ts';
 import { scalingSteps } from './careless/scaling-steps.ts';
 import { loadSiteImage } from './careless/site.ts';
 import { backendStep, verdictSteps } from './careless/verdict-steps.ts';
@@ -77,6 +77,7 @@ describe('verdicts by what clients see', () => {
 
 describe('sidecars and hooks', () => {
   sidecarSteps(cluster);
+  preStopStep(cluster);
 });
 
 describe('scaling', () => {

@@ -110,7 +110,9 @@ export function sidecarSteps(cluster: Cluster): void {
       expect(await cluster.exec('side_probe', 'cat /files/hooks')).toContain('stopping');
     },
   );
+}
 
+export function preStopStep(cluster: Cluster): void {
   test(
     'down removes nothing after a failed pre_stop, until it is repeated',
     { tags: ['long'] },
