@@ -1,11 +1,14 @@
 // The mounts of `compose run --volume`.
 import { isShoalError } from '../../../common/pure/errors.ts';
+import type { ServiceSpec } from '../../../proto/http/docker-specs.ts';
+import type { Sparse } from '../../../proto/http/sparse.ts';
 import type { ComposeProject } from '../../compose/load/load.ts';
 import { cleanPath, resolvePath } from '../../compose/load/posix-path.ts';
 import { parseMount } from '../../compose/load/short-forms.ts';
 import type { ComposeMount } from '../../compose/model.ts';
 import { printable } from '../../render/text.ts';
-import { usageError } from '../context.ts';
+import { CliError, type CommandContext, usageError } from '../context.ts';
+import type { PreparedProject } from '../stack/project.ts';
 
 interface Addition {
   readonly service: string;
@@ -36,6 +39,41 @@ export function withMount(project: ComposeProject, addition: Addition): ComposeP
     model: { ...model, services, volumes: { ...external, ...model.volumes } },
     isRelativeSource: (path) => path === source || project.isRelativeSource(path),
   };
+}
+
+/**
+ * Compares the mounts of a one-off with those of its service, and names the added ones that show no local files.
+ * @throws CliError if a nested path has moved data of the service into another volume
+ */
+export function checkMounts(
+  context: CommandContext,
+  oneOff: PreparedProject,
+  service: PreparedProject,
+): void {
+  const [mounts = [], usual = []] = [oneOff, service].map(
+    ({ request }) =>
+      (request.Services[0]?.Spec as Sparse<ServiceSpec>)?.TaskTemplate?.ContainerSpec?.Mounts ?? [],
+  );
+  for (const mount of mounts) {
+    const found = oneOff.paths.find(
+      ({ volume }) => volume !== undefined && volume === mount?.Source,
+    );
+    if (
+      found === undefined ||
+      usual.some((one) => one?.Source === found.volume && one?.Target === mount?.Target)
+    )
+      continue;
+    if (mount?.ReadOnly !== true || found.pathClass === 'data')
+      throw new CliError(
+        printable(
+          `--volume would put ${found.path} in a volume that the service does not use: run "shoal compose up -d" first, or mount a copy from outside the project`,
+        ),
+      );
+    if (found.pathClass === 'empty')
+      context.err(
+        `${printable(`Note: ${mount.Target ?? ''} shows the cluster's data of ${found.path}, not the local files`)}\n`,
+      );
+  }
 }
 
 function readMount({ text, directory }: Addition): ComposeMount {

@@ -23,7 +23,7 @@ import { attachOneOff, awaitStart, holdOneOff } from './run-attach.ts';
 import { shipServices } from './run-ship.ts';
 import { namedIn, dependenciesOf } from './selection.ts';
 import { asComposeFailure } from './up.ts';
-import { withMount } from './run-mounts.ts';
+import { checkMounts, withMount } from './run-mounts.ts';
 
 export interface RunFlags {
   readonly rm?: boolean;
@@ -105,7 +105,7 @@ async function createOneOff(
   const own = services[service] ?? {};
   const changed = { ...withFlags(context, own, args), tty, stdin_open: hasInput };
   const model = { ...mounted.model, services: { ...services, [service]: changed } };
-  const project = { ...mounted, model };
+  const project = { ...mounted, model, declaredServices: given.model.services };
   // Standard output belongs to the command.
   const quiet = { ...context, out: context.err };
   const read = async (): Promise<Loaded> => {
@@ -124,7 +124,7 @@ async function createOneOff(
   let loaded = await read();
   // The release changes what the stack remembers about its paths.
   if (flags.deps && (await startDependencies(quiet, loaded, signal))) loaded = await read();
-  const prepared = partOfOneOff(loaded);
+  const prepared = partOfOneOff(context, loaded);
   const Services = prepared.request.Services.map((one) =>
     flags.pull === 'always' ? { ...one, Pull: true } : one,
   );
@@ -145,10 +145,15 @@ async function createOneOff(
 }
 
 /** The stack must not remember a class for a path that only `--volume` mounts. */
-function partOfOneOff({ prepared, service, flags, whole }: Loaded): PreparedProject {
+function partOfOneOff(
+  context: CommandContext,
+  { prepared, service, flags, whole }: Loaded,
+): PreparedProject {
   const part = onlyServices(prepared, new Set([service]));
   if (flags.volume === undefined) return part;
-  const { classes: declared, states = {} } = whole();
+  const usual = whole();
+  checkMounts(context, part, onlyServices(usual, new Set([service])));
+  const { classes: declared, states = {} } = usual;
   const classes = Object.entries(part.classes).filter(([path, one]) => declared[path] === one);
   const kept = Object.entries(states).filter(([path]) => part.states?.[path] !== undefined);
   return { ...part, classes: Object.fromEntries(classes), states: Object.fromEntries(kept) };

@@ -7,6 +7,7 @@ import type { ComposeProject } from '../../compose/load/load.ts';
 import type { ComposeMount } from '../../compose/model.ts';
 import type { ProjectDisk } from '../../compose/paths/disk.ts';
 import { readProjectPaths, type ProjectPath } from '../../compose/paths/project-paths.ts';
+import type { ProjectSource } from '../../compose/paths/uses.ts';
 import { runtimeDifferences } from '../../compose/translate/differences.ts';
 import type { Finding } from '../../compose/translate/findings.ts';
 import { withInheritedMounts } from '../../compose/translate/sharing.ts';
@@ -36,7 +37,7 @@ export interface PreparedProject extends Pick<Translation, 'request'> {
  * @throws CliError with every key that is refused
  */
 export function prepareProject(
-  loaded: ComposeProject,
+  loaded: ComposeProject & ProjectSource,
   disk: ProjectDisk,
   remembered: Readonly<Record<string, string>>,
   cluster?: StackPaths,

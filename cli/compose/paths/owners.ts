@@ -16,8 +16,9 @@ export function withFirstOwner(
   const own = disk.status(disk.realPath(project.directory) ?? project.directory);
   if (own === undefined) return disk;
   const first = /^([1-9]\d*):(\d+)$/.exec(memory.get(source, 'checkout') ?? '');
+  const services = project.declaredServices ?? project.model.services;
   const isNamed = uses.some(({ service }) => {
-    const { user = '', environment = {} } = project.model.services[service] ?? {};
+    const { user = '', environment = {} } = services[service] ?? {};
     const ids = Object.entries(environment).filter(([name]) => /UID$|USER_ID$/.test(name));
     return [user.split(':')[0], ...ids.map(([, id]) => id)].includes(String(own.uid));
   });

@@ -110,8 +110,7 @@ function classify(reading: Reading, source: string): void {
   }
   uses.push(...nestedUses(reading, source, uses));
   const isUnwritten =
-    !usesOf(reading, source).some(isWriter) &&
-    project.writtenSources?.includes(source) !== true &&
+    project.writtenSources?.some((path) => isWithin(path, source)) !== true &&
     !uses.some((use) => isWriter(use) && isWithin(use.source, source)) &&
     !memory.isFilled(source);
   const facts = { real, shown: memory.shown(source), declared, remembered, isUnwritten };

@@ -5,6 +5,8 @@ import { isWithin, relativePath } from './disk.ts';
 
 export interface ProjectSource {
   readonly model: ComposeModel;
+  /** The services without the flags of a one-off, if `model` has those. */
+  readonly declaredServices?: ComposeModel['services'];
   readonly directory: string;
   /** True if the Compose file wrote this path as a relative one. */
   readonly isRelativeSource: (path: string) => boolean;

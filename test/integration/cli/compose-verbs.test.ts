@@ -1,5 +1,5 @@
 /** Shows what the verbs of the real `shoal compose` send and refuse. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { afterEach, beforeEach, expect, test } from 'vitest';
 
@@ -100,6 +100,40 @@ test.each([false, true])(
     ]);
   },
 );
+
+function answerPaths(States = {}) {
+  const json = {
+    States,
+    Supported: true,
+    Subpaths: false,
+    Trees: [],
+    FilledVolumes: [],
+    Others: [],
+  };
+  daemon
+    .answer('GET /shoal/stacks/shop/paths', { json })
+    .answer('GET /shoal/seeds', { json: { Pending: '' } });
+}
+
+test("a teammate's run -u gives the project's files no other owner", async () => {
+  answerPaths({ './files': '{"checkout":"4321:4321"}' });
+  await compose(`run -u ${statSync(daemon.folder).uid} store true`);
+  const { body } = daemon.seen(planRoute).at(-1);
+  expect(JSON.parse(body.PathStates['./files']).checkout).toBe('4321:4321');
+});
+
+test('run -v splits no data off its volume, and says when it shows the data of the cluster', async () => {
+  answerPaths();
+  mkdirSync(join(daemon.folder, 'files/dump'));
+  writeFileSync(join(daemon.folder, 'files/dump/a'), 'a');
+  const line = `run -v ${daemon.folder}/files/dump:/dump:ro store true`;
+  expect.soft((await compose(line)).err).toContain('would put ./files/dump in a volume');
+  expect.soft(daemon.seen(planRoute).map(({ body }) => body.PathClasses)).toEqual([]);
+  daemon.answer('GET /shoal/stacks/shop', {
+    json: { ...stack, PathClasses: { './files': 'data' } },
+  });
+  expect((await compose(line)).err).toContain("/dump shows the cluster's data of ./files");
+});
 
 test('pull fails for a tag that its registry lacks', async () => {
   const Errors = [{ Service: 'db', Message: 'db not found', MissingImage: 'db' }];

@@ -106,6 +106,11 @@ test('a read-only path is data if it has some, or a service of any profile write
   );
 });
 
+test('a read-only path is data if a service of another profile writes below it', () => {
+  const certbot = { volumes: ['./data/live:/out'], profiles: ['tools'] };
+  expect(project({ web: ['./data:/certs:ro'], certbot })('true').mounts).toEqual(['data:/certs']);
+});
+
 test('the plan names a local edit in data', () => {
   const deploy = project({ app: ['./data:/data'] });
   expect([
