@@ -8,7 +8,7 @@ const runsOnce: NamedDifference = {
   after: ['edit', 'up again'],
   plan: 'has finished and does not run again',
 };
-const newContainer: NamedDifference = {
+export const newContainer: NamedDifference = {
   facts: /^app starts$/,
   after: ['edit'],
   plan: 'gets new containers',

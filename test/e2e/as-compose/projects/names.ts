@@ -1,5 +1,6 @@
 /** Host names, DNS names and networks. */
 import { override, type Projects } from '../project.ts';
+import { newContainer } from './lifecycle.ts';
 
 export const names: Projects = {
   aliases: {
@@ -17,6 +18,8 @@ export const names: Projects = {
       db: 'ask app aliases-app-1 db',
     },
     shows: ['app ask linked=db', 'app ask the_db=db', 'db ask aliases-app-1=app'],
+    // A link restarts its service when the target changes.
+    differences: [newContainer],
   },
   'own-name': {
     services: { app: { command: 'serve app' } },
