@@ -43,6 +43,7 @@ export async function runComposeDown(
       !withDependencies(dependencies, [Name]).isDisjointFrom(new Set(services)),
   );
   const waves = inWaves(dependencies, going).toReversed();
+  using unlessRemoved = new DisposableStack();
   // The removal stops all at once, but a service may need its dependencies until it has ended.
   const prepare = async (): Promise<void> => {
     if (stack.Contents === undefined) return;
@@ -50,8 +51,14 @@ export async function runComposeDown(
     const label = [`${stackNamespaceLabel}=${name}`, HookLabel.pre_stop];
     const stopsAll =
       flags.timeout !== undefined || (await listServices(context, { label }, signal)).length > 0;
-    for (const wave of stopsAll ? waves : waves.slice(0, -1))
-      await stopServices(context, wave, flags, signal);
+    const early = stopsAll ? waves : waves.slice(0, -1);
+    if (early.length > 0)
+      unlessRemoved.defer(() =>
+        context.err(
+          'Note: the services that are left may be stopped; "shoal compose start" starts them\n',
+        ),
+      );
+    for (const wave of early) await stopServices(context, wave, flags, signal);
   };
   if (services.length === 0) {
     const spared = Object.keys(stack.PathClasses).map((path) => pathVolumeName(name, path));
@@ -63,6 +70,7 @@ export async function runComposeDown(
       context.out(`removed service ${printable(Name)}\n`);
     }
   }
+  unlessRemoved.move();
   await awaitStop(context, () => tasksOfRemoved(context, name, signal), signal);
 }
 

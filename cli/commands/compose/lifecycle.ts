@@ -177,7 +177,7 @@ async function chosen(
       services.push(service);
       if (verb !== 'stop' && hasProjectFiles(current?.Spec))
         context.err(
-          `Note: ${printable(service.Name)} keeps the project's files as they were deployed; "shoal compose up -d" applies local edits\n`,
+          `Note: ${printable(service.Name)} keeps the project's files as they were deployed; "shoal compose up -d" applies local edits of configuration\n`,
         );
       continue;
     }

@@ -125,6 +125,7 @@ async function createOneOff(
   // The release changes what the stack remembers about its paths.
   if (flags.deps && (await startDependencies(quiet, loaded, signal))) loaded = await read();
   const prepared = partOfOneOff(context, loaded);
+  for (const note of prepared.pathNotes(service)) context.err(`! ${note}\n`);
   const Services = prepared.request.Services.map((one) =>
     flags.pull === 'always' ? { ...one, Pull: true } : one,
   );

@@ -30,6 +30,8 @@ export interface PreparedProject extends Pick<Translation, 'request'> {
   readonly notes: readonly string[];
   /** The same, with one line for all notes that say the same about the same key. */
   readonly foldedNotes: readonly string[];
+  /** The notes about the project paths that a service mounts. */
+  readonly pathNotes: (service: string) => readonly string[];
 }
 
 /**
@@ -72,6 +74,11 @@ export function prepareProject(
   );
   const isInProject: PreparedProject['isInProject'] = (service, mount) =>
     mount.type === 'bind' && projectMount(service, mount) !== undefined;
+  // A path's note stands at the mount of only one of its services.
+  const pathNotes = (service: string): readonly string[] => {
+    const sharing = paths.flatMap(({ services }) => (services.includes(service) ? services : []));
+    return read.findings.filter(({ path }) => sharing.includes(String(path[1]))).map(text);
+  };
   return {
     request,
     recipes,
@@ -81,6 +88,7 @@ export function prepareProject(
     isInProject,
     notes: all.map(text),
     foldedNotes,
+    pathNotes,
   };
 }
 

@@ -47,7 +47,7 @@ export function readmeSteps(cluster: Cluster): void {
       await cluster.run(`${variables}; $COMPOSE ${removal}`, folder);
     }, patience.timeout);
     const { stdout, stderr } = await cluster.run(`${variables}; sh steps.sh </dev/null`, folder);
-    expect(stdout, stderr).toBe(results);
+    expect(stdout, `the script printed:\n${stderr}`).toBe(results);
   };
 
   beforeAll(async () => {

@@ -121,6 +121,7 @@ export function preStopStep(cluster: Cluster): void {
       await deploy(cluster, 'dump', { services: { db } });
       const refusal = await cluster.refusal('shoal compose down', 'dump');
       expect(refusal).toContain('db: a pre_stop command failed with exit code 1');
+      expect(refusal).toContain('"shoal compose start" starts them');
       expect(await cluster.must('shoal compose ps -a --services', 'dump')).toBe('db');
       await cluster.must('shoal compose down', 'dump');
     },

@@ -135,6 +135,14 @@ test('run -v splits no data off its volume, and says when it shows the data of t
   expect((await compose(line)).err).toContain("/dump shows the cluster's data of ./files");
 });
 
+test('run says that its command does not see the local edits in data', async () => {
+  answerPaths();
+  daemon.answer('GET /shoal/stacks/shop', {
+    json: { ...stack, PathClasses: { './files': 'data' } },
+  });
+  expect((await compose('run store true')).err).toContain('local edits in ./files are not applied');
+});
+
 test('pull fails for a tag that its registry lacks', async () => {
   const Errors = [{ Service: 'db', Message: 'db not found', MissingImage: 'db' }];
   daemon
