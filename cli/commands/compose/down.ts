@@ -1,5 +1,7 @@
 /** `compose down`. */
 import { HookLabel } from '../../../common/pure/labels.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import type { Stack } from '../../../proto/http/stacks.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { inWaves, withDependencies } from '../../../proto/http/stop-start.ts';
 import { pathVolumeName } from '../../compose/translate/names.ts';
@@ -63,6 +65,7 @@ export async function runComposeDown(
   if (services.length === 0) {
     const spared = Object.keys(stack.PathClasses).map((path) => pathVolumeName(name, path));
     await runStackRm(context, { name, flags, spared, prepare }, signal);
+    context.err(keptPathsNote(stack));
   } else {
     await prepare();
     for (const { ID, Name } of waves.flat()) {
@@ -72,6 +75,14 @@ export async function runComposeDown(
   }
   unlessRemoved.move();
   await awaitStop(context, () => tasksOfRemoved(context, name, signal), signal);
+}
+
+/** Instructions for a reset often continue with `rm -rf data`. */
+function keptPathsNote({ Name, PathClasses }: Stack): string {
+  const paths = Object.keys(PathClasses).filter((path) => PathClasses[path] === 'data');
+  if (paths.length === 0) return '';
+  const note = `Note: the cluster keeps the data of ${shortList(paths)}, also if you delete it here; "shoal stack rm --volumes ${Name}" deletes all of the stack's data`;
+  return `${printable(note)}\n`;
 }
 
 async function tasksOfRemoved(

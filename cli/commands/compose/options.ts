@@ -34,7 +34,8 @@ export function addComposeVerbs(
 ): void {
   const compose = program.command('compose').description('the verbs of Docker Compose, on a stack');
   lazy.add(program, compose, () => {
-    addComposeOptions(compose);
+    // The -f of `rm -f` is not the project's file.
+    addComposeOptions(compose).passThroughOptions();
     addProjectVerbs(compose, run);
     addRunVerb(compose, run);
     addConfigVerb(compose, output);

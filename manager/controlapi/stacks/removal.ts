@@ -6,9 +6,9 @@ import { reasonAs } from '../../../common/pure/reason-formats.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
-import { copiesOf, isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { copiesOf, homeNode, isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
+import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { otherOwnerOf, volumesOfStack } from '../../releases/stack-volumes.ts';
 import {
   oneOffsOfStack,
@@ -133,7 +133,11 @@ function whyKept(
   const owner = otherOwnerOf(view, stack, name);
   if (owner !== undefined)
     return `it also belongs to the stack ${owner}; "shoal volume rm" deletes it`;
-  if (volumeRow(view, name) || resumed?.VolumesWithHome.includes(name) !== true) return undefined;
+  const row = volumeRow(view, name);
+  const home = row && homeNode(view, row);
+  if (home && isDown(home) && tasksMounting(view, name, home.id).length > 0)
+    return `its node ${nodeName(home)} is down; repeat the command when the node is back`;
+  if (row || resumed?.VolumesWithHome.includes(name) !== true) return undefined;
   // The interrupted removal has kept these copies, which may hold data of their own.
   const nodes = copiesOf(view, name).map(({ node }) => nodeName(node));
   return `its copy on ${nodes.join(', ')} was kept; "shoal volume rm --node" deletes it`;

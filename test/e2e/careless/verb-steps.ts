@@ -76,7 +76,8 @@ export function verbSteps(cluster: Cluster): void {
     expect(await must('shoal compose logs web 2>&1')).toContain('Listening at');
 
     expect(await cluster.refusal('shoal compose down -v', 'readme')).toContain('--yes');
-    await must('shoal compose down -v --yes; shoal compose up -d db');
+    expect(await must('shoal compose down -v --yes 2>&1')).toContain('keeps the data of ./data');
+    await must('shoal compose up -d db');
     expect(await lines('shoal compose exec db sh -c "cat /data/a; ls /named"')).toEqual(['rows']);
   });
 }

@@ -53,6 +53,7 @@ test.each([
 
 test.each([
   ['kill web', 2, 'Shoal has no "compose kill": use "shoal compose stop -t 0"'],
+  ['rm -f', 2, 'Shoal has no "compose rm"'],
   ['stop -t soon', 2, 'must be a number of seconds'],
   ['up -t 30', 2, 'does not support --timeout: set stop_grace_period'],
   ['up --no-start', 2, 'does not support --no-start'],

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { newVolumeCopy, newVolumeInventory } from '../../../../proto/gen/objects.ts';
+import { newVolumeCopy, newVolumeInventory, NodeState } from '../../../../proto/gen/objects.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 const volumes = { data: { name: 'shop_data' } };
@@ -40,6 +40,14 @@ it('reports a volume as removed only once it is gone', async () => {
   rig.hostPaths = { n1: {} };
   await remove(true);
   expect(await resume(true)).toMatchObject({ RemovedVolumes: ['shop_data'], KeptVolumes: [] });
+});
+
+it('says that a volume stays because its node is down', async () => {
+  const { rig, remove } = await deployed();
+  rig.nodeState('n1', NodeState.nodeDown);
+  expect((await remove(true)).Warnings).toContainEqual(
+    expect.stringContaining('n1 is down; repeat'),
+  );
 });
 
 it('keeps a copy that the removal of the home has kept', async () => {
