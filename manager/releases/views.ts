@@ -19,6 +19,7 @@ import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import type { StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
 import { tallyText } from '../traffic/rollout-words.ts';
+import { conflictWarning } from './file-conflicts.ts';
 import { needsOfRelease } from './needed-fetches.ts';
 import { messageOf, progressOf, restorationOf, type PartProgress } from './progress.ts';
 import {
@@ -142,13 +143,24 @@ export function releaseStatus(
     return { ...summary, Services };
   }
   const Services = summary.Kept
-    ? progressOf(view, release, nowMs).map((one) => ({
-        ...untriedWarning(release, one),
-        ...closedPortWarning(view, one),
-        ...succeeded(one),
-      }))
+    ? progressOf(view, release, nowMs).map((one) => concluded(view, release, one))
     : [];
   return { ...summary, Services };
+}
+
+function concluded(
+  view: StoreView,
+  release: Release,
+  progress: PartProgress,
+): http.ServiceProgress {
+  const shown = {
+    ...untriedWarning(release, progress),
+    ...closedPortWarning(view, progress),
+    ...succeeded(progress),
+  };
+  const conflict = shown.Changed ? conflictWarning(view, progress.service) : undefined;
+  if (conflict === undefined) return shown;
+  return { ...shown, Warning: [conflict, shown.Warning].filter(Boolean).join('. ') };
 }
 
 function advancing(progress: PartProgress): http.ServiceProgress {

@@ -1,5 +1,6 @@
 // What a plan says and refuses when several tasks write to the same directory, or to copies of it.
 import type { Mount } from '../../../proto/gen/specs.ts';
+import { conflictWarning } from '../../releases/file-conflicts.ts';
 import { localMountsOf } from '../../volumes/rules/mounts.ts';
 import { describeVolume, homedPaths, isHostPath } from '../../volumes/rules/policy.ts';
 import { withImageMounts } from '../../volumes/rules/slots.ts';
@@ -31,6 +32,8 @@ export function checkPlannedWriters(
     const { name: Service, action, spec, before, volumeFacts } = service;
     if (action === 'remove' || action === 'orphan') continue;
     const isChanged = action !== 'unchanged' && action !== 'restart';
+    const conflict = action === 'unchanged' ? conflictWarning(view, before) : undefined;
+    if (conflict !== undefined) draft.warnings.push({ Service, Message: conflict });
     const risk = isAllowed(service) ? undefined : databaseRisk(view, spec, volumeFacts?.databases);
     if (risk !== undefined) {
       const isOld = isRollback && before && !addsRisk(view, spec, before.current.spec);

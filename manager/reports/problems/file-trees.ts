@@ -1,9 +1,8 @@
 import { Table } from '../../../proto/gen/objects.ts';
 import { hashesOf, holdersOfTree } from '../../volumes/rules/file-trees.ts';
 import type { ServiceRow } from '../../store/rows.ts';
-import { isLive } from '../../store/task-state.ts';
+import { fileConflictOf } from '../../releases/file-conflicts.ts';
 import { serviceSubject, type Finding, type ProblemSources } from './finding.ts';
-import { splitStatusMessage } from '../../../common/pure/older-texts.ts';
 
 const missing = {
   kind: 'files-missing',
@@ -42,13 +41,8 @@ function missingOf(service: ServiceRow, lost: ReadonlySet<string>): readonly Fin
 
 function conflictsOf({ view }: ProblemSources, service: ServiceRow): readonly Finding[] {
   const { name } = service.current.spec;
-  const notice = view
-    .tasksOfService(service.id)
-    .filter((task) => isLive(task))
-    .map((task) => task.notice || splitStatusMessage(task.message).notice)
-    .find(Boolean);
-  if (notice === undefined) return [];
-  const cause = `files of ${name} were ${notice}`;
-  const remedy = `copy the container's version into the project and deploy; only if its changes may be lost, overwrite it in the container with the project's version and run "shoal service update --force ${name}"`;
+  const cause = fileConflictOf(view, service);
+  if (cause === undefined) return [];
+  const remedy = `copy the container's version into the project and deploy it as it is, then make your edit and deploy again; only if its changes may be lost, overwrite it in the container with the project's version and run "shoal service update --force ${name}"`;
   return [{ kind: 'files-conflict', subject: serviceSubject(service), cause, remedy }];
 }

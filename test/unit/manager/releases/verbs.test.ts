@@ -8,8 +8,9 @@ import { serviceCondition } from '../../../../manager/releases/current-condition
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { routeFindings } from '../../../../manager/reports/problems/routes.ts';
 import { seedChange, uploadChange } from '../../../../manager/trees/tree-changes.ts';
-import { newSeed } from '../../../../proto/gen/objects.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
+import { newSeed, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
 function mark(rig, name, label) {
@@ -76,4 +77,16 @@ it('keeps the seed and the class of a volume that a removal spares', async () =>
   expect(pendingSeed(rig.view, 'shop_data')?.id).toBe(hash);
   const stack = await rig.api.stacks.get(context, 'shop');
   expect(stack).toMatchObject({ Volumes: ['shop_data'], PathClasses });
+});
+
+it('the verdict and the next plan name an edit that a container has kept from arriving', async () => {
+  const rig = new ReleasesRig();
+  const started = await rig.start({ web: {} });
+  rig.run();
+  const [{ id }] = rig.view.tasks();
+  const value = newTaskStatus({ state: TaskState.running, notice: 'not updated: /a.ini' });
+  rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
+  const text = expect.stringContaining('files of shop_web were not updated: /a.ini');
+  expect((await rig.finish(started)).Services).toMatchObject([{ Warning: text }]);
+  expect((await rig.plan({ web: {} })).Warnings).toMatchObject([{ Message: text }]);
 });
