@@ -255,7 +255,7 @@ function specLevel(spec: ServiceSpec): number {
     referenceBuckets: referencesOf(spec).length > 0,
     routeGuards: spec.route?.guards !== undefined,
     routes: spec.route !== undefined,
-    sharedContainers: hasSharesOrHooks(spec.task),
+    sharedContainers: spec.operatorShares || hasSharesOrHooks(spec.task),
     singleWriters: spec.volumes?.isDeclared === true,
     trafficRollouts: spec.rollout !== undefined,
     volumes: spec.volumes !== undefined || spec.operatorVolumes.length > 0,
