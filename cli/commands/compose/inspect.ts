@@ -5,7 +5,7 @@ import { hasStopMark } from '../../../proto/http/stop-start.ts';
 import { humanAgo } from '../../render/age.ts';
 import { renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';
-import { readService, type TaskView } from '../../render/views.ts';
+import { type NodeView, readService, type TaskView } from '../../render/views.ts';
 import type { CommandContext } from '../context.ts';
 import { askList, listNodes, listTasks } from '../resources.ts';
 import { runStackLogs, type ServiceLogsFlags } from '../service/logs.ts';
@@ -31,7 +31,8 @@ interface Replica {
   readonly service: StackService;
   readonly current: Sparse<Service>;
   readonly task: TaskView | undefined;
-  readonly state: 'created' | 'running' | 'restarting' | 'exited';
+  readonly node?: NodeView | undefined;
+  readonly state: 'created' | 'running' | 'restarting' | 'exited' | 'unknown';
 }
 
 const psFields = ['Name', 'Image', 'Service', 'Node', 'State', 'Status', 'Ports'];
@@ -66,16 +67,13 @@ export async function runComposePs(
       context,
       shown.flatMap(({ service, task }) => (task ? containerName(service, task) : [])),
     );
-  const nodes = new Map(
-    (await listNodes(context, signal)).map(({ id, hostname }) => [id, hostname]),
-  );
-  const rows = shown.map(({ service, current, task, state }) => {
+  const rows = shown.map(({ service, current, task, node, state }) => {
     const { image, ports } = readService(current);
     return [
       task ? `${service.ServiceName}.${task.slot || task.nodeId}` : service.ServiceName,
       image.replace(/@.*/, ''),
       service.Name,
-      nodes.get(task?.nodeId ?? '') ?? '',
+      node?.hostname ?? '',
       state,
       statusText(current, task, context.clock.wallMs()),
       portsText([...ports, ...(task?.ports ?? [])]),
@@ -99,11 +97,14 @@ async function replicasOf(
 ): Promise<readonly Replica[]> {
   if (services.length === 0) return [];
   const ids = services.map(({ ID }) => ID);
-  const [all, tasks] = await Promise.all([
+  const [all, tasks, nodes] = await Promise.all([
     askList(context, '/services', { id: ids }, signal),
     listTasks(context, { service: ids }, signal),
+    listNodes(context, signal),
   ]);
-  const isUp = ({ state }: TaskView): number => Number(state === 'running');
+  const nodeOf = ({ nodeId }: TaskView): NodeView | undefined =>
+    nodes.find(({ id }) => id === nodeId);
+  const isUp = (task: TaskView): number => Number(stateOf(task, nodeOf(task)) === 'running');
   return services.flatMap((service): Replica[] => {
     const current = all.find((one) => one?.ID === service.ID);
     const own = tasks
@@ -111,13 +112,20 @@ async function replicasOf(
       .toSorted((a, b) => a.slot - b.slot || isUp(a) - isUp(b) || a.createdMs - b.createdMs);
     const newest = [...new Map(own.map((task) => [task.slot || task.nodeId, task])).values()];
     if (newest.length === 0) return [{ service, current, task: undefined, state: 'exited' }];
-    return newest.map((task) => ({ service, current, task, state: stateOf(task) }));
+    return newest.map((task) => ({
+      service,
+      current,
+      task,
+      node: nodeOf(task),
+      state: stateOf(task, nodeOf(task)),
+    }));
   });
 }
 
-function stateOf({ state, restarts = 0 }: TaskView): Replica['state'] {
-  if (state === 'running') return state;
+function stateOf({ state, restarts = 0 }: TaskView, node: NodeView | undefined): Replica['state'] {
   if (endedStates.has(state)) return 'exited';
+  if (node?.state === 'down') return 'unknown';
+  if (state === 'running') return state;
   return restarts > 0 ? 'restarting' : 'created';
 }
 

@@ -44,6 +44,10 @@ export async function runNodeDrain(
   if (drain !== undefined) context.err(renderDrainPlan(node, drain.tasks));
   context.err(renderDrainedVolumes(node, volumes.volumes));
   if (drain === undefined) {
+    if (!keep && volumes.volumes.length > 0)
+      context.err(
+        `Keep the node on until "shoal node drain --wait ${printable(node)}" has ended.\n`,
+      );
     context.out(`${node}\n`);
     return;
   }

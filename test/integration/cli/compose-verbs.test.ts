@@ -144,6 +144,15 @@ test('run says that its command does not see the local edits in data', async () 
   expect((await compose('run store true')).err).toContain('local edits in ./files are not applied');
 });
 
+test('ps does not call a task on a node that is down running', async () => {
+  const task = { ID: 't', ServiceID: 'db', Slot: 1, NodeID: 'n', Status: { State: 'running' } };
+  daemon
+    .answer('GET /services', { json: [{ ID: 'db' }] })
+    .answer('GET /tasks', { json: [task] })
+    .answer('GET /nodes', { json: [{ ID: 'n', Status: { State: 'down' } }] });
+  expect(await compose('ps --format {{.State}} db')).toMatchObject({ out: 'unknown\n' });
+});
+
 test('pull fails for a tag that its registry lacks', async () => {
   const Errors = [{ Service: 'db', Message: 'db not found', MissingImage: 'db' }];
   daemon

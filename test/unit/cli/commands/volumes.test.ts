@@ -353,7 +353,7 @@ describe('node drain', () => {
     const { out, err, posts } = await drain({}, { volumes: [volume('moves')], Labels });
     expect([out, err, posts[0].Labels]).toEqual([
       'n1\n',
-      'n1: 1 volume\n  pg (db) moves\n',
+      'n1: 1 volume\n  pg (db) moves\nKeep the node on until "shoal node drain --wait n1" has ended.\n',
       { zone: 'eu' },
     ]);
   });
