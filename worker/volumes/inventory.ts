@@ -7,6 +7,7 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import {
+  CopyState,
   encodeVolumeCopy,
   encodeVolumeInventory,
   newCopyRecord,
@@ -29,6 +30,8 @@ const poll = { firstMs: 1_000, maxMs: 60_000, failingMs: 5_000 };
 const pauseMs = 100;
 /** A listing looks into no further volume after this time. The next one continues with the others. */
 const contentsMs = { afterEvent: 200, idle: 40 };
+/** The pause between two checks of the copies that may fail over: `factor` times as long as the last check took, and at least `minMs`. */
+const recheck = { minMs: 2_000, factor: 100 };
 /** The most bytes that a copy's tag and length add to the encoded inventory. */
 const entryOverheadBytes = 3;
 /** With names of up to 255 bytes, these still fit into the node's description. */
@@ -51,6 +54,7 @@ export class Inventory {
   #current: VolumeInventory | undefined;
   /** By volume, in the order in which they were last read. */
   readonly #contents = new Map<string, VolumeContents | undefined>();
+  #volumes: readonly HostVolume[] = [];
   #hasTried = false;
   #pollMs = poll.firstMs;
 
@@ -89,7 +93,33 @@ export class Inventory {
         await withDeadline({ clock, durationMs, signal: inner }, (timed) => this.#due.wait(timed));
       }
     });
+    group.spawn('unchanged copies', (inner) => this.#watchUnchanged(inner));
     await group.settle();
+  }
+
+  /** A failover leaves behind the writes that the managers have not heard of, so the first write to such a copy must be reported soon. */
+  async #watchUnchanged(signal: AbortSignal): Promise<void> {
+    const { host, clock } = this.#parts;
+    for (;;) {
+      const startedMs = clock.nowMs();
+      const watched = this.#volumes.filter(
+        ({ name, record }) =>
+          record?.state === CopyState.copyLive && this.#contents.get(name)?.isReplaceable === true,
+      );
+      for (const volume of watched) {
+        const contents = await host.contents?.(volume, signal).catch((error: unknown) => {
+          if (signal.aborted || !isShoalError(error)) throw error;
+          return undefined;
+        });
+        if (contents?.isReplaceable === true) continue;
+        this.#contents.set(volume.name, contents);
+        this.refresh();
+      }
+      const pause = Math.max(recheck.minMs, recheck.factor * (clock.nowMs() - startedMs));
+      await (watched.length === 0
+        ? this.#listed.next(signal)
+        : clock.sleep(Math.min(pause, poll.maxMs), signal));
+    }
   }
 
   async #readContents(volumes: readonly HostVolume[], signal: AbortSignal): Promise<void> {
@@ -113,6 +143,7 @@ export class Inventory {
       const volumes = await this.#parts.host.list(signal);
       const described = await describeCopies(this.#parts, volumes, signal);
       await this.#readContents(volumes, signal);
+      this.#volumes = volumes;
       const copies = described.map((copy) => ({ ...copy, ...this.#contents.get(copy.name) }));
       const { kept, truncated } = bounded(copies, maxVolumeInventoryBytes);
       const devices = await this.#parts.host.deviceVolumes(signal);

@@ -6,6 +6,7 @@ import { failureCode } from '../../volumes/rules/changes.ts';
 import {
   copiesOf,
   homeName,
+  isDown,
   isReporting,
   nodeName,
   standingOf,
@@ -74,6 +75,7 @@ function findingsOfVolume(view: StoreView, row: VolumeRow, nowMs: number): reado
     ...(vanished && slotsBoundTo(view, row.id).length > 0 ? ofHold(vanished) : []),
     ...(isStranded(row) ? ofHold(evictionHold(view, row)) : failedOperation(row, nowMs)),
     ...diverged(view, row),
+    ...leftBehind(view, row),
   ];
 }
 
@@ -137,7 +139,24 @@ function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
       Kind: 'diverged',
       Volume: id,
       Message: `${describeVolume(id)} has a diverged copy on ${nodeName(node)}, which may hold writes that its home ${homeName(view, row)} lacks`,
-      Remedy: `save what you need from it, then run "shoal volume rm ${id} --node ${nodeName(node)}"`,
+      Remedy: `save what you need from it, then run "shoal volume rm ${id} --node ${nodeName(node)}"; to use that copy instead, run "shoal volume adopt ${id} ${nodeName(node)}"`,
+    }));
+}
+
+/** The copies from which the volume has failed over, until their node can say whether its task wrote to them. */
+function leftBehind(view: StoreView, row: VolumeRow): readonly Finding[] {
+  const { id, home } = row;
+  return copiesOf(view, id)
+    .filter(({ node, copy }) => node.id !== home.nodeId && isDown(node) && copy.isReplaceable)
+    .filter(
+      ({ node, copy }) =>
+        standingOf(row, copy) === 'stale' && tasksMounting(view, id, node.id).length > 0,
+    )
+    .map(({ node }) => ({
+      Kind: 'diverged',
+      Volume: id,
+      Message: `${describeVolume(id)} has started again from the project's files on ${homeName(view, row)}, and lacks anything that was written on ${nodeName(node)} after that node's last report`,
+      Remedy: `bring ${nodeName(node)} back, and Shoal keeps its copy if it has changed; if the service only reads these files, mount them with :ro`,
     }));
 }
 

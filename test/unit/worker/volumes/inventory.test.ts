@@ -57,6 +57,20 @@ test('lists volumes and recorded host paths by name, with the containers that ar
   expect(rig.listed?.at(-1)?.foreignContainer).toBe('');
 });
 
+test('reports within seconds that a copy may no longer fail over', async () => {
+  await using rig = new Rig();
+  let isReplaceable = true;
+  rig.host.contents = async () => ({ isReplaceable });
+  rig.host.write('conf', 'file', 'x');
+  rig.host.setRecord('conf', recordOf(live, 1));
+  await rig.start();
+  await rig.clock.advance(130_000);
+  expect(rig.listed).toMatchObject([{ isReplaceable: true }]);
+  isReplaceable = false;
+  await rig.clock.advance(2500);
+  expect(rig.listed).toMatchObject([{ isReplaceable: false }]);
+});
+
 test('polls once a minute when idle, and changes only when a fact does', async () => {
   await using rig = new Rig();
   rig.host.replace('db', new Map());

@@ -96,6 +96,9 @@ test.for([
 ])('an unchanged copy fails over, and returns %s', ([, contents, problems, next]) => {
   const rig = deployed({ ...unchanged, replicas: 1, labels: { 'shoal.volumes': 'exclusive' } });
   expect(lose(rig, 'n1')).toBe('n2');
+  expect(rig.problems()).toMatchObject([
+    { Message: expect.stringContaining('written on n1 after') },
+  ]);
   report(rig, 'n2', { ...unchanged, generation: 2 });
   report(rig, 'n1', contents);
   rig.nodeState('n1', NodeState.nodeReady);
