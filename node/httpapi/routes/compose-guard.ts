@@ -24,10 +24,9 @@ interface Scope {
 export async function checkComposeProject(scope: Scope, config: JsonObject): Promise<void> {
   const project = labelOf(config, projectLabel);
   if (!(await isDeployed(scope, project))) return;
-  const service = labelOf(config, 'com.docker.compose.service') || 'SERVICE';
   throw new ShoalError(
     'conflict',
-    `the Compose project ${project} is deployed as a Shoal stack, and a Compose container could write to its data. Run a command with "shoal exec ${project}_${service} COMMAND", update the stack with "shoal deploy", or remove it first with "shoal stack rm ${project}"`,
+    `the Compose project ${project} is deployed as a Shoal stack, and a Compose container could write to its data. Type "shoal compose" instead of "docker compose", or remove the stack first with "shoal stack rm ${project}"`,
   );
 }
 

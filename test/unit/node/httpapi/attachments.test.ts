@@ -331,7 +331,7 @@ describe('a Compose container', () => {
     await ofProject('shop', 'old');
     const labels = new Map([['com.docker.stack.namespace', 'shop']]);
     rig.proposer.fixture.service('s1', { spec: newServiceSpec({ name: 'shop_db', labels }) });
-    const refusal = { status: 409, text: expect.stringContaining('shoal exec shop_db') };
+    const refusal = { status: 409, text: expect.stringContaining('shoal compose') };
     expect(await ofProject('shop', 'new')).toMatchObject(refusal);
     expect(await ask('POST', '/containers/old/start')).toMatchObject(refusal);
     expect((await ofProject('blog', 'other')).status).toBe(201);
