@@ -529,7 +529,11 @@ test('a node without a certificate that says no more, or no end of things, is hu
   const pings = setInterval(() => {
     if (!busy.destroyed) busy.ping(() => undefined);
   }, 500);
-  await Promise.all([once(idle.resume(), 'close'), once(busy, 'close')]);
+  // A ping that crosses the hang-up is answered by a reset, on which `once` would reject.
+  const busyClosed = new Promise((resolve) => {
+    busy.once('close', resolve);
+  });
+  await Promise.all([once(idle.resume(), 'close'), busyClosed]);
   clearInterval(pings);
   expect(performance.now() - begun).toBeGreaterThan(limits.rpcJoiningMs - 100);
   expect(performance.now() - begun).toBeLessThan(limits.rpcJoiningMs + 5000);
