@@ -10,7 +10,8 @@ hosts_needs="$quick_needs zsh=zsh fish=fish haproxy=haproxy chromium=chromium na
 long_needs="$hosts_needs wrk=wrk etcd=etcd-server faketime=faketime dig=bind9-dnsutils dnsmasq=dnsmasq-base dnsperf=dnsperf
   systemd-analyze=systemd man=man-db wg=wireguard-tools wireguard-go=wireguard-go tcpdump=tcpdump debootstrap=debootstrap
   systemd-nspawn=systemd-container dpkg-scanpackages=dpkg-dev ssh=openssh-client patchelf=patchelf
-  /usr/lib/python3/dist-packages/psycopg=python3-psycopg"
+  /usr/lib/python3/dist-packages/psycopg=python3-psycopg keepalived=keepalived arping=iputils-arping lego=lego named=bind9 iperf3=iperf3
+  qemu-system-x86_64=qemu-system-x86"
 
 missing_packages() {
   case $tier in quick) needs=$quick_needs ;; hosts) needs=$hosts_needs ;; *) needs=$long_needs ;; esac

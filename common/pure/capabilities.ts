@@ -16,6 +16,8 @@ export const Capability = {
   overlay: 'overlay',
   /** The node can run encrypted overlay networks: the host has WireGuard and the node has a key. */
   encryption: 'encryption',
+  /** The node follows the topology's `MeshStage`. It also needs `encryption` to leave the first stage. */
+  mesh: 'mesh',
   /** The node reads `shoal.*` labels. */
   labels: 'labels',
   /** The node expands all of Go's template language, and templated secrets and configs. */

@@ -132,6 +132,15 @@ export const featureLevel = {
   composeMounts: 4,
   /** An unchanged copy of a project's files gets a new home when its node is lost. */
   copyFailover: 4,
+  /** All traffic between nodes can be encrypted. */
+  encryptedMesh: 4,
+  /** Nodes report the peers that they cannot reach. */
+  provenPaths: 4,
+  /** A route for the requests that match no host. */
+  defaultRoute: 4,
+  floatingAddresses: 4,
+  /** DNS-01 challenges, and the CA's renewal hints. */
+  dnsChallenges: 4,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

@@ -1,5 +1,6 @@
 // Generated from proto/dispatcher.proto by `npm run generate`: change that, not this.
 import {
+  MeshStage,
   type Node,
   type NodeDescription,
   readNode,
@@ -2080,6 +2081,7 @@ export interface Topology {
   readonly routes: RouteSettings | undefined;
   /** True when every manager sends `NetworkMember.host_names`, so that containers need not ask the engine's resolver. */
   readonly hostNames: boolean;
+  readonly meshStage: MeshStage;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2093,6 +2095,7 @@ export function newTopology(fields: Partial<Topology> = {}): Topology {
     tunnelSubnet: fields.tunnelSubnet ?? '',
     routes: fields.routes,
     hostNames: fields.hostNames ?? false,
+    meshStage: fields.meshStage ?? MeshStage.meshClear,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2128,10 +2131,11 @@ export function writeTopology(writer: Writer, value: Topology): void {
     writer.finish(mark);
   }
   if (value.hostNames) writer.bool(48, value.hostNames);
+  if (value.meshStage !== MeshStage.meshClear) writer.int32(56, value.meshStage, 'Topology.meshStage');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const topologyFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const topologyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
 
 export function readTopology(reader: Reader): Topology {
   const value: Draft<Topology> = {
@@ -2141,6 +2145,7 @@ export function readTopology(reader: Reader): Topology {
     tunnelSubnet: '',
     routes: undefined,
     hostNames: false,
+    meshStage: MeshStage.meshClear,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2172,6 +2177,9 @@ export function readTopology(reader: Reader): Topology {
       }
       case 48:
         value.hostNames = reader.bool('hostNames');
+        break;
+      case 56:
+        value.meshStage = reader.int32('meshStage') as MeshStage;
         break;
       default:
         unknown = reader.skip(tag, topologyFields, unknown);

@@ -185,6 +185,34 @@ export function nodeStateName(nodeState: number): string {
   }
 }
 
+/** The steps between clear and encrypted traffic among all nodes. Nodes at neighbouring stages reach each other. */
+export const MeshStage = {
+  meshClear: 0,
+  /** The node sends in clear, also accepts encrypted traffic, and tests its tunnels. */
+  meshTesting: 1,
+  /** The node sends encrypted, and still accepts clear traffic. */
+  meshSending: 2,
+  /** The node sends and accepts only encrypted traffic. */
+  meshEncrypted: 3,
+} as const;
+export type MeshStage = (typeof MeshStage)[keyof typeof MeshStage];
+
+/** Key of `meshStage` in `MeshStage`; the number itself when this version does not know it. */
+export function meshStageName(meshStage: number): string {
+  switch (meshStage) {
+    case 0:
+      return 'meshClear';
+    case 1:
+      return 'meshTesting';
+    case 2:
+      return 'meshSending';
+    case 3:
+      return 'meshEncrypted';
+    default:
+      return String(meshStage);
+  }
+}
+
 export const CopyState = {
   /** The copy is or was the home, and tasks may have written to it. */
   copyLive: 0,
@@ -1364,6 +1392,8 @@ export interface NodeDescription {
   readonly volumes: VolumeInventory | undefined;
   /** The disk of the engine's images is nearly full, so the scheduler prefers other nodes. */
   readonly diskNearlyFull: boolean;
+  /** Absent while the node is at `MESH_CLEAR`. */
+  readonly mesh: MeshReport | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1397,6 +1427,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     shoalVersion: fields.shoalVersion ?? '',
     volumes: fields.volumes,
     diskNearlyFull: fields.diskNearlyFull ?? false,
+    mesh: fields.mesh,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1464,10 +1495,15 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writer.finish(mark);
   }
   if (value.diskNearlyFull) writer.bool(384, value.diskNearlyFull);
+  if (value.mesh !== undefined) {
+    const mark = writer.begin(562);
+    writeMeshReport(writer, value.mesh);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -1497,6 +1533,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     shoalVersion: '',
     volumes: undefined,
     diskNearlyFull: false,
+    mesh: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1598,8 +1635,91 @@ export function readNodeDescription(reader: Reader): NodeDescription {
       case 384:
         value.diskNearlyFull = reader.bool('diskNearlyFull');
         break;
+      case 562: {
+        const outerEnd = reader.enter('mesh');
+        value.mesh = readMeshReport(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface MeshReport {
+  /** The stage that the node's kernel has. */
+  readonly stage: MeshStage;
+  /** Why the node cannot reach the cluster's stage, or empty. */
+  readonly error: string;
+  /** At `MESH_TESTING`: the peers whose tunnel has carried packets of full size in both directions. */
+  readonly provenPeers: readonly string[];
+  /** At `MESH_TESTING`: the peers whose tunnel has carried only small packets. */
+  readonly narrowPeers: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A MeshReport of `fields`, with defaults for the rest. */
+export function newMeshReport(fields: Partial<MeshReport> = {}): MeshReport {
+  const value: MeshReport = {
+    stage: fields.stage ?? MeshStage.meshClear,
+    error: fields.error ?? '',
+    provenPeers: fields.provenPeers ?? noItems,
+    narrowPeers: fields.narrowPeers ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeMeshReport(value: MeshReport): Uint8Array {
+  const writer = new Writer();
+  writeMeshReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeMeshReport(bytes: Uint8Array): MeshReport {
+  return readMeshReport(new Reader(bytes, 'MeshReport'));
+}
+
+export function writeMeshReport(writer: Writer, value: MeshReport): void {
+  if (value.stage !== MeshStage.meshClear) writer.int32(8, value.stage, 'MeshReport.stage');
+  if (value.error !== '') writer.string(18, value.error);
+  for (const item of value.provenPeers) writer.string(26, item);
+  for (const item of value.narrowPeers) writer.string(34, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const meshReportFields: readonly number[] = [1, 2, 3, 4];
+
+export function readMeshReport(reader: Reader): MeshReport {
+  const value: Draft<MeshReport> = {
+    stage: MeshStage.meshClear,
+    error: '',
+    provenPeers: noItems,
+    narrowPeers: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.stage = reader.int32('stage') as MeshStage;
+        break;
+      case 18:
+        value.error = reader.string('error');
+        break;
+      case 26:
+        value.provenPeers = reader.added('provenPeers', value.provenPeers, reader.string('provenPeers'));
+        break;
+      case 34:
+        value.narrowPeers = reader.added('narrowPeers', value.narrowPeers, reader.string('narrowPeers'));
+        break;
+      default:
+        unknown = reader.skip(tag, meshReportFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
