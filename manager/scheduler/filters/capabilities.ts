@@ -21,7 +21,7 @@ const features: Readonly<Record<Capability, string>> = {
   networks: 'service networks',
   overlay: 'overlay networks',
   encryption: 'encrypted networks',
-  [Capability.mesh]: 'encryption of all traffic',
+  mesh: 'encryption of all traffic',
   labels: 'shoal.* labels',
   'container-options': 'privileges, swap, generic resources and shoal.container.* labels',
   sharing: 'shared namespaces, volumes_from and hooks',
