@@ -2082,6 +2082,8 @@ export interface Topology {
   /** True when every manager sends `NetworkMember.host_names`, so that containers need not ask the engine's resolver. */
   readonly hostNames: boolean;
   readonly meshStage: MeshStage;
+  /** See `MeshState.round`. */
+  readonly meshRound: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2096,6 +2098,7 @@ export function newTopology(fields: Partial<Topology> = {}): Topology {
     routes: fields.routes,
     hostNames: fields.hostNames ?? false,
     meshStage: fields.meshStage ?? MeshStage.meshClear,
+    meshRound: fields.meshRound ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2132,10 +2135,11 @@ export function writeTopology(writer: Writer, value: Topology): void {
   }
   if (value.hostNames) writer.bool(48, value.hostNames);
   if (value.meshStage !== MeshStage.meshClear) writer.int32(56, value.meshStage, 'Topology.meshStage');
+  if (value.meshRound !== 0) writer.uint32(600, value.meshRound, 'Topology.meshRound');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const topologyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+const topologyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 75];
 
 export function readTopology(reader: Reader): Topology {
   const value: Draft<Topology> = {
@@ -2146,6 +2150,7 @@ export function readTopology(reader: Reader): Topology {
     routes: undefined,
     hostNames: false,
     meshStage: MeshStage.meshClear,
+    meshRound: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2180,6 +2185,9 @@ export function readTopology(reader: Reader): Topology {
         break;
       case 56:
         value.meshStage = reader.int32('meshStage') as MeshStage;
+        break;
+      case 600:
+        value.meshRound = reader.uint32('meshRound');
         break;
       default:
         unknown = reader.skip(tag, topologyFields, unknown);

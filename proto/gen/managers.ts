@@ -247,6 +247,9 @@ export interface JoinRequest {
   readonly port: number;
   /** The newest cluster level that the caller's manager can apply; 0 from the version that knows level 1 only. */
   readonly levelMax: number;
+  /** The node can encrypt all its traffic. If not, `encryption_error` says why; an older release sends neither. */
+  readonly canEncrypt: boolean;
+  readonly encryptionError: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -260,6 +263,8 @@ export function newJoinRequest(fields: Partial<JoinRequest> = {}): JoinRequest {
     address: fields.address ?? '',
     port: fields.port ?? 0,
     levelMax: fields.levelMax ?? 0,
+    canEncrypt: fields.canEncrypt ?? false,
+    encryptionError: fields.encryptionError ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -283,10 +288,12 @@ export function writeJoinRequest(writer: Writer, value: JoinRequest): void {
   if (value.address !== '') writer.string(34, value.address);
   if (value.port !== 0) writer.uint32(40, value.port, 'JoinRequest.port');
   if (value.levelMax !== 0) writer.uint32(48, value.levelMax, 'JoinRequest.levelMax');
+  if (value.canEncrypt) writer.bool(600, value.canEncrypt);
+  if (value.encryptionError !== '') writer.string(610, value.encryptionError);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const joinRequestFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const joinRequestFields: readonly number[] = [1, 2, 3, 4, 5, 6, 75, 76];
 
 export function readJoinRequest(reader: Reader): JoinRequest {
   const value: Draft<JoinRequest> = {
@@ -296,6 +303,8 @@ export function readJoinRequest(reader: Reader): JoinRequest {
     address: '',
     port: 0,
     levelMax: 0,
+    canEncrypt: false,
+    encryptionError: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -318,6 +327,12 @@ export function readJoinRequest(reader: Reader): JoinRequest {
         break;
       case 48:
         value.levelMax = reader.uint32('levelMax');
+        break;
+      case 600:
+        value.canEncrypt = reader.bool('canEncrypt');
+        break;
+      case 610:
+        value.encryptionError = reader.string('encryptionError');
         break;
       default:
         unknown = reader.skip(tag, joinRequestFields, unknown);

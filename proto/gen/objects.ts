@@ -723,6 +723,8 @@ export interface ClusterLifecycle {
   readonly founderRaftId: number;
   /** PEM of the root that replaces `trust_root_pem`, while a rotation is in progress. */
   readonly nextRootPem: string;
+  /** Absent if traffic between nodes has never been encrypted. */
+  readonly mesh: MeshState | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -741,6 +743,7 @@ export function newClusterLifecycle(fields: Partial<ClusterLifecycle> = {}): Clu
     rootRotationInProgress: fields.rootRotationInProgress ?? false,
     founderRaftId: fields.founderRaftId ?? 0,
     nextRootPem: fields.nextRootPem ?? '',
+    mesh: fields.mesh,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -769,10 +772,15 @@ export function writeClusterLifecycle(writer: Writer, value: ClusterLifecycle): 
   if (value.rootRotationInProgress) writer.bool(72, value.rootRotationInProgress);
   if (value.founderRaftId !== 0) writer.uint64(80, value.founderRaftId, 'ClusterLifecycle.founderRaftId');
   if (value.nextRootPem !== '') writer.string(90, value.nextRootPem);
+  if (value.mesh !== undefined) {
+    const mark = writer.begin(602);
+    writeMeshState(writer, value.mesh);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const clusterLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11];
+const clusterLifecycleFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 75];
 
 export function readClusterLifecycle(reader: Reader): ClusterLifecycle {
   const value: Draft<ClusterLifecycle> = {
@@ -787,6 +795,7 @@ export function readClusterLifecycle(reader: Reader): ClusterLifecycle {
     rootRotationInProgress: false,
     founderRaftId: 0,
     nextRootPem: '',
+    mesh: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -825,8 +834,137 @@ export function readClusterLifecycle(reader: Reader): ClusterLifecycle {
       case 90:
         value.nextRootPem = reader.string('nextRootPem');
         break;
+      case 602: {
+        const outerEnd = reader.enter('mesh');
+        value.mesh = readMeshState(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, clusterLifecycleFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Whether all traffic between nodes is encrypted, and the progress of a switch. */
+export interface MeshState {
+  readonly wanted: boolean;
+  readonly stage: MeshStage;
+  /** The stage before. Nodes that have not reported this round may still be there. */
+  readonly previousStage: MeshStage;
+  /** Rises with every change, so that a node's earlier reports do not count. */
+  readonly round: number;
+  /** Cluster time at which the round began. */
+  readonly sinceMs: number;
+  /** True until every node has reported the last stage. */
+  readonly switching: boolean;
+  /** `shoal encryption off --force`: the switch tests no path and leaves nodes behind. */
+  readonly forced: boolean;
+  /** Why the last switch went back, and what to do. Empty if it did not. */
+  readonly failure: string;
+  readonly remedy: string;
+  /** The nodes that reached each other in no way when encryption was turned on, as text. */
+  readonly unconnected: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A MeshState of `fields`, with defaults for the rest. */
+export function newMeshState(fields: Partial<MeshState> = {}): MeshState {
+  const value: MeshState = {
+    wanted: fields.wanted ?? false,
+    stage: fields.stage ?? MeshStage.meshClear,
+    previousStage: fields.previousStage ?? MeshStage.meshClear,
+    round: fields.round ?? 0,
+    sinceMs: fields.sinceMs ?? 0,
+    switching: fields.switching ?? false,
+    forced: fields.forced ?? false,
+    failure: fields.failure ?? '',
+    remedy: fields.remedy ?? '',
+    unconnected: fields.unconnected ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeMeshState(value: MeshState): Uint8Array {
+  const writer = new Writer();
+  writeMeshState(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeMeshState(bytes: Uint8Array): MeshState {
+  return readMeshState(new Reader(bytes, 'MeshState'));
+}
+
+export function writeMeshState(writer: Writer, value: MeshState): void {
+  if (value.wanted) writer.bool(8, value.wanted);
+  if (value.stage !== MeshStage.meshClear) writer.int32(16, value.stage, 'MeshState.stage');
+  if (value.previousStage !== MeshStage.meshClear) writer.int32(24, value.previousStage, 'MeshState.previousStage');
+  if (value.round !== 0) writer.uint32(32, value.round, 'MeshState.round');
+  if (value.sinceMs !== 0) writer.uint64(40, value.sinceMs, 'MeshState.sinceMs');
+  if (value.switching) writer.bool(48, value.switching);
+  if (value.forced) writer.bool(56, value.forced);
+  if (value.failure !== '') writer.string(66, value.failure);
+  if (value.remedy !== '') writer.string(74, value.remedy);
+  if (value.unconnected !== '') writer.string(82, value.unconnected);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const meshStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
+
+export function readMeshState(reader: Reader): MeshState {
+  const value: Draft<MeshState> = {
+    wanted: false,
+    stage: MeshStage.meshClear,
+    previousStage: MeshStage.meshClear,
+    round: 0,
+    sinceMs: 0,
+    switching: false,
+    forced: false,
+    failure: '',
+    remedy: '',
+    unconnected: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.wanted = reader.bool('wanted');
+        break;
+      case 16:
+        value.stage = reader.int32('stage') as MeshStage;
+        break;
+      case 24:
+        value.previousStage = reader.int32('previousStage') as MeshStage;
+        break;
+      case 32:
+        value.round = reader.uint32('round');
+        break;
+      case 40:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      case 48:
+        value.switching = reader.bool('switching');
+        break;
+      case 56:
+        value.forced = reader.bool('forced');
+        break;
+      case 66:
+        value.failure = reader.string('failure');
+        break;
+      case 74:
+        value.remedy = reader.string('remedy');
+        break;
+      case 82:
+        value.unconnected = reader.string('unconnected');
+        break;
+      default:
+        unknown = reader.skip(tag, meshStateFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -1658,6 +1796,12 @@ export interface MeshReport {
   readonly provenPeers: readonly string[];
   /** At `MESH_TESTING`: the peers whose tunnel has carried only small packets. */
   readonly narrowPeers: readonly string[];
+  /** The `Topology.mesh_round` that the kernel has. The lists hold only proofs from this round. */
+  readonly round: number;
+  /** At `MESH_TESTING` and `MESH_SENDING`: the peers that have answered over VXLAN in clear. */
+  readonly clearPeers: readonly string[];
+  /** The node has tested for so long in this round that a peer missing from a list is unreachable that way. */
+  readonly tested: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1669,6 +1813,9 @@ export function newMeshReport(fields: Partial<MeshReport> = {}): MeshReport {
     error: fields.error ?? '',
     provenPeers: fields.provenPeers ?? noItems,
     narrowPeers: fields.narrowPeers ?? noItems,
+    round: fields.round ?? 0,
+    clearPeers: fields.clearPeers ?? noItems,
+    tested: fields.tested ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1690,10 +1837,13 @@ export function writeMeshReport(writer: Writer, value: MeshReport): void {
   if (value.error !== '') writer.string(18, value.error);
   for (const item of value.provenPeers) writer.string(26, item);
   for (const item of value.narrowPeers) writer.string(34, item);
+  if (value.round !== 0) writer.uint32(600, value.round, 'MeshReport.round');
+  for (const item of value.clearPeers) writer.string(610, item);
+  if (value.tested) writer.bool(616, value.tested);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const meshReportFields: readonly number[] = [1, 2, 3, 4];
+const meshReportFields: readonly number[] = [1, 2, 3, 4, 75, 76, 77];
 
 export function readMeshReport(reader: Reader): MeshReport {
   const value: Draft<MeshReport> = {
@@ -1701,6 +1851,9 @@ export function readMeshReport(reader: Reader): MeshReport {
     error: '',
     provenPeers: noItems,
     narrowPeers: noItems,
+    round: 0,
+    clearPeers: noItems,
+    tested: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1717,6 +1870,15 @@ export function readMeshReport(reader: Reader): MeshReport {
         break;
       case 34:
         value.narrowPeers = reader.added('narrowPeers', value.narrowPeers, reader.string('narrowPeers'));
+        break;
+      case 600:
+        value.round = reader.uint32('round');
+        break;
+      case 610:
+        value.clearPeers = reader.added('clearPeers', value.clearPeers, reader.string('clearPeers'));
+        break;
+      case 616:
+        value.tested = reader.bool('tested');
         break;
       default:
         unknown = reader.skip(tag, meshReportFields, unknown);
