@@ -7,7 +7,7 @@ import { Registry } from '../lib/registry.ts';
 import { loadTestImage, testImage } from '../lib/test-image.ts';
 import { Host } from './host.ts';
 import { cgroupOf, makeTestbedFolder, removeLeftovers, removeTestbed } from './leftovers.ts';
-import { Network, outsideAddress, type Loss } from './network.ts';
+import { Network, outsideAddress, type Loss, type Nat } from './network.ts';
 
 const registryAddress = `${outsideAddress}:5000`;
 /** How many engines start at a time. More would miss their deadline on a small machine. */
@@ -25,6 +25,13 @@ interface TestbedOptions {
   readonly containerdHosts?: readonly number[];
 }
 
+interface NewHost {
+  /** Puts the host behind NAT. Its `address` is then the public one, which none of its interfaces has. */
+  readonly nat?: Nat;
+  /** The address of `eth0` behind NAT; 192.168.77.NUMBER by default. */
+  readonly privateAddress?: string;
+}
+
 /**
  * Several hosts on this machine, each with a Docker Engine and a Shoal daemon of its own, on a network that can be torn, with a registry.
  *
@@ -40,6 +47,7 @@ export class Testbed implements AsyncDisposable {
   readonly #network: Network;
   readonly #directory: string;
   #registry: Registry | undefined;
+  #lastNumber = 0;
 
   private constructor(network: Network, directory: string) {
     this.#network = network;
@@ -60,9 +68,28 @@ export class Testbed implements AsyncDisposable {
 
   /** Returns the testbed's host `number`, counting from 1. */
   host(number: number): Host {
-    const host = this.hosts[number - 1];
+    const host = this.hosts.find((each) => each.number === number);
     if (host === undefined) throw new Error(`there is no host ${String(number)}`);
     return host;
+  }
+
+  /** Starts one more host with its daemon, under a number that no host has had. */
+  async addHost({ nat, privateAddress }: NewHost = {}): Promise<Host> {
+    this.#lastNumber += 1;
+    const host = await this.#openHost(this.#lastNumber, {});
+    if (nat !== undefined) {
+      const address = privateAddress ?? `192.168.77.${String(host.number)}`;
+      await this.#network.putBehindNat(host.number, nat, address);
+    }
+    await host.startDaemon();
+    return host;
+  }
+
+  /** Ends a host for good. Its cluster is not told. */
+  async removeHost(host: Host): Promise<void> {
+    this.hosts.splice(this.hosts.indexOf(host), 1);
+    await this.#network.unplug(host.number);
+    await host.close();
   }
 
   /** The command prefix that runs a command on the hosts' network, but outside every host. */
@@ -85,6 +112,14 @@ export class Testbed implements AsyncDisposable {
     await this.#network.lose(losses);
   }
 
+  /** Like `lose`, for some of the packets from and to one host. */
+  async loseAt({ number }: Host, packets: Pick<Loss, 'only' | 'largerThan'>): Promise<void> {
+    await this.lose([
+      { from: number, ...packets },
+      { to: number, ...packets },
+    ]);
+  }
+
   /** Partitions two groups of hosts in both directions. Outside clients still reach all hosts. */
   async part(some: readonly Host[], others: readonly Host[]): Promise<void> {
     await this.lose(
@@ -105,9 +140,8 @@ export class Testbed implements AsyncDisposable {
   }
 
   async #start(options: TestbedOptions): Promise<void> {
-    const { hosts, withDaemons = true, diskBytes, oldEngines = [], containerdHosts } = options;
-    const [client] = findDockerClients();
-    if (client === undefined) throw new Error('there is no docker command');
+    const { hosts, withDaemons = true } = options;
+    this.#lastNumber = hosts;
     const registry = Registry.start(this.#network.namespaces, {
       address: registryAddress,
       directory: join(this.#directory, 'registry'),
@@ -115,20 +149,7 @@ export class Testbed implements AsyncDisposable {
     const numbers = Array.from({ length: hosts }, (_, index) => index + 1);
     try {
       await inTurns(numbers, startTurns, async (number) => {
-        const directory = join(this.#directory, `n${String(number)}`);
-        await mkdir(directory);
-        const host = await Host.open({
-          number,
-          network: this.#network,
-          directory,
-          cgroup: cgroupOf(this.#directory, number),
-          engineArgs: ['--insecure-registry', registryAddress],
-          enginePrograms: oldEngines.includes(number) ? '' : undefined,
-          prefersContainerd: containerdHosts?.includes(number),
-          client,
-          diskBytes,
-        });
-        this.hosts.push(host);
+        await this.#openHost(number, options);
       });
     } finally {
       this.hosts.sort((a, b) => a.number - b.number);
@@ -136,6 +157,26 @@ export class Testbed implements AsyncDisposable {
     }
     await this.#pushImage();
     if (withDaemons) await Promise.all(this.hosts.map(async (host) => await host.startDaemon()));
+  }
+
+  async #openHost(number: number, options: Partial<TestbedOptions>): Promise<Host> {
+    const [client] = findDockerClients();
+    if (client === undefined) throw new Error('there is no docker command');
+    const directory = join(this.#directory, `n${String(number)}`);
+    await mkdir(directory);
+    const host = await Host.open({
+      number,
+      network: this.#network,
+      directory,
+      cgroup: cgroupOf(this.#directory, number),
+      engineArgs: ['--insecure-registry', registryAddress],
+      enginePrograms: options.oldEngines?.includes(number) === true ? '' : undefined,
+      prefersContainerd: options.containerdHosts?.includes(number),
+      client,
+      diskBytes: options.diskBytes,
+    });
+    this.hosts.push(host);
+    return host;
   }
 
   async #pushImage(): Promise<void> {
