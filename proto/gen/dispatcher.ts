@@ -2208,6 +2208,8 @@ export interface Peer {
   readonly wireguardKey: string;
   /** The node's other IPv4 addresses, without prefix length. Its tasks cannot reply to them through another node. */
   readonly otherAddresses: readonly string[];
+  /** The node keeps its tunnel up and answers `PathEcho`. A path to any other node counts as proven. */
+  readonly provesPaths: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2221,6 +2223,7 @@ export function newPeer(fields: Partial<Peer> = {}): Peer {
     localIngressOnly: fields.localIngressOnly ?? false,
     wireguardKey: fields.wireguardKey ?? '',
     otherAddresses: fields.otherAddresses ?? noItems,
+    provesPaths: fields.provesPaths ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2244,10 +2247,11 @@ export function writePeer(writer: Writer, value: Peer): void {
   if (value.localIngressOnly) writer.bool(32, value.localIngressOnly);
   if (value.wireguardKey !== '') writer.string(42, value.wireguardKey);
   for (const item of value.otherAddresses) writer.string(50, item);
+  if (value.provesPaths) writer.bool(640, value.provesPaths);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const peerFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const peerFields: readonly number[] = [1, 2, 3, 4, 5, 6, 80];
 
 export function readPeer(reader: Reader): Peer {
   const value: Draft<Peer> = {
@@ -2257,6 +2261,7 @@ export function readPeer(reader: Reader): Peer {
     localIngressOnly: false,
     wireguardKey: '',
     otherAddresses: noItems,
+    provesPaths: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2279,6 +2284,9 @@ export function readPeer(reader: Reader): Peer {
         break;
       case 50:
         value.otherAddresses = reader.added('otherAddresses', value.otherAddresses, reader.string('otherAddresses'));
+        break;
+      case 640:
+        value.provesPaths = reader.bool('provesPaths');
         break;
       default:
         unknown = reader.skip(tag, peerFields, unknown);

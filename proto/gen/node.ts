@@ -20,6 +20,11 @@ import {
   writeTopology,
 } from './dispatcher.ts';
 import {
+  type PathFault,
+  readPathFault,
+  writePathFault,
+} from './objects.ts';
+import {
   readRouteGuards,
   readRouteUser,
   type RouteGuards,
@@ -32,7 +37,7 @@ import {
   type TrafficReport,
   writeTrafficReport,
 } from './traffic.ts';
-import { type Draft, noItems, Reader, Writer } from './wire.ts';
+import { type Draft, noBytes, noItems, Reader, Writer } from './wire.ts';
 
 export type JournalRecordRecord =
   | { readonly kind: 'assign'; readonly value: Assignment }
@@ -190,6 +195,8 @@ export interface PeerMemory {
   readonly silentNodes: readonly string[];
   /** Tasks that have died and that the managers still list as serving. */
   readonly deadTasks: readonly string[];
+  /** Absent before 0.4.0, when every node of `answered_nodes` got traffic. */
+  readonly paths: PathMemory | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -200,6 +207,7 @@ export function newPeerMemory(fields: Partial<PeerMemory> = {}): PeerMemory {
     answeredNodes: fields.answeredNodes ?? noItems,
     silentNodes: fields.silentNodes ?? noItems,
     deadTasks: fields.deadTasks ?? noItems,
+    paths: fields.paths,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -220,16 +228,22 @@ export function writePeerMemory(writer: Writer, value: PeerMemory): void {
   for (const item of value.answeredNodes) writer.string(10, item);
   for (const item of value.silentNodes) writer.string(18, item);
   for (const item of value.deadTasks) writer.string(26, item);
+  if (value.paths !== undefined) {
+    const mark = writer.begin(642);
+    writePathMemory(writer, value.paths);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const peerMemoryFields: readonly number[] = [1, 2, 3];
+const peerMemoryFields: readonly number[] = [1, 2, 3, 80];
 
 export function readPeerMemory(reader: Reader): PeerMemory {
   const value: Draft<PeerMemory> = {
     answeredNodes: noItems,
     silentNodes: noItems,
     deadTasks: noItems,
+    paths: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -244,8 +258,81 @@ export function readPeerMemory(reader: Reader): PeerMemory {
       case 26:
         value.deadTasks = reader.added('deadTasks', value.deadTasks, reader.string('deadTasks'));
         break;
+      case 642: {
+        const outerEnd = reader.enter('paths');
+        value.paths = readPathMemory(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, peerMemoryFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PathMemory {
+  /** Ids of the nodes to which this node may send traffic. */
+  readonly provenNodes: readonly string[];
+  readonly faults: readonly PathFault[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PathMemory of `fields`, with defaults for the rest. */
+export function newPathMemory(fields: Partial<PathMemory> = {}): PathMemory {
+  const value: PathMemory = {
+    provenNodes: fields.provenNodes ?? noItems,
+    faults: fields.faults ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePathMemory(value: PathMemory): Uint8Array {
+  const writer = new Writer();
+  writePathMemory(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePathMemory(bytes: Uint8Array): PathMemory {
+  return readPathMemory(new Reader(bytes, 'PathMemory'));
+}
+
+export function writePathMemory(writer: Writer, value: PathMemory): void {
+  for (const item of value.provenNodes) writer.string(10, item);
+  for (const item of value.faults) {
+    const mark = writer.begin(18);
+    writePathFault(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pathMemoryFields: readonly number[] = [1, 2];
+
+export function readPathMemory(reader: Reader): PathMemory {
+  const value: Draft<PathMemory> = {
+    provenNodes: noItems,
+    faults: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.provenNodes = reader.added('provenNodes', value.provenNodes, reader.string('provenNodes'));
+        break;
+      case 18: {
+        const outerEnd = reader.enter('faults');
+        value.faults = reader.added('faults', value.faults, readPathFault(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, pathMemoryFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -268,6 +355,8 @@ export interface PeerReport {
   readonly checkNodes: readonly string[];
   /** True when the receiver should probe all its peers at once. */
   readonly checkAll: boolean;
+  /** A datagram with an echo has no other field, and is no report. It goes only to peers with `Peer.proves_paths`. */
+  readonly echo: PathEcho | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -283,6 +372,7 @@ export function newPeerReport(fields: Partial<PeerReport> = {}): PeerReport {
     sendsAlarms: fields.sendsAlarms ?? false,
     checkNodes: fields.checkNodes ?? noItems,
     checkAll: fields.checkAll ?? false,
+    echo: fields.echo,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -308,10 +398,15 @@ export function writePeerReport(writer: Writer, value: PeerReport): void {
   if (value.sendsAlarms) writer.bool(512, value.sendsAlarms);
   for (const item of value.checkNodes) writer.string(522, item);
   if (value.checkAll) writer.bool(528, value.checkAll);
+  if (value.echo !== undefined) {
+    const mark = writer.begin(642);
+    writePathEcho(writer, value.echo);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const peerReportFields: readonly number[] = [1, 2, 3, 4, 5, 64, 65, 66];
+const peerReportFields: readonly number[] = [1, 2, 3, 4, 5, 64, 65, 66, 80];
 
 export function readPeerReport(reader: Reader): PeerReport {
   const value: Draft<PeerReport> = {
@@ -323,6 +418,7 @@ export function readPeerReport(reader: Reader): PeerReport {
     sendsAlarms: false,
     checkNodes: noItems,
     checkAll: false,
+    echo: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -352,8 +448,90 @@ export function readPeerReport(reader: Reader): PeerReport {
       case 528:
         value.checkAll = reader.bool('checkAll');
         break;
+      case 642: {
+        const outerEnd = reader.enter('echo');
+        value.echo = readPathEcho(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, peerReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Tests whether a path carries packets of one size. The reply is as large as the request. */
+export interface PathEcho {
+  readonly isReply: boolean;
+  /** The size of the IP packet; 0 for one without padding. */
+  readonly packetBytes: number;
+  /** The size of the largest packet that the sender's containers send. */
+  readonly fullBytes: number;
+  readonly padding: Uint8Array;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PathEcho of `fields`, with defaults for the rest. */
+export function newPathEcho(fields: Partial<PathEcho> = {}): PathEcho {
+  const value: PathEcho = {
+    isReply: fields.isReply ?? false,
+    packetBytes: fields.packetBytes ?? 0,
+    fullBytes: fields.fullBytes ?? 0,
+    padding: fields.padding ?? noBytes,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePathEcho(value: PathEcho): Uint8Array {
+  const writer = new Writer();
+  writePathEcho(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePathEcho(bytes: Uint8Array): PathEcho {
+  return readPathEcho(new Reader(bytes, 'PathEcho'));
+}
+
+export function writePathEcho(writer: Writer, value: PathEcho): void {
+  if (value.isReply) writer.bool(8, value.isReply);
+  if (value.packetBytes !== 0) writer.uint32(16, value.packetBytes, 'PathEcho.packetBytes');
+  if (value.fullBytes !== 0) writer.uint32(24, value.fullBytes, 'PathEcho.fullBytes');
+  if (value.padding.length > 0) writer.bytes(34, value.padding);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pathEchoFields: readonly number[] = [1, 2, 3, 4];
+
+export function readPathEcho(reader: Reader): PathEcho {
+  const value: Draft<PathEcho> = {
+    isReply: false,
+    packetBytes: 0,
+    fullBytes: 0,
+    padding: noBytes,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.isReply = reader.bool('isReply');
+        break;
+      case 16:
+        value.packetBytes = reader.uint32('packetBytes');
+        break;
+      case 24:
+        value.fullBytes = reader.uint32('fullBytes');
+        break;
+      case 34:
+        value.padding = reader.bytes('padding');
+        break;
+      default:
+        unknown = reader.skip(tag, pathEchoFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -1532,6 +1532,8 @@ export interface NodeDescription {
   readonly diskNearlyFull: boolean;
   /** Absent while the node is at `MESH_CLEAR`. */
   readonly mesh: MeshReport | undefined;
+  /** Absent if the node does not test its paths to other nodes. */
+  readonly paths: PathReport | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1566,6 +1568,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     volumes: fields.volumes,
     diskNearlyFull: fields.diskNearlyFull ?? false,
     mesh: fields.mesh,
+    paths: fields.paths,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1638,10 +1641,15 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writeMeshReport(writer, value.mesh);
     writer.finish(mark);
   }
+  if (value.paths !== undefined) {
+    const mark = writer.begin(642);
+    writePathReport(writer, value.paths);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -1672,6 +1680,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     volumes: undefined,
     diskNearlyFull: false,
     mesh: undefined,
+    paths: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1779,8 +1788,151 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         reader.leave(outerEnd);
         break;
       }
+      case 642: {
+        const outerEnd = reader.enter('paths');
+        value.paths = readPathReport(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PathReport {
+  /** True once the test of any path has a result. */
+  readonly tested: boolean;
+  /** In order of node id. */
+  readonly faults: readonly PathFault[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PathReport of `fields`, with defaults for the rest. */
+export function newPathReport(fields: Partial<PathReport> = {}): PathReport {
+  const value: PathReport = {
+    tested: fields.tested ?? false,
+    faults: fields.faults ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePathReport(value: PathReport): Uint8Array {
+  const writer = new Writer();
+  writePathReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePathReport(bytes: Uint8Array): PathReport {
+  return readPathReport(new Reader(bytes, 'PathReport'));
+}
+
+export function writePathReport(writer: Writer, value: PathReport): void {
+  if (value.tested) writer.bool(8, value.tested);
+  for (const item of value.faults) {
+    const mark = writer.begin(18);
+    writePathFault(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pathReportFields: readonly number[] = [1, 2];
+
+export function readPathReport(reader: Reader): PathReport {
+  const value: Draft<PathReport> = {
+    tested: false,
+    faults: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.tested = reader.bool('tested');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('faults');
+        value.faults = reader.added('faults', value.faults, readPathFault(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, pathReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A path to another node that fails its test. */
+export interface PathFault {
+  readonly nodeId: string;
+  /** 0 if no packet passes. Otherwise large packets are lost, and this is the largest MTU that passed. */
+  readonly mtuBytes: number;
+  /** True if the path has passed before. It then keeps its traffic while small packets pass. */
+  readonly wasProven: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PathFault of `fields`, with defaults for the rest. */
+export function newPathFault(fields: Partial<PathFault> = {}): PathFault {
+  const value: PathFault = {
+    nodeId: fields.nodeId ?? '',
+    mtuBytes: fields.mtuBytes ?? 0,
+    wasProven: fields.wasProven ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePathFault(value: PathFault): Uint8Array {
+  const writer = new Writer();
+  writePathFault(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePathFault(bytes: Uint8Array): PathFault {
+  return readPathFault(new Reader(bytes, 'PathFault'));
+}
+
+export function writePathFault(writer: Writer, value: PathFault): void {
+  if (value.nodeId !== '') writer.string(10, value.nodeId);
+  if (value.mtuBytes !== 0) writer.uint32(16, value.mtuBytes, 'PathFault.mtuBytes');
+  if (value.wasProven) writer.bool(24, value.wasProven);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pathFaultFields: readonly number[] = [1, 2, 3];
+
+export function readPathFault(reader: Reader): PathFault {
+  const value: Draft<PathFault> = {
+    nodeId: '',
+    mtuBytes: 0,
+    wasProven: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 16:
+        value.mtuBytes = reader.uint32('mtuBytes');
+        break;
+      case 24:
+        value.wasProven = reader.bool('wasProven');
+        break;
+      default:
+        unknown = reader.skip(tag, pathFaultFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
