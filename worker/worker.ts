@@ -82,6 +82,7 @@ const capabilities = [
   Capability.compose,
   Capability.traffic,
   Capability.routeGuards,
+  Capability.defaultRoute,
   Capability.heldRequests,
   Capability.oneOffs,
 ];
@@ -154,7 +155,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const planned = deadBackends.planned.bind(deadBackends);
   let addressError = '';
   const hooks = { statusChanged, planned, addressError: () => addressError };
-  const { guard, networks, ports } = newDataPlane(parts, journal, hooks);
+  const { guard, networks, ports } = newDataPlane(parts, journal, hooks, deadBackends);
   await networks.probe(new AbortController().signal);
   const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor }));
   const { pushed, volumes } = servers;
@@ -383,6 +384,7 @@ function newDataPlane(
   parts: WorkerParts,
   journal: Journal,
   hooks: Pick<NodeNetworksParts, 'statusChanged' | 'planned' | 'addressError'>,
+  deadBackends: DeadBackends,
 ): { readonly guard: SubnetGuard; readonly networks: NodeNetworks; readonly ports: IngressPorts } {
   const guard = new SubnetGuard(parts.hostNetworks, () => {
     const { topology, mark } = journal.content;
@@ -404,6 +406,8 @@ function newDataPlane(
     ...parts,
     proxy: parts.publishedPorts,
     kernel: networks,
+    state: () => journal.content,
+    peers: () => deadBackends.peers,
     reservedPorts: () => reservedPorts(parts.managerPort?.(), journal.content.topology),
   });
   return { guard, networks, ports };

@@ -61,6 +61,8 @@ export const Capability = {
   traffic: 'traffic',
   /** The node enforces the guards of HTTP routes and reads the PROXY protocol. No task needs it: any other node answers 503 for a guarded route. */
   routeGuards: 'route-guards',
+  /** The node serves the default route and the health path. No task needs it: any other node answers 404. */
+  defaultRoute: 'default-route',
   /** The node holds the requests for a sleeping service. No service sleeps while a node that serves routes lacks it. */
   heldRequests: 'held-requests',
   /** The node attaches a client to a task's container, and closes the container's input with the client's. */

@@ -2084,6 +2084,8 @@ export interface Topology {
   readonly meshStage: MeshStage;
   /** See `MeshState.round`. */
   readonly meshRound: number;
+  /** The ids of the nodes whose availability is `drain`. */
+  readonly drainedNodes: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2099,6 +2101,7 @@ export function newTopology(fields: Partial<Topology> = {}): Topology {
     hostNames: fields.hostNames ?? false,
     meshStage: fields.meshStage ?? MeshStage.meshClear,
     meshRound: fields.meshRound ?? 0,
+    drainedNodes: fields.drainedNodes ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2136,10 +2139,11 @@ export function writeTopology(writer: Writer, value: Topology): void {
   if (value.hostNames) writer.bool(48, value.hostNames);
   if (value.meshStage !== MeshStage.meshClear) writer.int32(56, value.meshStage, 'Topology.meshStage');
   if (value.meshRound !== 0) writer.uint32(600, value.meshRound, 'Topology.meshRound');
+  for (const item of value.drainedNodes) writer.string(722, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const topologyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 75];
+const topologyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 75, 90];
 
 export function readTopology(reader: Reader): Topology {
   const value: Draft<Topology> = {
@@ -2151,6 +2155,7 @@ export function readTopology(reader: Reader): Topology {
     hostNames: false,
     meshStage: MeshStage.meshClear,
     meshRound: 0,
+    drainedNodes: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2188,6 +2193,9 @@ export function readTopology(reader: Reader): Topology {
         break;
       case 600:
         value.meshRound = reader.uint32('meshRound');
+        break;
+      case 722:
+        value.drainedNodes = reader.added('drainedNodes', value.drainedNodes, reader.string('drainedNodes'));
         break;
       default:
         unknown = reader.skip(tag, topologyFields, unknown);

@@ -39,6 +39,37 @@ import {
 } from './traffic.ts';
 import { type Draft, noBytes, noItems, Reader, Writer } from './wire.ts';
 
+/** Whether clients should be sent to a node, or why not. */
+export const NodeHealth = {
+  serving: 0,
+  drained: 1,
+  starting: 2,
+  cutOff: 3,
+  noCertificates: 4,
+  portClosed: 5,
+} as const;
+export type NodeHealth = (typeof NodeHealth)[keyof typeof NodeHealth];
+
+/** Key of `nodeHealth` in `NodeHealth`; the number itself when this version does not know it. */
+export function nodeHealthName(nodeHealth: number): string {
+  switch (nodeHealth) {
+    case 0:
+      return 'serving';
+    case 1:
+      return 'drained';
+    case 2:
+      return 'starting';
+    case 3:
+      return 'cutOff';
+    case 4:
+      return 'noCertificates';
+    case 5:
+      return 'portClosed';
+    default:
+      return String(nodeHealth);
+  }
+}
+
 export type JournalRecordRecord =
   | { readonly kind: 'assign'; readonly value: Assignment }
   /** Id of a task to drop from the journal. */
@@ -1177,6 +1208,8 @@ export interface ProxyHttp {
   /** As in `RouteSettings`. */
   readonly proxyProtocolFrom: readonly string[];
   readonly clientConnections: number;
+  /** The daemon's verdict, which the health path keeps reporting while the daemon is down. */
+  readonly health: NodeHealth;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1191,6 +1224,7 @@ export function newProxyHttp(fields: Partial<ProxyHttp> = {}): ProxyHttp {
     accessLog: fields.accessLog ?? false,
     proxyProtocolFrom: fields.proxyProtocolFrom ?? noItems,
     clientConnections: fields.clientConnections ?? 0,
+    health: fields.health ?? NodeHealth.serving,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1219,10 +1253,11 @@ export function writeProxyHttp(writer: Writer, value: ProxyHttp): void {
   if (value.accessLog) writer.bool(40, value.accessLog);
   for (const item of value.proxyProtocolFrom) writer.string(682, item);
   if (value.clientConnections !== 0) writer.uint32(688, value.clientConnections, 'ProxyHttp.clientConnections');
+  if (value.health !== NodeHealth.serving) writer.int32(720, value.health, 'ProxyHttp.health');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyHttpFields: readonly number[] = [1, 2, 3, 4, 5, 85, 86];
+const proxyHttpFields: readonly number[] = [1, 2, 3, 4, 5, 85, 86, 90];
 
 export function readProxyHttp(reader: Reader): ProxyHttp {
   const value: Draft<ProxyHttp> = {
@@ -1233,6 +1268,7 @@ export function readProxyHttp(reader: Reader): ProxyHttp {
     accessLog: false,
     proxyProtocolFrom: noItems,
     clientConnections: 0,
+    health: NodeHealth.serving,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1262,6 +1298,9 @@ export function readProxyHttp(reader: Reader): ProxyHttp {
       case 688:
         value.clientConnections = reader.uint32('clientConnections');
         break;
+      case 720:
+        value.health = reader.int32('health') as NodeHealth;
+        break;
       default:
         unknown = reader.skip(tag, proxyHttpFields, unknown);
     }
@@ -1277,7 +1316,7 @@ export function readProxyHttp(reader: Reader): ProxyHttp {
 export interface ProxyRoute {
   readonly serviceId: string;
   readonly serviceName: string;
-  /** Lower-case ASCII host names without port or trailing dot. `*.example.com` matches exactly one more label. */
+  /** Lower-case ASCII host names without port or trailing dot. `*.example.com` matches exactly one more label, and `*` every host without a route. */
   readonly hosts: readonly string[];
   /** Matches whole path segments: `/api` matches `/api` and `/api/x`, but not `/apix`. Empty and `/` match every path. */
   readonly pathPrefix: string;
@@ -1749,7 +1788,7 @@ export function readGuardRefusals(reader: Reader): GuardRefusals {
 export interface ProxyCertificate {
   /**
    * The TLS server names to answer with this certificate, written like `ProxyRoute.hosts`. An exact name wins over a wildcard, then the first
-   * certificate wins. The proxy refuses the handshake for a name that has no certificate or no route with `tls`.
+   * certificate wins. A name that has no certificate or no route with `tls` gets a self-signed one.
    */
   readonly hosts: readonly string[];
   /** The leaf certificate followed by its intermediates, in PEM. */
@@ -1819,7 +1858,7 @@ export function readProxyCertificate(reader: Reader): ProxyCertificate {
 }
 
 /**
- * An ACME HTTP-01 challenge (RFC 8555, section 8.3). On the HTTP port, the proxy answers `GET /.well-known/acme-challenge/<token>` for `host`
+ * An ACME HTTP-01 challenge (RFC 8555, section 8.3). On both ports, the proxy answers `GET /.well-known/acme-challenge/<token>` for `host`
  * with `key_authorization`, before any routing or redirect. A request for another token is routed like any request.
  */
 export interface ProxyChallenge {
@@ -1949,6 +1988,8 @@ export interface ProxyAcknowledge {
    * The ports of HTTP routes appear here with the protocol `http` or `https`.
    */
   readonly failures: readonly PortFailure[];
+  /** The proxy has received `ProxyCertificates`, possibly from an earlier daemon. */
+  readonly hasCertificates: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1958,6 +1999,7 @@ export function newProxyAcknowledge(fields: Partial<ProxyAcknowledge> = {}): Pro
   const value: ProxyAcknowledge = {
     version: fields.version ?? 0,
     failures: fields.failures ?? noItems,
+    hasCertificates: fields.hasCertificates ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1981,15 +2023,17 @@ export function writeProxyAcknowledge(writer: Writer, value: ProxyAcknowledge): 
     writePortFailure(writer, item);
     writer.finish(mark);
   }
+  if (value.hasCertificates) writer.bool(720, value.hasCertificates);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const proxyAcknowledgeFields: readonly number[] = [1, 2];
+const proxyAcknowledgeFields: readonly number[] = [1, 2, 90];
 
 export function readProxyAcknowledge(reader: Reader): ProxyAcknowledge {
   const value: Draft<ProxyAcknowledge> = {
     version: 0,
     failures: noItems,
+    hasCertificates: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2004,6 +2048,9 @@ export function readProxyAcknowledge(reader: Reader): ProxyAcknowledge {
         reader.leave(outerEnd);
         break;
       }
+      case 720:
+        value.hasCertificates = reader.bool('hasCertificates');
+        break;
       default:
         unknown = reader.skip(tag, proxyAcknowledgeFields, unknown);
     }

@@ -3,15 +3,18 @@ import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import type { EndpointSet } from '../../proto/gen/dispatcher.ts';
-import type { PortFailure, ProxyHttp } from '../../proto/gen/node.ts';
+import type { Endpoint, EndpointSet } from '../../proto/gen/dispatcher.ts';
+import { NodeHealth, type PortFailure, type ProxyHttp } from '../../proto/gen/node.ts';
 import type { RouteSettings } from '../../proto/gen/specs.ts';
 import type { NodeNetworks } from '../network/node-networks.ts';
 import { Serial } from '../network/serial.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
 import { openPorts } from '../dataplane/firewall/openings.ts';
+import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
+import { isCutOff, proxyHealth } from '../dataplane/node-health.ts';
 import { boundPorts, proxyShare, type ReservedPort } from '../dataplane/proxy-share.ts';
 import type { EndpointServer } from './port-sink.ts';
+import type { NetworkState } from './sink-feeder.ts';
 
 /** Interval at which a node checks whether the proxy has bound or lost a published port. */
 export const boundPortsPollMs = 1000;
@@ -25,6 +28,9 @@ export interface IngressPortsParts {
     'whenStarted' | 'hasRoute' | 'setBoundPorts' | 'setOpenPorts' | 'drained'
   >;
   readonly reservedPorts: () => readonly ReservedPort[];
+  /** The managers' network state, with the backends that this node has taken out of rotation. */
+  readonly state: () => NetworkState;
+  readonly peers: () => ReadonlyMap<string, PeerState>;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -47,6 +53,7 @@ export class IngressPorts implements EndpointServer {
    * that it failed to bind.
    */
   #sent = { unreachable: '', failures: '' };
+  #hasApplied = false;
   #haveRoutesChanged = false;
   #failures: readonly PortFailure[] = [];
 
@@ -65,6 +72,17 @@ export class IngressPorts implements EndpointServer {
       ({ port, protocol, error }) =>
         `published port ${port}/${protocol} is not served on node ${this.#parts.hostname}: ${error}`,
     );
+  }
+
+  /** Whether clients should be sent to this node. It is the verdict of the health path, and also exists without routes. */
+  get health(): NodeHealth {
+    const health = this.#daemonHealth();
+    if (health !== NodeHealth.serving) return health;
+    if (!this.#hasApplied) return NodeHealth.starting;
+    if (this.#confirmedHttp === undefined) return health;
+    const { running, hasCertificates = false, failures } = this.#parts.proxy.status();
+    if (!running) return NodeHealth.starting;
+    return proxyHealth({ ...this.#confirmedHttp, health }, hasCertificates, failures);
   }
 
   async apply(
@@ -117,8 +135,19 @@ export class IngressPorts implements EndpointServer {
     }
   }
 
+  #daemonHealth(): NodeHealth {
+    const { nodeId, kernel, state } = this.#parts;
+    const { topology, endpoints } = state();
+    if (topology?.drainedNodes.includes(nodeId) === true) return NodeHealth.drained;
+    const peers = this.#parts.peers();
+    const reaches = (endpoint: Endpoint): boolean =>
+      peers.get(endpoint.nodeId) !== 'silent' && kernel.hasRoute(endpoint.address);
+    return isCutOff(nodeId, endpoints.values(), reaches) ? NodeHealth.cutOff : NodeHealth.serving;
+  }
+
   #isOutdated(): boolean {
     if (this.#sets.length === 0) return false;
+    if (this.#confirmedHttp && this.#confirmedHttp.health !== this.#daemonHealth()) return true;
     const { running, failures } = this.#parts.proxy.status();
     if (running && JSON.stringify(failures) !== this.#sent.failures) return true;
     if (!this.#haveRoutesChanged) return false;
@@ -138,13 +167,15 @@ export class IngressPorts implements EndpointServer {
 
   async #send(signal: AbortSignal): Promise<void> {
     const { proxy, kernel } = this.#parts;
-    const { sets, http, unreachable, refused } = this.#share();
+    const { sets, http: routes, unreachable, refused } = this.#share();
+    const http = routes && { ...routes, health: this.#daemonHealth() };
     const { failures } = await proxy.apply(this.#version, sets, signal, http);
     this.#confirmedHttp = http;
     this.#sent = { unreachable: unreachable.join(), failures: JSON.stringify(failures) };
     this.#noteFailures([...refused, ...failures]);
     kernel.setOpenPorts(openPorts(sets, http, failures));
     await kernel.setBoundPorts(boundPorts(sets, failures), signal);
+    this.#hasApplied = true;
   }
 
   #noteFailures(failures: readonly PortFailure[]): void {

@@ -126,6 +126,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   #certificates: Uint8Array | undefined;
   #certificatesSequence = 0;
   #certificatesApplied = 0;
+  #hasCertificates = false;
   #isReplacing = false;
   #sequence = 0;
   #pid = 0;
@@ -251,6 +252,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
       pid: this.#pid,
       version: this.#version,
       failures: this.#failures,
+      ...(this.#hasCertificates && { hasCertificates: true }),
       ...error,
     };
   }
@@ -359,6 +361,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
         },
         certificatesApplied: (sequence) => {
           this.#certificatesApplied = sequence;
+          this.#hasCertificates = true;
           this.#changed.notify();
         },
         namesApplied: (sequence) => {
@@ -426,6 +429,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
     this.#ending = undefined;
     this.#inFlight = undefined;
     this.#pid = 0;
+    this.#hasCertificates = false;
     this.#version = 0;
     this.#failures = [];
     this.#enter('unknown');
@@ -453,6 +457,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   #acknowledged(acknowledge: ProxyAcknowledge): void {
     this.#version = acknowledge.version;
     this.#failures = acknowledge.failures;
+    this.#hasCertificates ||= acknowledge.hasCertificates;
     const followed = this.#inFlight;
     // The proxy also sends an acknowledgement by itself, when a retry has bound a port.
     if (followed === undefined || followed.version !== acknowledge.version) return;

@@ -19,6 +19,8 @@ export interface ProxyStatus {
   readonly version: number;
   /** Published ports that are not served, and why. */
   readonly failures: readonly PortFailure[];
+  /** Present once the proxy has received the certificates and users of the routes. */
+  readonly hasCertificates?: true;
   /** Why no proxy runs although one is needed. */
   readonly error?: string;
 }

@@ -217,8 +217,14 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
   }
 
   status(): ProxyStatus {
-    const { version, failures } = this.#acknowledge();
-    return { running: !this.#isStopped, pid: 0, version, failures };
+    const { version, failures, hasCertificates } = this.#acknowledge();
+    return {
+      running: !this.#isStopped,
+      pid: 0,
+      version,
+      failures,
+      ...(hasCertificates && { hasCertificates }),
+    };
   }
 
   /** Calls `listener` when the failed ports change between two calls of `apply`, as when a retry has bound one. */
@@ -282,7 +288,8 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
 
   #acknowledge(): ProxyAcknowledge {
     const failures = [...this.#ports.failures, ...this.#http.failures];
-    return newProxyAcknowledge({ version: this.#version, failures });
+    const hasCertificates = this.#http.context.router.certificates.isLoaded;
+    return newProxyAcknowledge({ version: this.#version, failures, hasCertificates });
   }
 
   #accept(client: ByteStream, port: PortListener): void {

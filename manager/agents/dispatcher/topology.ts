@@ -6,6 +6,7 @@ import type { Peer, Topology } from '../../../proto/gen/dispatcher.ts';
 import {
   encodeRouteSettings,
   newRouteSettings,
+  NodeAvailability,
   type RouteSettings,
 } from '../../../proto/gen/specs.ts';
 import { routeSettingsOf } from '../../specs/routes.ts';
@@ -35,6 +36,7 @@ export function topologyOf(view: StoreView): Topology {
     peers: nodes.flatMap((node) => peerOf(node) ?? []),
     dataPathPort: view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort,
     routes: nodeRouteSettings(routeSettingsOf(view)),
+    drainedNodes: nodes.filter(isDrained).map(({ id }) => id),
     hostNames: hasFeature(view, 'hostNames'),
     tunnelSubnet: tunnel ? formatCidr({ ...tunnel, address: firstAddress(tunnel) }) : '',
   });
@@ -69,12 +71,17 @@ export function isSamePeer(before: NodeRow | undefined, after: NodeRow | undefin
   const was = before && peerOf(before);
   const is = after && peerOf(after);
   return (
+    isDrained(before) === isDrained(after) &&
     was?.dataPathAddress === is?.dataPathAddress &&
     was?.tunnelAddress === is?.tunnelAddress &&
     was?.localIngressOnly === is?.localIngressOnly &&
     was?.wireguardKey === is?.wireguardKey &&
     was?.otherAddresses.join() === is?.otherAddresses.join()
   );
+}
+
+function isDrained(node: NodeRow | undefined): boolean {
+  return node?.spec.availability === NodeAvailability.drain;
 }
 
 function peerOf({ id, tunnel, status }: NodeRow): Peer | undefined {

@@ -8,8 +8,15 @@ export class CertificateTable {
   #byHost = new Map<string, ProxyCertificate>();
   /** Key authorizations by host and path. */
   #challenges = new Map<string, string>();
+  #isLoaded = false;
+
+  /** False until the first `replace`. Until then, a host without a certificate here may have one on the managers. */
+  get isLoaded(): boolean {
+    return this.#isLoaded;
+  }
 
   replace({ certificates, challenges }: ProxyCertificates): void {
+    this.#isLoaded = true;
     this.#byHost = new Map(
       certificates.toReversed().flatMap((entry) => entry.hosts.map((host) => [host, entry])),
     );

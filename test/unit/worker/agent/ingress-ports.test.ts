@@ -43,6 +43,8 @@ function makeNode() {
     started: Promise.resolve(),
   };
   const ports = new IngressPorts({
+    state: () => ({ endpoints: new Map(), topology: undefined }),
+    peers: () => new Map(),
     nodeId: 'node1',
     hostname: 'alpha',
     clock,
