@@ -19,6 +19,7 @@ import { addJobVerbs } from './commands/job/options.ts';
 import { addNetworkVerbs } from './commands/network/options.ts';
 import { addNodeVerbs } from './commands/node/options.ts';
 import { addNotifyVerbs } from './commands/notify/options.ts';
+import { addEncryptionVerbs } from './commands/encryption/options.ts';
 import { addRiskVerbs } from './commands/risk/options.ts';
 import type { CommandInfo } from './render/command-info.ts';
 import { addRouteVerbs } from './commands/route/options.ts';
@@ -65,7 +66,7 @@ Run "shoal daemon --help" for the options of the node itself.
 /** The headings of `shoal --help`, each with its commands. Help keeps the order in which commands are added. */
 const helpGroups: Readonly<Record<string, string>> = {
   'Swarm:':
-    'daemon init join join-token unlock unlock-key ca leave backup restore import node cluster',
+    'daemon init join join-token unlock unlock-key ca encryption leave backup restore import node cluster',
   'Diagnosis:': 'status risk doctor ps top explain timeline notify',
   'Services:': 'deploy stack service compose job exec port-forward rebalance',
   'Resources:': 'network volume route secret config',
@@ -113,6 +114,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addTaskVerbs(program, run);
   addExplainVerbs(program, run);
   addNotifyVerbs(program, { run, lazy });
+  addEncryptionVerbs(program, { run, lazy });
   addRiskVerbs(program, { run, lazy });
   addExecVerb(program, run);
   addNodeVerbs(program, { run, lazy });

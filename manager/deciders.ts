@@ -16,6 +16,7 @@ import { hasRoom } from './scheduler/has-room.ts';
 import { Scheduler } from './scheduler/scheduler.ts';
 import type { Decider } from './store/decider.ts';
 import { GroupDecider } from './volumes/placement/group-decider.ts';
+import { MeshDecider } from './mesh/mesh-decider.ts';
 
 /**
  * Creates the deciders for one leader term, in the order in which they receive each store event.
@@ -39,5 +40,6 @@ export function standardDeciders(
     new RebalanceDecider(hasRoom, spreadPlanner(scheduler.derivedIndex)),
     new ReaperDecider(),
     new RootRotationDecider(),
+    new MeshDecider(),
   ];
 }

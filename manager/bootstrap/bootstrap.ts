@@ -13,6 +13,7 @@ import {
 import { newNetworkSpec, newNodeSpec, NodeRole } from '../../proto/gen/specs.ts';
 import type { ClusterSpec, NodeAvailability } from '../../proto/gen/specs.ts';
 import type { NewAuthority } from '../ca/authority.ts';
+import { encryptedFromStart } from '../mesh/stages.ts';
 import type { SetRequest } from '../proposer/port.ts';
 import { newestLevel } from '../store/levels.ts';
 import { createOp } from '../store/ops.ts';
@@ -36,6 +37,8 @@ export interface Bootstrap {
   readonly nodeAddress: string;
   /** CIDR of the ingress network. */
   readonly ingressSubnet: string;
+  /** The present time, for a cluster that encrypts all traffic from the start. */
+  readonly encryptedAtMs?: number | undefined;
 }
 
 /**
@@ -69,6 +72,7 @@ export function bootstrapSet(bootstrap: Bootstrap): SetRequest {
 
 function initialCluster(bootstrap: Bootstrap): ReturnType<typeof newCluster> {
   const { trustRootPem, issuerSubject, issuerPublicKey } = bootstrap.foundation;
+  const { encryptedAtMs } = bootstrap;
   return newCluster({
     id: bootstrap.clusterId,
     spec: bootstrap.spec,
@@ -82,6 +86,7 @@ function initialCluster(bootstrap: Bootstrap): ReturnType<typeof newCluster> {
       subnetSize: bootstrap.subnetSize,
       dataPathPort: bootstrap.dataPathPort,
       founderRaftId: bootstrap.raftId,
+      mesh: encryptedAtMs === undefined ? undefined : encryptedFromStart(encryptedAtMs),
     }),
   });
 }

@@ -21,6 +21,7 @@ import type { ManagerAddress } from '../../proto/gen/dispatcher.ts';
 import { newNode, newNodeLifecycle, newNodeStatus, NodeState } from '../../proto/gen/objects.ts';
 import type { NodeLifecycle } from '../../proto/gen/objects.ts';
 import { newNodeSpec, NodeAvailability, NodeRole } from '../../proto/gen/specs.ts';
+import { requireCanEncrypt } from '../mesh/join.ts';
 import type { ProposerPort, SetRequest } from '../proposer/port.ts';
 import { clusterRestore } from '../store/cluster-restore.ts';
 import { canManage, newestLevel, tooOldToManage } from '../store/levels.ts';
@@ -98,6 +99,7 @@ export class JoinService {
     await this.#requireKey(request.publicKey);
     requireAvailability(request.availability);
     requireCanFollow(this.#cluster(), request.levelMax);
+    requireCanEncrypt(this.#view, request);
     const host = checkAddress(request.address === '' ? (peer.host ?? '') : request.address);
     checkReach(host, peer.host);
     refuseOriginalAddress(clusterRestore(this.#view)?.originalAddresses, [host, peer.host]);

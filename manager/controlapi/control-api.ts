@@ -48,6 +48,7 @@ import { awaitDemotion, type StoreChanges } from './nodes/await-demotion.ts';
 import { prepareRoot, withCaUpdate, type CaParts } from './cluster/ca-update.ts';
 import { NotifierControl } from './cluster/notifier-control.ts';
 import { ProblemControl, type DaemonFacts } from './cluster/problem-control.ts';
+import { EncryptionControl } from './cluster/encryption-control.ts';
 import { RiskControl } from './cluster/risk-control.ts';
 import { requireCluster, updateClusterChange } from './cluster/cluster.ts';
 import {
@@ -148,6 +149,7 @@ export class ControlApi implements ClusterApi {
   readonly moves: MoveControl;
   readonly containers: TaskContainers;
   readonly problems: ProblemControl;
+  readonly encryption: EncryptionControl;
   readonly risks: RiskControl;
   readonly routes: RouteControl;
   readonly stacks: StackControl;
@@ -174,6 +176,7 @@ export class ControlApi implements ClusterApi {
     this.containers = new TaskContainers(parts);
     this.moves = new MoveControl(parts);
     this.problems = new ProblemControl(parts);
+    this.encryption = new EncryptionControl(parts);
     this.risks = new RiskControl(parts);
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.history = new HistoryControl(parts, this);

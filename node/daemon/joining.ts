@@ -54,6 +54,8 @@ export interface JoinPlan {
   /** The expected digest of the root CA certificate, from the join token. */
   readonly rootDigest: string;
   readonly availability: NodeAvailability;
+  /** Why the host cannot encrypt its traffic, or empty. Absent until the host has been probed. */
+  readonly encryptionError?: string;
 }
 
 export interface JoinParts {
@@ -171,6 +173,8 @@ async function askToJoin(
   const request = newJoinRequest({
     levelMax: newestLevel,
     token: plan.token,
+    canEncrypt: plan.encryptionError === '',
+    encryptionError: plan.encryptionError ?? '',
     publicKey: key.publicKey,
     availability: plan.availability,
     address: plan.advertise?.host ?? '',

@@ -30,6 +30,7 @@ import { LockedWorker } from '../roles/locked-worker.ts';
 import { hasSegments } from '../roles/role-tracker.ts';
 import { Roles } from '../roles/roles.ts';
 import { bindAddress, readHostPort, withAdvertise, withDefaultAdvertise } from './addresses.ts';
+import { probeEncryption, requireEncryption } from './encryption-check.ts';
 import { enrol, planJoin } from './joining.ts';
 import { leaveRefusal } from './leaving.ts';
 import { loadManagerCode } from './load-manager-code.ts';
@@ -225,6 +226,7 @@ export class Node implements NodeControl, AsyncDisposable {
     const listen = bindAddress(plan.identity);
     await checkBesideSwarm(this.#parts, { listen, cluster: plan.bootstrap }, context.signal);
     await requireManagerPorts(listen);
+    if (request.encrypt === true) await requireEncryption(this.#parts.commands, context.signal);
     this.#step({ kind: 'initRequested' });
     try {
       await this.#clearWaste();
@@ -252,11 +254,14 @@ export class Node implements NodeControl, AsyncDisposable {
     if (refusal !== undefined) throw refusal;
     await checkBesideSwarm(this.#parts, { listen: plan.listen }, context.signal);
     await requireManagerPorts(plan.listen);
+    const encryptionError = await probeEncryption(this.#parts.commands, context.signal);
     const { clock } = this.#parts;
     const untilMs = clock.nowMs() + joinWaitMs;
     this.#step({ kind: 'joinRequested' });
     const deadline = { clock, durationMs: joinWaitMs, signal: context.signal };
-    await this.#enrol(() => withDeadline(deadline, (inner) => enrol(this.#parts, plan, inner)));
+    await this.#enrol(() =>
+      withDeadline(deadline, (inner) => enrol(this.#parts, { ...plan, encryptionError }, inner)),
+    );
     this.#step({ kind: 'enrolled' });
     this.#resuming = this.#resume();
     await this.#awaitRoles(Math.max(0, untilMs - clock.nowMs()), context.signal);

@@ -23,6 +23,7 @@ import { notifierRoutes } from './routes/notifiers.ts';
 import { pingRoutes } from './routes/ping.ts';
 import { portForwardRoutes } from './routes/port-forward.ts';
 import { registryRoutes } from './routes/registries.ts';
+import { encryptionRoutes } from './routes/encryption.ts';
 import { riskRoutes } from './routes/risks.ts';
 import { reportRoutes } from './routes/reports.ts';
 import { rolloutRoutes } from './routes/rollouts.ts';
@@ -81,6 +82,7 @@ export function allRoutes(
     ...backupRoutes(parts),
     ...tokenRoutes(parts),
     ...registryRoutes(parts),
+    ...encryptionRoutes(parts),
     ...riskRoutes(parts),
     ...notifierRoutes(parts),
     ...imageRoutes(parts),

@@ -14,6 +14,7 @@ import type { LogSearch } from './log-search.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
 import type { NewNotifier, NotifierInfo, NotifierRequest } from './notifiers.ts';
 import type { OneOffCreated, OneOffStatus } from './one-offs.ts';
+import type { EncryptionOffRequest, EncryptionStatus } from './encryption.ts';
 import type { Problem } from './problems.ts';
 import type { Risk, RiskIds } from './risks.ts';
 import type * as routes from './routes.ts';
@@ -74,6 +75,12 @@ export const shoalRoutes = {
   'POST /shoal/risks/accept': admin as Post<RiskIds, RiskIds>,
   /** Ends the acceptance of risks. */
   'POST /shoal/risks/unaccept': admin as Post<RiskIds, RiskIds>,
+  /** Whether all traffic between nodes is encrypted, and the progress of a switch. */
+  'GET /shoal/encryption': reader as Route<EncryptionStatus>,
+  /** Starts to encrypt all traffic between nodes. The switch goes back if a tunnel fails its test. */
+  'POST /shoal/encryption/on': admin as Route<EncryptionStatus>,
+  /** Starts to return to clear traffic. The switch goes back if a clear path fails its test. */
+  'POST /shoal/encryption/off': admin as Route<EncryptionStatus, { body: EncryptionOffRequest }>,
   /** Runs the checks of `shoal doctor`. The status is 200 whatever they find. */
   'GET /shoal/doctor': operator as Route<DoctorReport>,
   /** Whether each service works, and why not. `service` selects one by name or id. */

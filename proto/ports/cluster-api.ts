@@ -24,6 +24,7 @@ import type { TimelineReport } from '../http/timeline.ts';
 import type { Filters, ObjectMeta, RequestContext, RowList } from '../../common/ports/api-call.ts';
 import type { NotifierApi } from './notifier-api.ts';
 import type { ProblemApi } from './problem-api.ts';
+import type { EncryptionApi } from './encryption-api.ts';
 import type { RiskApi } from './risk-api.ts';
 import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
@@ -247,6 +248,7 @@ export interface ClusterApi {
   readonly moves: MoveApi;
   readonly containers: TaskContainerApi;
   readonly problems: ProblemApi;
+  readonly encryption: EncryptionApi;
   readonly risks: RiskApi;
   readonly routes: RouteApi;
   readonly stacks: StackApi;

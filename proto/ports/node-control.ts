@@ -24,6 +24,8 @@ export interface InitRequest {
   readonly dataPathAddress: string;
   readonly dataPathPort: number;
   readonly forceNewCluster: boolean;
+  /** All traffic between nodes is encrypted from the start. */
+  readonly encrypt?: boolean;
   readonly availability: NodeAvailability;
   readonly addressPools: readonly string[];
   readonly subnetSize: number;

@@ -46,7 +46,12 @@ const common = ['common/pure', 'common/ports', 'common/run'];
 const shared = [...common, 'proto/gen', 'proto/http', 'proto/rpc', 'proto/ports', 'proto/streams'];
 const deciders = ['manager/scheduler', 'manager/orchestrator', 'manager/allocator'];
 const model = ['manager/store', 'manager/specs', 'manager/volumes/rules', 'manager/traffic'];
-const reports = ['manager/reports/explain', 'manager/reports/timeline', 'manager/releases'];
+const reports = [
+  'manager/reports/explain',
+  'manager/reports/timeline',
+  'manager/releases',
+  'manager/mesh',
+];
 const aboveReports = ['manager/volumes/placement', 'manager/reports/problems'];
 const managerPure = [
   ...model,
@@ -179,6 +184,7 @@ function pureManager(): Folder[] {
       'manager/reports/timeline',
     ]),
     folder('pure', 'manager/reports/timeline', [...shapes, ...model]),
+    folder('pure', 'manager/mesh', [...shapes, ...model, 'manager/reports/timeline']),
     ...aboveReports.map((path) =>
       folder('pure', path, [...shapes, ...model, ...deciders, ...reports]),
     ),

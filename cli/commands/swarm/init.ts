@@ -1,5 +1,6 @@
 import { rotateLogsLabel } from '../../../common/pure/labels.ts';
 import type { CommandContext } from '../context.ts';
+import { awaitEncryption, requireEncryptingDaemon } from '../encryption/encryption.ts';
 import { parseCertExpiry, parseCount } from '../service/spec/quantities.ts';
 import { given } from '../service/spec/template.ts';
 import { runUnlockKey } from './unlock.ts';
@@ -15,6 +16,7 @@ export interface InitFlags {
   readonly availability: string;
   readonly forceNewCluster?: boolean;
   readonly autolock?: boolean;
+  readonly encrypt?: boolean;
   readonly rotateLogs?: string;
 }
 
@@ -28,10 +30,12 @@ export async function runInit(
   signal: AbortSignal,
 ): Promise<void> {
   const body = buildInit(flags);
+  if (flags.encrypt === true) await requireEncryptingDaemon(context, signal);
   const nodeId = await context.api.call({ method: 'POST', path: '/swarm/init', body }, signal);
   const id = typeof nodeId === 'string' ? nodeId : '';
   context.out(`Swarm initialized: current node (${id}) is now a manager.\n`);
   if (flags.autolock === true) await runUnlockKey(context, {}, signal);
+  if (flags.encrypt === true) await awaitEncryption(context, { wanted: true, quiet: true }, signal);
 }
 
 function buildInit(flags: InitFlags): Readonly<Record<string, unknown>> {
@@ -50,6 +54,7 @@ function buildInit(flags: InitFlags): Readonly<Record<string, unknown>> {
     SubnetSize: subnetMaskBits,
     ForceNewCluster: flags.forceNewCluster === true,
     AutoLockManagers: flags.autolock === true,
+    Encrypt: flags.encrypt,
     Spec: {
       Labels: given(flags.rotateLogs, (services) => ({ [rotateLogsLabel]: services })),
       Orchestration: retention,

@@ -78,6 +78,7 @@ function addInit(program: Command, run: RunBody): void {
         'none',
       ]),
     )
+    .option('--encrypt', 'encrypt all traffic between nodes; every node needs WireGuard')
     .option('--autolock', 'encrypt the keys of managers: a restarted manager needs the unlock key')
     .option('--force-new-cluster', 'recover from a lost quorum, with this node as the only manager')
     .addOption(availabilityOption())

@@ -31,6 +31,7 @@ function keyOf({ table, key, before, after }: StoreEvent): string | undefined {
 function isSameCluster(before: ClusterRow | undefined, after: ClusterRow | undefined): boolean {
   return (
     before?.lifecycle.level === after?.lifecycle.level &&
+    before?.lifecycle.mesh?.round === after?.lifecycle.mesh?.round &&
     isSameRouteSettings(before?.spec.routes, after?.spec.routes)
   );
 }

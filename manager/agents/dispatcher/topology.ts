@@ -9,6 +9,7 @@ import {
   NodeAvailability,
   type RouteSettings,
 } from '../../../proto/gen/specs.ts';
+import { meshOf } from '../../specs/mesh.ts';
 import { routeSettingsOf } from '../../specs/routes.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -38,6 +39,8 @@ export function topologyOf(view: StoreView): Topology {
     routes: nodeRouteSettings(routeSettingsOf(view)),
     drainedNodes: nodes.filter(isDrained).map(({ id }) => id),
     hostNames: hasFeature(view, 'hostNames'),
+    meshStage: meshOf(view).stage,
+    meshRound: meshOf(view).round,
     tunnelSubnet: tunnel ? formatCidr({ ...tunnel, address: firstAddress(tunnel) }) : '',
   });
 }

@@ -21,6 +21,13 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'root rotation completed': "the rotation of the cluster's root CA completed",
     'route settings update': 'the settings of HTTP routes were updated',
 
+    'encryption on': 'encryption of all traffic between nodes was requested',
+    'encryption off': 'clear traffic between nodes was requested',
+    'encryption step': 'the nodes began {detail}',
+    'encryption switch failed': 'the switch of encryption went back: {detail}',
+    'traffic encrypted': 'every node confirmed that its traffic is encrypted',
+    'traffic in clear': 'the nodes confirmed that their traffic is in clear',
+
     'risk accept': 'the risk {detail} was accepted',
     'risk unaccept': 'the risk {detail} is no longer accepted',
 

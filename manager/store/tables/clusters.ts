@@ -39,8 +39,8 @@ export const clusters: TableDescription<ClusterRow, Cluster> = plainTable({
       property: 'lifecycle',
       versionProperty: 'lifecycleVersion',
       empty: newClusterLifecycle,
-      levelOf: ({ nextRootPem }: ClusterLifecycle) =>
-        levelNeeded({ certificateRotation: nextRootPem !== '' }),
+      levelOf: ({ nextRootPem, mesh }: ClusterLifecycle) =>
+        levelNeeded({ encryptedMesh: mesh !== undefined, certificateRotation: nextRootPem !== '' }),
     },
   ],
 });

@@ -60,6 +60,11 @@ async function initSwarm({ control }: ApiParts, call: Call): Promise<Response> {
     throw new ShoalError('alreadyInSwarm', 'this node is already part of a swarm');
   }
   const request = readInitRequest(body);
+  if (isForced && request.encrypt === true)
+    throw new ShoalError(
+      'invalidArgument',
+      '--force-new-cluster keeps encryption as it is: leave out --encrypt, and run "shoal encryption on" afterwards',
+    );
   const id = await control.init(call.context, request);
   if (isForced && request.spec.autoLockManagers) await enableAutolock(control.cluster(), call);
   return jsonReply(200, id);
@@ -90,6 +95,7 @@ function readInitRequest(body: JsonValue): InitRequest {
     dataPathAddress: fields.text('DataPathAddr'),
     dataPathPort: fields.count32('DataPathPort'),
     forceNewCluster: fields.flag('ForceNewCluster'),
+    encrypt: fields.flag('Encrypt'),
     availability: availability(fields),
     addressPools: fields.texts('DefaultAddrPool'),
     subnetSize: fields.count32('SubnetSize'),

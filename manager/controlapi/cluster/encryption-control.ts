@@ -1,0 +1,69 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import { lastingRefusal } from '../../../common/pure/errors.ts';
+import type { MeshState } from '../../../proto/gen/objects.ts';
+import type { EncryptionStatus } from '../../../proto/http/encryption.ts';
+import type { EncryptionApi, EncryptionWish } from '../../../proto/ports/encryption-api.ts';
+import { obstacleOf, summarize } from '../../mesh/obstacles.ts';
+import { isTest, meshWrite, participants, turn } from '../../mesh/stages.ts';
+import { encryptionStatus } from '../../mesh/status.ts';
+import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { meshOf } from '../../specs/mesh.ts';
+import type { StoreView } from '../../store/view.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
+import { requireCluster } from './cluster.ts';
+
+interface EncryptionParts extends SubmitParts {
+  readonly wallMs: () => number;
+}
+
+/** Stores the wish to encrypt all traffic between nodes. `MeshDecider` carries it out. */
+export class EncryptionControl implements EncryptionApi {
+  readonly #parts: EncryptionParts;
+
+  constructor(parts: EncryptionParts) {
+    this.#parts = parts;
+  }
+
+  async status({ signal }: RequestContext): Promise<EncryptionStatus> {
+    await this.#parts.proposer.barrier(signal);
+    return encryptionStatus(this.#parts.proposer.view, this.#nowMs());
+  }
+
+  async turn(context: RequestContext, wish: EncryptionWish): Promise<EncryptionStatus> {
+    const { proposer } = this.#parts;
+    await proposer.barrier(context.signal);
+    const mesh = meshOf(proposer.view);
+    if (!follows(mesh, wish) || mesh.failure !== '')
+      await submitChange(this.#parts, context, (view) => {
+        const reason = wish === 'on' ? 'encryption on' : 'encryption off';
+        const next = stateFor(view, wish, this.#nowMs());
+        return { ...meshWrite(requireCluster(view), reason, next), result: undefined };
+      });
+    return await this.status(context);
+  }
+
+  #nowMs(): number {
+    return Math.max(this.#parts.proposer.view.clusterMs, this.#parts.wallMs());
+  }
+}
+
+function follows({ wanted, switching, forced }: MeshState, wish: EncryptionWish): boolean {
+  if (wish === 'forced-off' && switching) return forced;
+  return wanted === (wish === 'on');
+}
+
+function stateFor(view: StoreView, wish: EncryptionWish, nowMs: number): MeshState {
+  const mesh = { ...meshOf(view), failure: '', remedy: '' };
+  if (follows(mesh, wish)) return mesh;
+  const next = turn({ ...mesh, forced: wish === 'forced-off' }, wish === 'on', nowMs);
+  const needed = isTest(next) ? participants(view, next) : [];
+  const obstacle = summarize(needed.flatMap((node) => obstacleOf(node) ?? []));
+  if (obstacle) {
+    const force = next.wanted ? '' : '; or use --force';
+    throw lastingRefusal(
+      `cannot turn encryption ${wish}: ${obstacle.cause}. Nothing was changed: ${obstacle.remedy}${force}`,
+    );
+  }
+  checkFeatureLevel(view, 'encryptedMesh', 'encrypting all traffic needs');
+  return next;
+}

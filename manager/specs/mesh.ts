@@ -1,0 +1,20 @@
+import { Capability } from '../../common/pure/capabilities.ts';
+import { MeshStage, newMeshState, type MeshState } from '../../proto/gen/objects.ts';
+import type { NodeRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+
+/** What a node needs to encrypt all its traffic. */
+export const meshCapabilities: readonly Capability[] = [Capability.mesh, Capability.encryption];
+
+export function meshOf(view: StoreView): MeshState {
+  return view.cluster()?.lifecycle.mesh ?? newMeshState();
+}
+
+/** True while no node may send in clear. */
+export function sendsEncrypted(view: StoreView): boolean {
+  return meshOf(view).stage >= MeshStage.meshSending;
+}
+
+export function canEncrypt({ status }: NodeRow): boolean {
+  return meshCapabilities.every((one) => status.description?.capabilities.includes(one) === true);
+}
