@@ -198,7 +198,9 @@ export class Dispatcher implements DispatcherServer {
   async heartbeat(request: HeartbeatRequest, call: ServerCall): Promise<HeartbeatResponse> {
     const session = this.#sessions.current(request.sessionId, call);
     const periodMs = this.#detector.heartbeatPeriodMs;
-    if (request.ping) return newHeartbeatResponse({ periodMs });
+    // A node adopts a new period at once, so the ping that learns of it must move the deadline too.
+    if (request.ping && periodMs === session.periodMs) return newHeartbeatResponse({ periodMs });
+    session.periodMs = periodMs;
     this.#detector.recordLocal(session, request);
     this.#exchange.publish(call.peer.nodeId);
     if (request.returning || request.leaving)
@@ -358,6 +360,7 @@ export class Dispatcher implements DispatcherServer {
   #open(nodeId: NodeId, hello: SessionRequest): NodeSession {
     const readsNetworks = hello.description?.capabilities.includes(Capability.networks) === true;
     const session = this.#sessions.open(nodeId, readsNetworks);
+    session.periodMs = this.#detector.heartbeatPeriodMs;
     this.#detector.recordLocal(session, session.heartbeat);
     this.#parts.acks.forget(nodeId);
     // An endpoint version from before a forced recovery or a restore is not comparable with ours.

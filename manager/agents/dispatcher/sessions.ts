@@ -25,6 +25,8 @@ export interface NodeSession {
   /** The last heartbeat, and when it came. An empty one stands for the opening of the session. */
   heartbeat: HeartbeatRequest;
   heardAtMs: number;
+  /** The heartbeat period at that time. */
+  periodMs?: number;
   /** True while the node is asked for extra heartbeats. */
   isSuspected: boolean;
   /** The description that opened the session, while the store lacks its warnings. */

@@ -10,7 +10,9 @@ export function upgradeSteps(cluster: Cluster): void {
   test('neither the upgrade nor the next unchanged deploy restarts a task', async () => {
     const before = await containers();
     // As the guide advises: on a busy machine, a daemon's restart can outlast the default 30 s.
-    await cluster.must('docker swarm update --dispatcher-heartbeat 40s');
+    await cluster.must(
+      'for s in 10 20 40; do docker swarm update --dispatcher-heartbeat "$s"s; sleep $s; done',
+    );
     for (const host of cluster.bed.hosts) {
       expect(await host.stop()).toBe(0);
       host.node.program = shoalProgram;

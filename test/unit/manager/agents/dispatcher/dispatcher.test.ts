@@ -6,6 +6,7 @@ import { limits } from '../../../../../common/pure/limits.ts';
 import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';
 import {
   newAssignmentsRequest,
+  newHeartbeatRequest,
   newReportStatusRequest,
   newSessionRequest,
   newTaskReport,
@@ -191,6 +192,16 @@ describe('liveness', () => {
     expect(rig.fixture.view.node(nodeId('one'))?.status.message).toBe('heartbeat failure');
     expect(session.ended).toBe('unavailable');
     await one.open();
+    expect(rig.state('one')).toBe(NodeState.nodeReady);
+  });
+
+  test('follows a longer period that the node learns from a ping', async () => {
+    await one.open();
+    const value = newCluster({ id: 'c', spec: newClusterSpec({ heartbeatPeriodNs: 40e9 }) });
+    rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
+    const ping = newHeartbeatRequest({ sessionId: one.sessionId, ping: true });
+    expect((await one.client.heartbeat(ping, one.options)).periodMs).toBe(40_000);
+    await rig.clock.advance(41_000);
     expect(rig.state('one')).toBe(NodeState.nodeReady);
   });
 
