@@ -9,13 +9,15 @@ import type { Namespaces } from '../lib/namespaces.ts';
 import { cgroupOf, makeTestbedFolder, removeLeftovers, removeTestbed } from './leftovers.ts';
 import { Network } from './network.ts';
 import { Server, type ServerKind } from './server.ts';
+import { VirtualMachine } from './virtual-machine.ts';
 
 const run = promisify(execFile);
-const treeScript = join(import.meta.dirname, 'server-tree.sh');
 /** Building the servers' files takes minutes, so they are kept between runs. */
 const treeCache = '/var/cache/shoal-test';
 /** `shoal cluster` installs packages on all servers, and reboots them. */
 const commandLimitMs = 400_000;
+/** Virtual machines are numbered from here, clear of the servers. */
+const firstMachine = 21;
 
 /**
  * Servers with systemd, sshd and a firewall on one network, and a laptop that reaches them over ssh. Shoal is not installed.
@@ -28,6 +30,7 @@ export class Servers implements AsyncDisposable {
   readonly share: string;
   /** The laptop's home directory. */
   readonly home: string;
+  readonly #machines: VirtualMachine[] = [];
   readonly #network: Network;
   readonly #directory: string;
   readonly #tree: string;
@@ -42,7 +45,7 @@ export class Servers implements AsyncDisposable {
 
   static async start(kinds: readonly ServerKind[]): Promise<Servers> {
     await removeLeftovers();
-    const tree = await buildTree();
+    const tree = await buildOnce('servers', 'server-tree.sh');
     const servers = new Servers(await Network.open(), await makeTestbedFolder(), tree);
     try {
       await servers.#prepareLaptop();
@@ -70,6 +73,20 @@ export class Servers implements AsyncDisposable {
     this.all.push(server);
     await server.start();
     return server;
+  }
+
+  /** Boots a virtual machine on the servers' network. */
+  async addMachine(): Promise<VirtualMachine> {
+    const machine = new VirtualMachine({
+      image: await buildOnce('machine', 'machine-image.sh', this.#tree),
+      number: firstMachine + this.#machines.length,
+      network: this.#network,
+      directory: this.#directory,
+      keys: join(this.home, '.ssh'),
+    });
+    this.#machines.push(machine);
+    await machine.start();
+    return machine;
   }
 
   /** Returns server `number`, counting from 1. */
@@ -102,7 +119,7 @@ export class Servers implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.allSettled(this.all.map((server) => server.close()));
+    await Promise.allSettled([...this.all, ...this.#machines].map((server) => server.close()));
     await this.#network.end();
     await removeTestbed(this.#directory);
   }
@@ -120,10 +137,16 @@ export class Servers implements AsyncDisposable {
   }
 }
 
-async function buildTree(): Promise<string> {
-  const hash = createHash('sha256').update(await readFile(treeScript));
-  const tree = join(treeCache, `servers-${hash.digest('hex').slice(0, 12)}`);
+/** Runs a script of this folder, which fills a directory of the cache. @returns that directory */
+async function buildOnce(name: string, file: string, ...args: readonly string[]): Promise<string> {
+  const script = join(import.meta.dirname, file);
+  const hash = createHash('sha256')
+    .update(await readFile(script))
+    .update(args.join());
+  const tree = join(treeCache, `${name}-${hash.digest('hex').slice(0, 12)}`);
   await mkdir(treeCache, { recursive: true });
-  await run('flock', [`${tree}.lock`, 'sh', treeScript, tree], { maxBuffer: 16 * 1024 * 1024 });
+  await run('flock', [`${tree}.lock`, 'sh', script, tree, ...args], {
+    maxBuffer: 16 * 1024 * 1024,
+  });
   return tree;
 }

@@ -1,0 +1,45 @@
+#!/bin/sh
+# machine-image.sh DIRECTORY TREE: builds the disk, kernel and initrd of the virtual machines, unless DIRECTORY has them.
+#
+# The disk holds the files that server-tree.sh has put into TREE, with Debian's kernel. It lacks wireguard-go, so only the module can encrypt.
+set -eu
+directory=$1 tree=$2
+[ ! -e "$directory/complete" ] || exit 0
+root=$directory/root
+export DEBIAN_FRONTEND=noninteractive LC_ALL=C
+
+rm -rf "$directory"
+mkdir -p "$directory/upper/usr/sbin" "$directory/work" "$root"
+
+# The kernel passes the parameters that it does not know to this script, as variables.
+cat >"$directory/upper/usr/sbin/personalize" <<'END'
+#!/bin/sh
+echo "$machine_name" >/etc/hostname
+printf '127.0.0.1 localhost\n127.0.1.1 %s\n' "$machine_name" >/etc/hosts
+printf '[Match]\nName=eth0\n[Network]\nAddress=%s/24\nGateway=%s\n' "$machine_address" "$machine_gateway" >/etc/systemd/network/10-eth0.network
+mkdir -p /root/.ssh
+echo "ssh-ed25519 $machine_key" >/root/.ssh/authorized_keys
+exec /sbin/init
+END
+chmod +x "$directory/upper/usr/sbin/personalize"
+
+install='
+  echo "deb http://deb.debian.org/debian trixie main" >/etc/apt/sources.list.d/debian.list
+  apt-get update -qq
+  apt-get install -y -qq --no-install-recommends linux-image-cloud-amd64 initramfs-tools zstd udev kmod e2fsprogs
+  apt-get purge -y -qq wireguard-go
+  rm /etc/apt/sources.list.d/debian.list
+  apt-get clean
+  apt-get update -qq
+  ssh-keygen -q -t ed25519 -N "" -f /etc/ssh/ssh_host_ed25519_key'
+layers="lowerdir=$tree/engine:$tree/base,upperdir=$directory/upper,workdir=$directory/work"
+unshare --mount --pid --fork sh -ec '
+  mount -t overlay -o "$2" overlay "$1"
+  mount -t proc proc "$1/proc"
+  install -D /etc/resolv.conf "$1/run/systemd/resolve/stub-resolv.conf"
+  chroot "$1" sh -ec "$3"
+  umount "$1/proc"
+  cp -L "$1/vmlinuz" "$1/initrd.img" "$1/etc/ssh/ssh_host_ed25519_key.pub" "$4"
+  mke2fs -q -t ext4 -d "$1" "$4/disk.img" 8G' image "$root" "$layers" "$install" "$directory"
+rm -r "$directory/upper" "$directory/work" "$root"
+touch "$directory/complete"
