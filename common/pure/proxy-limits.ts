@@ -6,6 +6,7 @@ export const proxyLimits = [
   'client-requests',
   'connection-limit',
   'rate-limit',
+  'untrusted-proxy',
 ] as const;
 
 export type ProxyLimit = (typeof proxyLimits)[number];

@@ -1,3 +1,4 @@
+import { defaultHost } from '../../common/pure/default-host.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { RouteTls, type HttpRoute } from '../../proto/gen/specs.ts';
 import type { StoreEvent } from '../store/events.ts';
@@ -20,6 +21,8 @@ export function certificateSources(view: StoreView): ReadonlyMap<string, Certifi
     for (const route of routes.filter((each) => each.tls === tls))
       for (const host of route.hosts) if (!sources.has(host)) sources.set(host, route);
   }
+  // No CA can issue a certificate for the default route.
+  if (sources.get(defaultHost)?.tls !== RouteTls.secret) sources.delete(defaultHost);
   return sources;
 }
 

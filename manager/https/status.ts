@@ -1,3 +1,4 @@
+import { defaultHost } from '../../common/pure/default-host.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import type { CertificateState } from '../../proto/gen/objects.ts';
 import { RouteTls } from '../../proto/gen/specs.ts';
@@ -58,7 +59,8 @@ function secretDetails(
   return {
     State: facts.notAfterMs > wallMs ? 'valid' : 'expired',
     ExpiresAt: formatRfc3339(facts.notAfterMs),
-    ...(!facts.covers(host) && { Error: 'the certificate in the secret does not name this host' }),
+    ...(host !== defaultHost &&
+      !facts.covers(host) && { Error: 'the certificate in the secret does not name this host' }),
   };
 }
 

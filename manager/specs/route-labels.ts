@@ -1,3 +1,4 @@
+import { defaultHost } from '../../common/pure/default-host.ts';
 import { routeSecretName } from '../../common/pure/route-secret-name.ts';
 import {
   GuardLabel,
@@ -42,13 +43,26 @@ export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
     sticky: choice(labels, RouteLabel.sticky) === 'cookie',
     ...parseTls(labels),
   });
-  const wildcard = route.hosts.find((host) => host.startsWith('*'));
+  const wildcard = route.hosts.find((host) => host.startsWith('*.'));
   if (wildcard !== undefined && route.tls === RouteTls.auto) {
     throw labelError(
       `label ${RouteLabel.tls}=auto cannot be used with the wildcard ${wildcard} in ${RouteLabel.host}: an HTTP-01 challenge cannot prove a wildcard; use internal or secret:NAME`,
     );
   }
+  if (route.hosts.includes(defaultHost)) checkDefaultRoute(route);
   return route;
+}
+
+function checkDefaultRoute(route: HttpRoute): void {
+  const subject = `the default route (${RouteLabel.host}=${defaultHost})`;
+  if (route.path !== '/')
+    throw labelError(
+      `label ${RouteLabel.path} cannot be used with ${subject}, which takes every path`,
+    );
+  if (route.hosts.length === 1 && (route.tls === RouteTls.auto || route.tls === RouteTls.internal))
+    throw labelError(
+      `label ${RouteLabel.tls}=${tlsLabelValue(route)}: ${subject} has no name to issue a certificate for: add a host name, or use secret:NAME`,
+    );
 }
 
 /** The names of all `shoal.http.*` labels. */
@@ -93,6 +107,7 @@ function parseHosts(label: string, value: string): string[] {
 }
 
 function parseHost(label: string, name: string): string {
+  if (name === defaultHost) return name;
   // Checked before the case is folded, because some other characters fold to ASCII letters.
   if (/[^ -~]/.test(name))
     refuse(label, name, 'must be ASCII: write an international name as xn--...');

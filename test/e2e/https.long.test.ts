@@ -7,6 +7,7 @@ import type { Host } from '../integration/testbed/host.ts';
 import { outsideAddress } from '../integration/testbed/network.ts';
 import { Pebble } from '../lib/peers/pebble.ts';
 import { selfSignedPem } from '../lib/worker/route-certificates.ts';
+import { cdnSteps } from './https/cdn-steps.ts';
 import { runCommand } from './lib/clients.ts';
 import { sharedCluster } from './smoke/cluster.ts';
 import { until } from './smoke/mesh-service.ts';
@@ -156,6 +157,10 @@ test('the internal CA signs a wildcard under the root that it prints', async () 
 
 describe('a route to gunicorn', () => {
   gunicornSteps(cluster);
+});
+
+describe('behind a CDN', () => {
+  cdnSteps(cluster);
 });
 
 test("a secret's key is on no disk, and outlives the daemon or the proxy", async () => {

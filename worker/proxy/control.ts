@@ -13,6 +13,7 @@ import {
   newProxyNamesApplied,
   type DnsStats,
   type FromProxyMessage,
+  NodeHealth,
   type ProxyAcknowledge,
   type ProxyEndpoints,
   type ProxyHello,
@@ -77,7 +78,9 @@ export class ProxyControl implements AsyncDisposable {
     const { proxy, snapshot, log } = this.#dependencies;
     const last = await snapshot.load();
     if (last === undefined) return;
-    await proxy.apply(last.version, last.sets, signal, last.http);
+    // After a reboot, the kernel has no routes to these endpoints until the daemon has sent them again.
+    const http = last.http && { ...last.http, health: NodeHealth.starting };
+    await proxy.apply(last.version, last.sets, signal, http);
     log.at('info', 'restored the endpoints of the previous run', { version: last.version });
   }
 

@@ -14,6 +14,7 @@ import { routeOwner, routeSettingsOf } from '../../specs/routes.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { dormantLabelWarning } from '../validate/dormant-labels.ts';
+import { defaultRouteWarnings } from './default-route.ts';
 
 export function routeSummary(
   view: StoreView,
@@ -50,6 +51,7 @@ export function routeSummary(
       ...(isIdle ? ['no healthy task: requests get 503'] : []),
       ...(route.guards ? [] : guardLabelsOf(row.current.spec.labels).map(dormantLabelWarning)),
       ...guardProblems(view, route),
+      ...defaultRouteWarnings(view, route),
       ...certificateProblems(Certificates),
     ],
   };

@@ -10,6 +10,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { serviceUpdateReason } from '../../reports/timeline/reasons.ts';
 import { newJobWarnings, refuseOneOff } from './job.ts';
+import { defaultRouteWarnings } from '../routes/default-route.ts';
 import { checkRouteSecret } from '../routes/route-secret.ts';
 import { secretReads } from '../secrets/secret.ts';
 import { withBackups } from './backups.ts';
@@ -99,6 +100,7 @@ export function admitService(
     result: [
       ...serviceLabelWarnings(spec),
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
+      ...defaultRouteWarnings(view, spec.route),
       ...shareWarnings(view, spec),
       ...portAddressWarnings(view, spec),
       ...volumeWarnings(spec, pendingReplicaWarning(view, spec)),

@@ -1,3 +1,4 @@
+import { defaultHost } from '../../../common/pure/default-host.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
@@ -10,7 +11,7 @@ import { guardPublishedPorts, guardRoutePorts, type Guard } from '../routes/rout
 import { withSecretId } from '../routes/route-secret.ts';
 import { keepsLabels } from '../validate/dormant-labels.ts';
 import type { SpecChange } from './ports.ts';
-import { checkLabelLevel, checkDurationLevel } from '../validate/labels.ts';
+import { checkLabelLevel, checkDurationLevel, checkFeatureLevel } from '../validate/labels.ts';
 
 /**
  * Sets a spec's route from its `shoal.http.*` labels.
@@ -27,6 +28,8 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
   if (route === undefined) return { ...spec, route };
   if (isJobSpec(spec)) throw labelError(`label ${RouteLabel.host} cannot be used with a job`);
   for (const name of [RouteLabel.host, ...guardLabelsOf(spec.labels)]) checkLabelLevel(view, name);
+  if (route.hosts.includes(defaultHost))
+    checkFeatureLevel(view, 'defaultRoute', `label ${RouteLabel.host}: a default route needs`);
   checkDurationLevel(view, spec, GuardLabel.rateLimit);
   return { ...spec, route: withSecretId(view, route) };
 }
@@ -58,9 +61,10 @@ function checkHostsFree(view: StoreView, { id, before }: SpecChange, route: Http
     const label = route.guards?.redirectFrom.includes(host)
       ? GuardLabel.redirectFrom
       : RouteLabel.host;
-    throw labelError(
-      `label ${label}: service ${name} already has the route ${host}${route.path}: choose another host, or another ${RouteLabel.path}`,
-      { holder: name },
-    );
+    const taken =
+      host === defaultHost
+        ? `the default route, and a cluster has only one: remove ${defaultHost} from one of the two`
+        : `the route ${host}${route.path}: choose another host, or another ${RouteLabel.path}`;
+    throw labelError(`label ${label}: service ${name} already has ${taken}`, { holder: name });
   }
 }

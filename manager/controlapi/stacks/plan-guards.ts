@@ -1,4 +1,5 @@
 // Warns when a release leaves a site with less protection than it has.
+import { defaultHost } from '../../../common/pure/default-host.ts';
 import type { HttpRoute } from '../../../proto/gen/specs.ts';
 import { lostGuardsText } from '../../specs/lost-guards.ts';
 import type { PlanDraft } from './draft.ts';
@@ -22,7 +23,9 @@ export function checkGuards(draft: PlanDraft, services: readonly ServicePlan[]):
       text: lostGuardsText(before?.current.spec.route, spec.route),
     })),
     ...[...old, ...next].map(({ host, route: { path } }) => {
-      const [was, is] = [oldByHost, nextByHost].map((all) => serverOf(all?.get(host) ?? [], path));
+      const [was, is] = [oldByHost, nextByHost].map((all) =>
+        serverOf(all?.get(host) ?? all?.get(defaultHost) ?? [], path),
+      );
       return { name: is?.name, text: lostGuardsText(was?.route, is?.route) };
     }),
   ];

@@ -21,6 +21,10 @@ const words: Readonly<Record<ProxyLimit, readonly [refused: string, remedy: stri
     'requests beyond the rate limit',
     `${nameBalancer}; or raise the label shoal.http.rate-limit`,
   ],
+  'untrusted-proxy': [
+    'HTTPS requests that an untrusted proxy relays as plain HTTP to the route',
+    'if that address is your CDN or load balancer, let it connect with HTTPS, or name it with "shoal route config --trusted-proxies"',
+  ],
 };
 
 /** Reports the limits of the proxies that have refused clients for long. */

@@ -41,7 +41,7 @@ const features: Readonly<Record<Capability, string>> = {
   'mount-owners': 'owners of project directories',
   traffic: 'traffic reports',
   'route-guards': 'route guards',
-  [Capability.defaultRoute]: 'the default route',
+  'default-route': 'the default route',
   'held-requests': 'scale to zero',
   'one-offs': 'one-off tasks',
 };

@@ -1,3 +1,4 @@
+import { defaultHost } from '../../../common/pure/default-host.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import {
   Facet,
@@ -245,6 +246,7 @@ function specLevel(spec: ServiceSpec): number {
       hasPortAddresses(spec.endpoint?.ports ?? []) ||
       hasTmpfsOptions(spec.task),
     containerOptions: hasContainerOptions(spec.task),
+    defaultRoute: spec.route?.hosts.includes(defaultHost) === true,
     fileTrees: (spec.task?.container?.trees.length ?? 0) > 0,
     jobs: isJobSpec(spec),
     legacyNetworks: spec.hasLegacyNetworks,

@@ -5,11 +5,11 @@ import { once } from 'node:events';
 import { readdir, readFile } from 'node:fs/promises';
 import { Agent, createServer } from 'node:http';
 import { join } from 'node:path';
-import { connect } from 'node:tls';
+import { connect, type ConnectionOptions } from 'node:tls';
 import { promisify } from 'node:util';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { newProxyChallenge } from '../../../proto/gen/node.ts';
-import { routeTo, selfSigned } from '../../lib/worker/proxy-routes.ts';
+import { routeTo, selfSigned, selfSignedWith } from '../../lib/worker/proxy-routes.ts';
 import { connectTo, readAll, startBackends, type BackendGroup } from '../../lib/sockets.ts';
 import { askHttp2, describeRequest, HttpStage, never, startHttpTasks } from './http-stage.ts';
 
@@ -26,6 +26,15 @@ afterAll(async () => {
   await stage[Symbol.asyncDispose]();
   await tasks[Symbol.asyncDispose]();
 });
+
+/** Returns the common name of the certificate that the proxy shows. */
+async function subjectFor({ httpsPort: port }: HttpStage, options: ConnectionOptions) {
+  const socket = connect({ host: '127.0.0.1', port, rejectUnauthorized: false, ...options });
+  await once(socket, 'secureConnect');
+  const { subject } = socket.getPeerCertificate();
+  socket.destroy();
+  return subject.CN;
+}
 
 describe('the proxy process', () => {
   it('listens only while a route needs the port', async () => {
@@ -60,6 +69,7 @@ describe('the proxy process', () => {
 
     const reply = await own.ask('shop.test', { serverName: 'shop.test', path: '/cart?secret=1' });
     expect(reply.status).toBe(200);
+    expect((await own.ask('any.test', { path: '/.well-known/shoal/health' })).status).toBe(200);
     const accessLog = () =>
       readFile(join(directory, 'access.log'), 'utf8').then(JSON.parse, () => ({}));
     await expect
@@ -158,7 +168,11 @@ describe('TLS', () => {
       (name) => `GET / HTTP/1.1\r\nHost: ${name}.test\r\n\r\n`,
     );
     const text = await readAll(resumed.end(requests.join('')));
-    expect(text.match(/(?<=HTTP\/1.1 )\d+/g)).toEqual(['200', '421', '421']);
+    expect(text.match(/(?<=HTTP\/1.1 )\d+/g)).toEqual([
+      '200',
+      maxVersion === 'TLSv1.2' ? '200' : '421',
+      '421',
+    ]);
   });
 
   it('redirects plain HTTP, except for a pending challenge', async () => {
@@ -171,16 +185,40 @@ describe('TLS', () => {
     expect(challenge).toMatchObject({ status: 200, body: 'tok.key' });
   });
 
-  it.each(['', 'other.test', 'unrouted.test', 'uncertified.test', 'broken.test', 'a.b.wild.test'])(
-    'shows no certificate for the server name "%s" (N74)',
+  it.each(['', 'other.test', 'unrouted.test', 'uncertified.test', 'a.b.wild.test'])(
+    'shows only the temporary certificate for the server name "%s" (N74)',
     async (servername) => {
-      const socket = connect({
-        host: '127.0.0.1',
-        port: stage.httpsPort,
-        servername,
-        rejectUnauthorized: false,
-      });
-      await expect(once(socket, 'secureConnect')).rejects.toThrow(/handshake failure/);
+      expect(await subjectFor(stage, { servername })).toBe('Shoal temporary certificate');
+    },
+  );
+
+  it('never shows the temporary certificate in place of a real one', async () => {
+    await expect(subjectFor(stage, { servername: 'broken.test' })).rejects.toThrow('disconnected');
+    await using own = await HttpStage.start();
+    await own.route([routeTo('rsa.test', tasks, { tls: true, hosts: ['rsa.test', '*'] })]);
+    await expect(subjectFor(own, { servername: 'rsa.test' })).rejects.toThrow('disconnected');
+    // OpenSSL keeps a certificate for each key type, and clients prefer that of the temporary one.
+    await own.certify([selfSignedWith('rsa:2048', ['rsa.test'])]);
+    for (const maxVersion of ['TLSv1.2', 'TLSv1.3'] as const)
+      expect(await subjectFor(own, { servername: 'rsa.test', maxVersion })).toBe('rsa.test');
+    await own.certify([{ ...shop, hosts: ['*'] }]);
+    for (const servername of ['', 'other.test'])
+      expect(await subjectFor(own, { servername })).toBe('shop.test');
+  });
+
+  it.each(['127.0.0.1', 'shop.test', 'origin.test'])(
+    'answers challenges and health checks of a CDN that connects to %s',
+    async (name) => {
+      const urls = ['acme-challenge/tok', 'shoal/health', 'acme-challenge/own'].map(
+        (path) => `https://${name}/.well-known/${path}`,
+      );
+      for (const version of ['1.1', '2']) {
+        const options = `-sSk --noproxy * --http${version} --connect-to ::127.0.0.1:${stage.httpsPort} -H Host:shop.test -w |%{http_version}|`;
+        const { stdout } = await promisify(execFile)('curl', [...options.split(' '), ...urls]);
+        expect(stdout).toContain(
+          `tok.key|${version}|ok\n|${version}|{"method":"GET","url":"/.well-known/acme-challenge/own"`,
+        );
+      }
     },
   );
 

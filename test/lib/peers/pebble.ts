@@ -19,6 +19,8 @@ interface PebbleOptions {
    * validates challenges.
    */
   readonly target: { readonly address: string; readonly port: number };
+  /** The lifetime of the certificates; 90 days by default. */
+  readonly validitySeconds?: number;
 }
 
 /** Pebble, the ACME server for tests, with a DNS server of its own. It rejects a fifth of all nonces, and validates every order. */
@@ -68,7 +70,7 @@ export class Pebble implements AsyncDisposable {
     if (this.#folder !== '') await rm(this.#folder, { recursive: true });
   }
 
-  async #start({ address = '127.0.0.1', target }: PebbleOptions): Promise<void> {
+  async #start({ address = '127.0.0.1', target, validitySeconds }: PebbleOptions): Promise<void> {
     this.#folder = await mkdtemp(join(tmpdir(), 'shoal-pebble-'));
     const ports = await Promise.all([freePort(), freePort(), freePort(), freePort()]);
     const [acme, management, dns = '', dnsControl = ''] = ports.map((port) => `${address}:${port}`);
@@ -82,7 +84,7 @@ export class Pebble implements AsyncDisposable {
       certificate: this.serverFile,
       privateKey: await this.#write('server.key', keyPem),
       httpPort: target.port,
-      certificateValidityPeriod: 90 * 86_400,
+      certificateValidityPeriod: validitySeconds ?? 90 * 86_400,
     };
     const onlyDns = ['-http01=', '-https01=', '-tlsalpn01=', '-defaultIPv6='];
     this.#spawn('pebble-challtestsrv', ...onlyDns, '-dns01', dns, '-management', dnsControl);

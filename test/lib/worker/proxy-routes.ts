@@ -31,8 +31,13 @@ export function routeTo(
 
 /** A self-signed P-256 certificate, which a client can also use as its CA. */
 export function selfSigned(...hosts: string[]): ProxyCertificate {
+  return selfSignedWith('ec -pkeyopt ec_paramgen_curve:P-256', hosts);
+}
+
+/** @param key the argument of `openssl req -newkey` */
+export function selfSignedWith(key: string, hosts: string[]): ProxyCertificate {
   const names = hosts.map((host) => `DNS:${host}`).join();
-  const request = 'req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -keyout - -days 2';
+  const request = `req -x509 -newkey ${key} -nodes -keyout - -days 2`;
   const pem = execFileSync(
     'openssl',
     [...request.split(' '), '-subj', `/CN=${hosts[0]}`, '-addext', `subjectAltName=${names}`],

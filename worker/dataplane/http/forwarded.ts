@@ -7,7 +7,7 @@ export interface Peer {
   readonly address: string;
   /** The proxy's port that the client connected to. */
   readonly port: number;
-  /** The lower-case TLS server name. Undefined on a plain connection, and empty on a resumed one that has lost it. */
+  /** The lower-case TLS server name. Undefined on a plain connection, and empty if the client has sent none or a resumed session has lost it. */
   readonly serverName: string | undefined;
 }
 
@@ -51,7 +51,9 @@ export function originOf(
   };
   const named = clientOf(values.get('x-forwarded-for') ?? '', trusted);
   const client = named ?? address;
-  const claimedProto = values.get('x-forwarded-proto')?.toLowerCase() ?? proto;
+  const saysHttps = claimsHttps(request);
+  const claimedProto =
+    values.get('x-forwarded-proto')?.toLowerCase() ?? (saysHttps ? 'https' : proto);
   append('x-forwarded-for', ', ', address);
   append('forwarded', ', ', forwarded);
   if (strippedPrefix !== '') append('x-forwarded-prefix', '', strippedPrefix);
@@ -66,9 +68,16 @@ export function originOf(
   return {
     address: client,
     isKnown: named !== undefined,
-    isSecure: claimedProto === 'https',
+    isSecure: saysHttps || claimedProto === 'https',
     fields: lines,
   };
+}
+
+/** True when the forwarding headers say that the first proxy got the request over HTTPS. Any client can send them. */
+export function claimsHttps({ fields: { forwarding } }: RequestHead): boolean {
+  const protos = forwarding?.get('x-forwarded-proto');
+  if (protos !== undefined) return /^https *(?:,|$)/i.test(protos);
+  return /^(?:[^,]*; ?)?proto="?https\b/i.test(forwarding?.get('forwarded') ?? '');
 }
 
 /** Returns the last address in an `X-Forwarded-For` list that is no trusted proxy. Earlier entries may be forged. */

@@ -14,6 +14,10 @@ const responses = {
   'connection-limit': [429, 'this client has too many connections to the route'],
   'max-body': [413, 'the request body is too large'],
   'rate-limit': [429, 'this client sends too many requests'],
+  'untrusted-proxy': [
+    403,
+    'a proxy has relayed this HTTPS request as plain HTTP: let it connect with HTTPS, or name it with "shoal route config --trusted-proxies"',
+  ],
 } as const;
 
 /** The reasons for which the proxy closes a connection without a response. */

@@ -1,4 +1,5 @@
 import { parseFields, unknownLength, type HeaderFields } from './header-fields.ts';
+import { isHealthPath } from './health-path.ts';
 import { mixesLineEndings, withCrlf } from './line-endings.ts';
 import { LocalResponse, refusal } from './local-response.ts';
 import { canTunnel } from './upgrade.ts';
@@ -43,7 +44,7 @@ export function parseRequestHead(head: string): RequestHead | LocalResponse {
   const sentTarget = line[2] ?? '';
   const authority =
     fields.host ?? (version === '1.0' ? absoluteTarget.exec(sentTarget)?.[2] : undefined) ?? '';
-  const host = version === '1.0' && authority === '' ? '' : hostOf(authority);
+  const host = hostOf(authority) ?? (mayLackHost(version, authority, sentTarget) ? '' : undefined);
   if (host === undefined) return refusal(400, 'missing or malformed Host header');
   const target =
     sentTarget === '*' && method === 'OPTIONS' ? '*' : originForm(sentTarget, authority);
@@ -62,6 +63,10 @@ export function parseRequestHead(head: string): RequestHead | LocalResponse {
 /** The switch may come in the middle of the body, from where on the proxy relays raw bytes. A chunked body could not survive that. */
 function upgradeOf({ upgrade, connection, isChunked }: HeaderFields): string {
   return connection.includes('upgrade') && !isChunked && canTunnel(upgrade) ? upgrade : '';
+}
+
+function mayLackHost(version: string, authority: string, target: string): boolean {
+  return (version === '1.0' && authority === '') || isHealthPath(target);
 }
 
 function hostOf(authority: string): string | undefined {

@@ -1,3 +1,4 @@
+import { defaultHost } from '../../../common/pure/default-host.ts';
 import { AddressRanges, isIpAddress } from '../../../common/pure/address-ranges.ts';
 import type { HttpStats, ProxyBackend, ProxyRoute } from '../../../proto/gen/node.ts';
 import { Backend, type VersionSplit } from './backend.ts';
@@ -52,8 +53,16 @@ export class RouteTable {
   match(host: string, path: string, reading: 'prefix' | 'lenientPrefix'): Route | undefined {
     const matches = (route: Route): boolean => hasPathPrefix(path, route[reading]);
     return (
-      this.#byHost.get(host)?.find(matches) ?? this.#byHost.get(wildcardOf(host))?.find(matches)
+      this.#byHost.get(host)?.find(matches) ??
+      this.#byHost.get(wildcardOf(host))?.find(matches) ??
+      this.defaultFor(host)
     );
+  }
+
+  /** Returns the default route, unless another route names `host`, with whatever path. */
+  defaultFor(host: string): Route | undefined {
+    const isNamed = this.#byHost.has(host) || this.#byHost.has(wildcardOf(host));
+    return isNamed ? undefined : this.#byHost.get(defaultHost)?.[0];
   }
 
   /** True when the path can decide which route a request for `host` gets. */
@@ -65,6 +74,7 @@ export class RouteTable {
 
   /** True when a route with TLS matches `host`. */
   hasTls(host: string): boolean {
+    if (this.defaultFor(host)?.config.tls === true) return true;
     return [host, wildcardOf(host)].some((name) =>
       this.#byHost.get(name)?.some(({ config }) => config.tls),
     );

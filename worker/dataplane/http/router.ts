@@ -1,8 +1,9 @@
+import { defaultHost } from '../../../common/pure/default-host.ts';
 import { AddressRanges } from '../../../common/pure/address-ranges.ts';
-import type { ProxyHttp } from '../../../proto/gen/node.ts';
+import type { ProxyCertificate, ProxyHttp } from '../../../proto/gen/node.ts';
 import type { Backend } from './backend.ts';
 import { CertificateTable } from './certificate-table.ts';
-import { originOf, type Origin, type Peer } from './forwarded.ts';
+import { claimsHttps, originOf, type Origin, type Peer } from './forwarded.ts';
 import { LocalResponse, refusal } from './local-response.ts';
 import { Refusals } from './refusals.ts';
 import type { RequestHead } from './request-head.ts';
@@ -25,6 +26,9 @@ interface Answer {
   readonly route: Route | undefined;
   readonly response: LocalResponse;
 }
+
+/** The `Host` that a task gets for an HTTP/1.0 request without one. Many servers refuse an empty one. */
+const unknownAuthority = 'unknown.invalid';
 
 /** Decides for each request whether the proxy answers it, or which service gets it. */
 export class Router {
@@ -53,7 +57,19 @@ export class Router {
     this.#httpsPortSuffix = httpsPort === 443 || httpsPort === 0 ? '' : `:${httpsPort}`;
   }
 
-  decide(request: RequestHead, peer: Peer): Forward | Answer {
+  /**
+   * Picks the certificate for a lower-case TLS server name, which is empty if the client has sent none. Returns undefined to refuse the
+   * handshake while the name may have a certificate that has not arrived: a browser would show a warning for the temporary one.
+   */
+  certificateFor(serverName: string): ProxyCertificate | 'temporary' | undefined {
+    if (!this.#table.hasTls(serverName)) return 'temporary';
+    if (!this.certificates.isLoaded) return undefined;
+    const name = this.#table.defaultFor(serverName) === undefined ? serverName : defaultHost;
+    return this.certificates.certificateFor(name) ?? 'temporary';
+  }
+
+  decide(sent: RequestHead, peer: Peer): Forward | Answer {
+    const request = sent.authority === '' ? { ...sent, authority: unknownAuthority } : sent;
     const { host } = request;
     const resource = resourceOf(request);
     const path = pathOf(resource);
@@ -93,7 +109,7 @@ export class Router {
 
   /** Redirects to HTTPS and to the route's main host, in one step. */
   #redirect(
-    { config: { tls, guards } }: Route,
+    { config: { tls, guards, serviceId } }: Route,
     request: RequestHead,
     isSecure: boolean,
     peer: Peer,
@@ -102,6 +118,10 @@ export class Router {
     const needsTls = tls && !isSecure && peer.serverName === undefined;
     const isMoved = guards?.redirectFrom.includes(host) === true;
     if (!needsTls && !isMoved) return undefined;
+    // The client has used HTTPS already, so it would follow the redirect forever.
+    if (needsTls && claimsHttps(request))
+      return this.refusals.refuse('untrusted-proxy', { client: peer.address, serviceId });
+    if (host === '') return refusal(400, 'a redirect to HTTPS needs a Host header');
     const scheme = tls || isSecure ? 'https' : 'http';
     const port = needsTls ? this.#httpsPortSuffix : (/:\d+$/.exec(authority)?.[0] ?? '');
     const url = `${scheme}://${isMoved ? guards.redirectTo : host}${port}${resourceOf(request)}`;
@@ -115,23 +135,22 @@ export class Router {
     );
   }
 
-  #answerBeforeRouting(request: RequestHead, path: string, peer: Peer): LocalResponse | undefined {
-    const { host } = request;
-    const { certificates } = this;
-    if (peer.serverName === undefined) {
-      const body =
-        request.method === 'GET' ? certificates.challengeResponse(host, path) : undefined;
-      return body === undefined ? undefined : new LocalResponse(200, body);
-    }
-    if (host === peer.serverName) return undefined;
+  #answerBeforeRouting(
+    request: RequestHead,
+    path: string,
+    { serverName }: Peer,
+  ): LocalResponse | undefined {
+    const { host, method } = request;
+    const body = method === 'GET' ? this.certificates.challengeResponse(host, path) : undefined;
+    if (body !== undefined) return new LocalResponse(200, body);
+    if (serverName === undefined) return undefined;
+    if (!this.#table.hasTls(host)) return refusal(421, 'no route with TLS for this host');
+    if (host === serverName) return undefined;
+    // A CDN may send no server name, or the node's. Node also reports none for a resumed TLS 1.2 session.
+    if (!this.#table.hasTls(serverName) || this.#table.defaultFor(serverName) !== undefined)
+      return undefined;
     // A browser reuses an HTTP/2 connection for the other names of its certificate.
-    const certificate = certificates.certificateFor(host);
-    // Node does not report the server name of a resumed TLS 1.2 session. Any host that the client could have named is then right.
-    const isOwn =
-      peer.serverName === ''
-        ? this.#table.hasTls(host)
-        : certificate === certificates.certificateFor(peer.serverName);
-    if (certificate !== undefined && isOwn) return undefined;
+    if (this.certificateFor(host) === this.certificateFor(serverName)) return undefined;
     return refusal(421, 'the host does not match the TLS server name');
   }
 }

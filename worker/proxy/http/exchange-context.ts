@@ -1,5 +1,6 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { Random } from '../../../common/pure/random.ts';
+import type { NodeHealth } from '../../../proto/gen/node.ts';
 import type { Router } from '../../dataplane/http/router.ts';
 import type { TrafficMeter } from '../../dataplane/http/traffic-meter.ts';
 import type { DialDeadlines } from '../dial-deadlines.ts';
@@ -21,6 +22,7 @@ export interface ExchangeContext {
   readonly random: Random;
   readonly latin1: Latin1;
   readonly router: Router;
+  readonly health: () => NodeHealth;
   readonly guards: Guards;
   readonly backends: Backends;
   readonly held: HeldRequests;

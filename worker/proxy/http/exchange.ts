@@ -20,7 +20,7 @@ import {
   tooManyHeld,
   type HeldRequest,
 } from './held-requests.ts';
-import { answerLocally, queueLocalResponse } from './local-answer.ts';
+import { answerHealthCheck, answerLocally, queueLocalResponse } from './local-answer.ts';
 import { isKeptWhole, RequestBody } from './request-body.ts';
 import type { Attempt, AttemptFailure, AttemptOwner, ClientSide, PoolOutcome } from './sides.ts';
 import { IdleTime } from './sweeper.ts';
@@ -63,6 +63,7 @@ export function openExchange(
   client: ClientSide,
   request: RequestHead,
 ): Exchange | undefined {
+  if (answerHealthCheck(context, client, request)) return undefined;
   const decision = context.router.decide(request, client.peer);
   let response: LocalResponse;
   if (decision.kind === 'answer') response = decision.response;

@@ -1,17 +1,13 @@
 import type { ByteStream, Net } from '../../../common/ports/net.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-import {
-  newProxyHttp,
-  type PortFailure,
-  type ProxyCertificate,
-  type ProxyHttp,
-} from '../../../proto/gen/node.ts';
+import { newProxyHttp, type PortFailure, type ProxyHttp } from '../../../proto/gen/node.ts';
 import type { TrafficReport } from '../../../proto/gen/traffic.ts';
 import type { Peer } from '../../dataplane/http/forwarded.ts';
 import { httpListenPorts, type HttpListenPort } from '../../dataplane/http/listen-ports.ts';
 import { Refusals } from '../../dataplane/http/refusals.ts';
 import { Router } from '../../dataplane/http/router.ts';
 import { TrafficMeter } from '../../dataplane/http/traffic-meter.ts';
+import { proxyHealth } from '../../dataplane/node-health.ts';
 import type { DialDeadlines } from '../dial-deadlines.ts';
 import type { BoundSocket } from '../port-listener.ts';
 import { AccessLog } from './access-log.ts';
@@ -52,6 +48,7 @@ export class HttpProxy implements ConnectionHost {
   readonly #sweeper: Sweeper;
   readonly #connections = new Set<ClientConnection>();
   readonly #trafficChanged = new Wakeup();
+  #http = newProxyHttp();
   #ports: readonly HttpListenPort[] = [];
 
   constructor(parts: HttpProxyParts) {
@@ -82,6 +79,7 @@ export class HttpProxy implements ConnectionHost {
       traffic,
       meter,
       router,
+      health: () => proxyHealth(this.#http, router.certificates.isLoaded, this.failures),
       guards: new Guards(router, platform.passwords, clock, capacity),
       held: new HeldRequests(clock, group),
       backends: new Backends({
@@ -112,6 +110,7 @@ export class HttpProxy implements ConnectionHost {
   /** Replaces the routes. The next request on any connection uses the new ones, and requests in flight continue. */
   setRoutes(http: ProxyHttp = newProxyHttp()): void {
     const { router, guards, backends, held, accessLog } = this.context;
+    this.#http = http;
     router.configure(http);
     guards.clients.configure(http);
     backends.replace(router.table.backends());
@@ -160,11 +159,6 @@ export class HttpProxy implements ConnectionHost {
 
   serveHttp1(stream: ByteStream, peer: Peer): ServedConnection {
     return new Http1ClientConnection(this, stream, peer);
-  }
-
-  certificateFor(serverName: string): ProxyCertificate | undefined {
-    const { table, certificates } = this.context.router;
-    return table.hasTls(serverName) ? certificates.certificateFor(serverName) : undefined;
   }
 
   #isServed(port: number): boolean {

@@ -1,4 +1,5 @@
 import { originOf } from '../../dataplane/http/forwarded.ts';
+import { healthResponse, isHealthPath } from '../../dataplane/http/health-path.ts';
 import { reasonPhrase, type LocalResponse } from '../../dataplane/http/local-response.ts';
 import type { RequestHead } from '../../dataplane/http/request-head.ts';
 import type { Route } from '../../dataplane/http/route-table.ts';
@@ -32,6 +33,18 @@ export function answerLocally(
     context.accessLog.add({ client: address, ...entry });
   }
   client.finish('');
+}
+
+/** Answers a request for the health path, which is neither counted nor logged. Returns false for any other request. */
+export function answerHealthCheck(
+  context: ExchangeContext,
+  client: ClientSide,
+  request: RequestHead,
+): boolean {
+  if (!isHealthPath(request.target)) return false;
+  queueLocalResponse(context, client, healthResponse(context.health()), request);
+  client.finish('');
+  return true;
 }
 
 /** Queues the head and body of a response. Returns the body's size. */

@@ -1,5 +1,5 @@
 import type { Address, ByteStream } from '../../../common/ports/net.ts';
-import type { ProxyBackend, ProxyCertificate } from '../../../proto/gen/node.ts';
+import type { ProxyBackend } from '../../../proto/gen/node.ts';
 import type { Peer } from '../../dataplane/http/forwarded.ts';
 import type { BoundSocket } from '../port-listener.ts';
 import type { Passwords } from './basic-auth.ts';
@@ -30,8 +30,6 @@ export interface ConnectionHost {
   closed(connection: ClientConnection): void;
   /** Serves HTTP/1.1 on a stream that has not been started. */
   serveHttp1(stream: ByteStream, peer: Peer): ServedConnection;
-  /** Returns the certificate for a lower-case TLS server name, or undefined to refuse the handshake. */
-  certificateFor(serverName: string): ProxyCertificate | undefined;
 }
 
 /** The parts of the HTTP proxy that need Node: TLS, HTTP/2, fast text conversion and the access log's file. */

@@ -71,6 +71,37 @@ function start(level = 2) {
 
 const shop = labelled('shop', { host: 'shop.test' });
 
+describe('the default route', () => {
+  const any = labelled('any', { host: '*' });
+
+  test('belongs to one service, and names the nodes that are too old for it', async () => {
+    const { create, update, fixture } = start(4);
+    await create(any);
+    await expect(create(labelled('twin', { host: 'a.test,*' }))).rejects.toThrow(
+      'service any already has the default route',
+    );
+    const status = objects.newNodeStatus({
+      description: objects.newNodeDescription({ hostname: 'old' }),
+    });
+    const value = objects.newNode({ id: 'n1', spec: specs.newNodeSpec(), status });
+    fixture.change({ ops: [createOp({ kind: 'node', value })] });
+    expect(await update(any)).toEqual([
+      'node old cannot serve the default route and answers 404: upgrade Shoal there',
+    ]);
+  });
+
+  test.each([
+    [3, {}, 'a default route needs a newer version of Shoal on every manager'],
+    [4, { path: '/api' }, 'which takes every path'],
+    [4, { tls: 'auto' }, 'has no name to issue a certificate for'],
+    [4, { host: 'a.test', 'redirect-from': '*' }, 'must not be a wildcard'],
+  ])('is refused at level %i with %j', async (level, labels, message) => {
+    await expect(start(level).create(labelled('any', { host: '*', ...labels }))).rejects.toThrow(
+      message,
+    );
+  });
+});
+
 describe('a host and path', () => {
   test('belong to one service until it gives them up', async () => {
     const { api, create, update, claims } = start();

@@ -45,7 +45,7 @@ describe('the shoal.http.* labels', () => {
   const bad = {
     host: [
       ['', ' , ', 'https://shop.test', 'shop.test:80', 'shop.test/api', 'a..test', '-a.test'],
-      ['*', '*.', 'a.*.test', '*a.test', '*.*.test', '10.0.0.1', '[::1]', 'a_b.test', 'a\0.test'],
+      ['**', '*.', 'a.*.test', '*a.test', '*.*.test', '10.0.0.1', '[::1]', 'a_b.test', 'a\0.test'],
       ['bücher.test', '\u212Aey.test', `${'a'.repeat(64)}.test`, `${'a.'.repeat(126)}test`],
       [manyHosts],
     ].flat(),

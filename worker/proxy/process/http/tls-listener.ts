@@ -2,8 +2,8 @@ import type { HeldUploads } from './held-uploads.ts';
 import { IdleTlsLimit } from './idle-tls.ts';
 import { TlsClients } from './tls-clients.ts';
 import { once } from 'node:events';
-import { createServer } from 'node:net';
-import type { SecureContext, TLSSocket } from 'node:tls';
+import { createServer, type Socket } from 'node:net';
+import type { Server, TLSSocket } from 'node:tls';
 import {
   keepAliveMs,
   listenBacklog,
@@ -13,14 +13,17 @@ import {
 } from '../../../../common/platform/net.ts';
 import type { Log } from '../../../../common/ports/log.ts';
 import type { Address } from '../../../../common/ports/net.ts';
+import type { ProxyCertificate } from '../../../../proto/gen/node.ts';
+import type { Router } from '../../../dataplane/http/router.ts';
 import type { ConnectionHost, ServedConnection } from '../../http/platform.ts';
 import type { BoundSocket } from '../../port-listener.ts';
 import { Http2ClientConnection } from './http2-client-connection.ts';
 import { alpnProtocols, SecureContexts } from './secure-contexts.ts';
+import { temporaryCertificate } from './temporary-certificate.ts';
 import { httpHeadMs, maxHttpConnections } from '../../limits.ts';
 
 /**
- * Listens for HTTPS. The server name picks the certificate, and ALPN picks HTTP/2 or HTTP/1.1. There is no default certificate, so a client
+ * Listens for HTTPS. The server name picks the certificate, and ALPN picks HTTP/2 or HTTP/1.1. The temporary certificate names no host, so a client
  * without a known name learns nothing about the others.
  *
  * @throws ShoalError `unavailable` when the port cannot be bound.
@@ -31,19 +34,8 @@ export async function listenTls(
   uploads: HeldUploads,
   log: Log,
 ): Promise<BoundSocket> {
-  const contexts = new SecureContexts(log);
-  const contextFor = (name: string): SecureContext | undefined => {
-    const certificate = host.certificateFor(name.toLowerCase());
-    return certificate === undefined ? undefined : contexts.of(certificate);
-  };
-  const tlsServer = process.getBuiltinModule('node:tls').createServer({
-    ALPNProtocols: alpnProtocols,
-    SNICallback: (name, done) => {
-      done(null, contextFor(name));
-    },
-    handshakeTimeout: httpHeadMs,
-  });
-  const clients = new TlsClients(host.context, (socket) => tlsServer.emit('connection', socket));
+  const { tlsServer, handshake } = newTlsServer(host.context.router, log);
+  const clients = new TlsClients(host.context, handshake);
   const idle = new IdleTlsLimit(host.context);
   const options = { noDelay: true, keepAlive: true, keepAliveInitialDelay: keepAliveMs };
   const server = createServer(options, (socket) => {
@@ -74,6 +66,40 @@ export async function listenTls(
       server.close();
     },
   };
+}
+
+function newTlsServer(
+  router: Router,
+  log: Log,
+): { readonly tlsServer: Server; readonly handshake: (socket: Socket) => void } {
+  const contexts = new SecureContexts(log);
+  const temporary = temporaryCertificate();
+  const certificateFor = (name: string): ProxyCertificate | undefined => {
+    const picked = router.certificateFor(name);
+    return picked === 'temporary' ? temporary : picked;
+  };
+  const tlsServer = process.getBuiltinModule('node:tls').createServer({
+    ALPNProtocols: alpnProtocols,
+    SNICallback: (name, done) => {
+      const certificate = certificateFor(name.toLowerCase());
+      const context = certificate && contexts.of(certificate);
+      // Without an error, Node would fall back on the server's own context.
+      done(context === undefined ? new Error('no certificate') : null, context);
+    },
+    handshakeTimeout: httpHeadMs,
+  });
+  let ownChainPem = '';
+  const handshake = (socket: Socket): void => {
+    // A client without a server name gets the server's own context.
+    const wanted = certificateFor('') ?? temporary;
+    if (wanted.chainPem !== ownChainPem) {
+      ownChainPem = wanted.chainPem;
+      const { chainPem, keyPem } = contexts.of(wanted) === undefined ? temporary : wanted;
+      tlsServer.setSecureContext({ cert: chainPem, key: keyPem });
+    }
+    tlsServer.emit('connection', socket);
+  };
+  return { tlsServer, handshake };
 }
 
 function serve(
