@@ -85,6 +85,7 @@ const capabilities = [
   Capability.defaultRoute,
   Capability.heldRequests,
   Capability.oneOffs,
+  Capability.mesh,
 ];
 
 export interface WorkerParts extends VolumePorts {
@@ -103,6 +104,7 @@ export interface WorkerParts extends VolumePorts {
   readonly taskSockets?: TaskSockets | undefined;
   readonly commands: Commands;
   readonly hostFiles?: NodeNetworksParts['hostFiles'];
+  readonly bindUdp?: NodeNetworksParts['bindUdp'];
   /**
    * Sockets for peer probing. Without them the node neither probes other nodes nor exchanges
    * liveness reports with them.
@@ -466,6 +468,7 @@ function withFeatures(
     volumes: description.engineAvailable ? volumes?.inventory.current : undefined,
     wireguardKey: networks.encryption.publicKey,
     encryptionError,
+    mesh: networks.mesh,
     overlayError,
     localIngressOnly: networks.localIngressOnly,
   };

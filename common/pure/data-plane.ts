@@ -13,6 +13,9 @@ export const peerPort = 4753;
  */
 export const peerReportAddress = '255.255.255.255';
 
+/** UDP port on the tunnel addresses, on which nodes test their tunnels while encryption is being switched on or off. */
+export const tunnelTestPort = 4754;
+
 /** UDP port of VXLAN, unless the cluster was created with `--data-path-port`. */
 export const defaultDataPathPort = 4789;
 

@@ -42,6 +42,7 @@ export class Journal implements AsyncDisposable {
   readonly #statuses = new Map<string, TaskReport>();
   readonly #endpoints = new Map<string, EndpointSet>();
   #topology: Topology | undefined;
+  #isRewriteDue = false;
   #mark: JournalMark = newJournalMark();
   #peers: PeerMemory | undefined;
   #file: DiskFile | undefined;
@@ -148,6 +149,8 @@ export class Journal implements AsyncDisposable {
         this.#endpoints.delete(part.value);
         break;
       case 'topology':
+        // Only a rewrite is synced. After a power loss, an earlier stage would make the node send in clear.
+        if (part.value.meshStage > (this.#topology?.meshStage ?? 0)) this.#isRewriteDue = true;
         this.#topology = part.value;
         break;
       case 'mark':
@@ -174,7 +177,11 @@ export class Journal implements AsyncDisposable {
     const bytes = concatBytes(this.#pending);
     this.#pending = [];
     try {
-      if (this.#isIncomplete || this.#bytes + bytes.length > this.#rewriteAtBytes) {
+      if (
+        this.#isIncomplete ||
+        this.#isRewriteDue ||
+        this.#bytes + bytes.length > this.#rewriteAtBytes
+      ) {
         await this.#rewrite();
       } else {
         await this.#file?.write(this.#bytes, bytes);
@@ -203,6 +210,7 @@ export class Journal implements AsyncDisposable {
 
   /** Compacts the journal: replaces the file with one that holds only the current state. */
   async #rewrite(): Promise<void> {
+    this.#isRewriteDue = false;
     const bytes = concatBytes(this.#records().map((record) => frame(encodeJournalRecord(record))));
     await replaceFile(this.#disk, { path: this.#path }, (fresh) => fresh.write(0, bytes));
     const file = await this.#disk.open(this.#path, 'write');

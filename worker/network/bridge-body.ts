@@ -45,6 +45,8 @@ export interface BridgeStyle {
    */
   readonly isRouted: boolean;
   readonly mtuBytes: number;
+  /** True when WireGuard carries every network. */
+  readonly isAllEncrypted?: boolean;
 }
 
 /** A cluster network that exists on the engine. */
@@ -113,7 +115,8 @@ export function readBridge(found: NetworkDetails): Bridge {
 
 function bridgeOptions(network: NodeNetwork, style: BridgeStyle): Record<string, string> {
   // As in swarm mode, the option gives the MTU of the underlay.
-  const extraBytes = isEncrypted(network) ? wireGuardOverheadBytes : 0;
+  const extraBytes =
+    style.isAllEncrypted === true || isEncrypted(network) ? wireGuardOverheadBytes : 0;
   const askedBytes = Number(network.driverOptions.get(mtuOption)) - vxlanOverheadBytes - extraBytes;
   const isAsked = Number.isInteger(askedBytes) && askedBytes >= mtuBytesMin;
   const mtu = { [mtuOption]: String(isAsked ? askedBytes : style.mtuBytes - extraBytes) };

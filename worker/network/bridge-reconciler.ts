@@ -5,6 +5,7 @@ import type {
   NodeNetwork,
   Topology,
 } from '../../proto/gen/dispatcher.ts';
+import { sendsEncrypted } from '../dataplane/kernel/node-plan.ts';
 import { usesIngress } from '../dataplane/uses-ingress.ts';
 import type { Bridge, BridgeStyle } from './bridge-body.ts';
 import type { Bridges } from './bridges.ts';
@@ -222,7 +223,12 @@ export class BridgeReconciler {
   }
 
   async #style(signal: AbortSignal): Promise<BridgeStyle> {
-    return { isRouted: this.#parts.isRouted(), mtuBytes: await this.#parts.mtuBytes(signal) };
+    const topology = this.#parts.topology();
+    return {
+      isRouted: this.#parts.isRouted(),
+      isAllEncrypted: topology !== undefined && sendsEncrypted(topology),
+      mtuBytes: await this.#parts.mtuBytes(signal),
+    };
   }
 
   #isRecent(networkId: string): boolean {

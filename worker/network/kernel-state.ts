@@ -20,10 +20,17 @@ import {
   linkLines,
   plannedSysctls,
   routeLines,
+  sourceLines,
 } from '../dataplane/kernel/ip-script.ts';
+import { isStageChange } from '../dataplane/kernel/mesh-entries.ts';
 import type { TableListing } from '../dataplane/kernel/nft-listing.ts';
 import { emptyTableLines, nftLines } from '../dataplane/kernel/nft-script.ts';
-import { hasBridges, planKernelState, type NodePlan } from '../dataplane/kernel/node-plan.ts';
+import {
+  needsKernelState,
+  planKernelState,
+  sendsEncrypted,
+  type NodePlan,
+} from '../dataplane/kernel/node-plan.ts';
 import { EngineRules, type EngineRulesParts } from './engine-rules.ts';
 import { removeKernelState } from './kernel-removal.ts';
 import type { KernelTools } from './kernel-tools.ts';
@@ -63,8 +70,8 @@ export interface KernelStateParts extends EngineRulesParts {
 const nodeOwner = '';
 
 /**
- * Keeps the VXLAN device, routes, nftables table and firewall rules of one node. They exist only while one of the node's bridges exists in this
- * network namespace. Calls run one at a time, and throw a `ShoalError` when a command fails.
+ * Keeps the VXLAN device, routes, nftables table and firewall rules of one node. They exist only while
+ * `needsKernelState` holds. Calls run one at a time, and throw a `ShoalError` when a command fails.
  */
 export class KernelState {
   readonly #parts: KernelStateParts;
@@ -128,7 +135,7 @@ export class KernelState {
   async hasLostRules(suspects: SuspectRules, signal: AbortSignal): Promise<boolean> {
     const { tools } = this.#parts;
     const plan = this.#plan;
-    if (suspects === 'none' || plan === undefined || !hasBridges(plan)) return false;
+    if (suspects === 'none' || plan === undefined || !needsKernelState(plan)) return false;
     if (suspects === 'iptables') return await this.#engineRules.areLost(signal);
     if (!(await tools.hasTable(signal))) return true;
     if (await this.#engineRules.areLost(signal)) return true;
@@ -222,7 +229,7 @@ export class KernelState {
     const links = await tools.links(signal);
     const desired = this.#parts.desired();
     const plan = planKernelState({ nodeId, ...desired, links });
-    const table = hasBridges(plan) ? await tools.table(signal) : undefined;
+    const table = needsKernelState(plan) ? await tools.table(signal) : undefined;
     this.#boundPorts ??= portsOf(table, plan);
     const facts = this.#facts();
     const ledger = new EntryLedger();
@@ -230,7 +237,7 @@ export class KernelState {
       ([id, set]) => [id, serviceEntries(set, plan, facts)] as const,
     );
     ledger.replace(new Map([[nodeOwner, nodeEntries(plan)], ...services]));
-    if (!hasBridges(plan)) {
+    if (!needsKernelState(plan)) {
       if (desired.isComplete) await this.#removeOnce(signal);
     } else {
       // If the desired state is unchanged, any difference in the kernel was made by something else
@@ -288,10 +295,12 @@ export class KernelState {
       ...(plan.canEncrypt ? await tools.encryptedRoutes(signal) : []),
     ];
     const changes = diffEntries(actual, pass.ledger.entries()).filter(
-      ({ after }) => mayDelete || after !== undefined,
+      (change) => mayDelete || change.after !== undefined || isStageChange(plan, change),
     );
     this.#ledger = pass.ledger;
+    if (!sendsEncrypted(plan)) await tools.script('ip', sourceLines(plan, links), signal);
     await this.#write(changes, isTableKept ? [] : emptyTableLines(plan.nodeId), plan, signal);
+    if (sendsEncrypted(plan)) await tools.script('ip', sourceLines(plan, links), signal);
     const routes = routeLines(changes).length + fdbLines(changes).length;
     count('route', routes);
     count('nft', isTableKept ? changes.length - routes : 1);

@@ -5,6 +5,7 @@ import { engineTable } from '../dataplane/kernel/engine-table.ts';
 import type { Entry } from '../dataplane/kernel/entries.ts';
 import {
   readDeviceEntries,
+  readForwarding,
   readLinks,
   readReplyRules,
   readRoutes,
@@ -42,7 +43,7 @@ export class KernelTools {
     return [
       ...readRoutes(routes),
       ...readDeviceEntries('neighbour', neighbours),
-      ...readDeviceEntries('fdb', fdb),
+      ...readForwarding(fdb),
     ];
   }
 

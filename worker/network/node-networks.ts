@@ -20,16 +20,25 @@ import type {
   NodeNetwork,
   Topology,
 } from '../../proto/gen/dispatcher.ts';
+import type { MeshReport } from '../../proto/gen/objects.ts';
 import type { OpenPort } from '../dataplane/firewall/openings.ts';
-import { overlayMtu, routedBridgeName, type NodePlan } from '../dataplane/kernel/node-plan.ts';
+import {
+  hasMesh,
+  overlayMtu,
+  routedBridgeName,
+  type NodePlan,
+} from '../dataplane/kernel/node-plan.ts';
 import { backendAddresses } from '../dataplane/kernel/desired-entries.ts';
 import { usesIngress } from '../dataplane/uses-ingress.ts';
 import { engineName, type Bridge } from './bridge-body.ts';
 import { BridgeReconciler } from './bridge-reconciler.ts';
 import { Bridges } from './bridges.ts';
 import { kernelConnections } from './connection-metrics.ts';
+import type { BindUdp } from './datagrams.ts';
 import { pendingRepairs } from './dry-run.ts';
 import { Encryption, type EncryptionStatus } from './encryption/encryption.ts';
+import { meshReport } from './encryption/mesh-report.ts';
+import { TunnelTest } from './encryption/tunnel-test.ts';
 import { HostFirewall } from './firewall/host-firewall.ts';
 import { Flows } from './flows.ts';
 import type { HostFiles } from './host-files.ts';
@@ -52,6 +61,7 @@ export interface NodeNetworksParts {
   readonly engine: EngineApi;
   readonly commands: Commands;
   readonly hostFiles?: HostFiles | undefined;
+  readonly bindUdp?: BindUdp | undefined;
   readonly disk: Disk;
   /** The worker's directory under the data root. */
   readonly directory: string;
@@ -61,7 +71,7 @@ export interface NodeNetworksParts {
   readonly guard: Pick<SubnetGuard, 'refusal' | 'warnings'>;
   /** Why the node has no address for overlay traffic; empty when it has one. */
   readonly addressError?: () => string;
-  /** Called when `overlayError`, `localIngressOnly` or the key or error of `encryption` has changed. */
+  /** Called when `overlayError`, `localIngressOnly`, `mesh` or the key or error of `encryption` has changed. */
   readonly statusChanged: () => void;
   /** Called when `hasRoute` may have changed. */
   readonly routesChanged?: () => void;
@@ -78,6 +88,7 @@ export class NodeNetworks implements NetworkSink {
   readonly #kernel: KernelState;
   readonly #stale: StaleState;
   readonly #encryption: Encryption;
+  readonly #tunnelTest: TunnelTest;
   readonly #firewall: HostFirewall;
   readonly #countRepairs: CountRepairs;
   readonly #making = new SingleFlight<void>();
@@ -141,7 +152,10 @@ export class NodeNetworks implements NetworkSink {
       tools,
       log,
       countRepairs,
-      planned: parts.planned,
+      planned: (plan) => {
+        parts.planned?.(plan);
+        this.#tunnelTest.planChanged();
+      },
       routesChanged: parts.routesChanged,
       foundUntrusting: this.#replaceUntrusting.bind(this),
       hasOtherGateway: parts.hasOtherGateway ?? (() => false),
@@ -156,6 +170,19 @@ export class NodeNetworks implements NetworkSink {
       },
     });
     this.#encryption = this.#newEncryption(countRepairs);
+    const plan = (): NodePlan | undefined => this.#kernel.lastPlan;
+    this.#tunnelTest = new TunnelTest({ ...parts, plan, changed: this.#reportStatus.bind(this) });
+  }
+
+  get mesh(): MeshReport | undefined {
+    const { error, failure } = this.encryption;
+    const kernelFailure = this.#kernel.plan === undefined ? this.#failure : '';
+    return meshReport({
+      topology: this.#topology,
+      plan: this.#kernel.lastPlan,
+      error: this.#overlayError || error || failure || kernelFailure,
+      results: this.#tunnelTest.results,
+    });
   }
 
   get encryption(): EncryptionStatus {
@@ -177,7 +204,9 @@ export class NodeNetworks implements NetworkSink {
 
   /** Warnings about overlay networking on this node, shown by `docker info`. */
   get warnings(): readonly string[] {
-    const isWanted = this.#isCapable && this.#topology?.networks.some(isEncrypted) === true;
+    const isWanted =
+      this.#isCapable &&
+      (this.mesh !== undefined || this.#topology?.networks.some(isEncrypted) === true);
     const warnings = [
       ...this.#parts.guard.warnings,
       ...this.#untrusting.map(untrustingWarning),
@@ -239,6 +268,7 @@ export class NodeNetworks implements NetworkSink {
     await using group = new TaskGroup(signal);
     group.spawn('stale flows and ARP entries', (inner) => this.#stale.run(inner));
     group.spawn('WireGuard', (inner) => this.#encryption.run(inner));
+    group.spawn('tunnel test', (inner) => this.#tunnelTest.run(inner));
     group.spawn('network reconciliation', (inner) => this.#keepReconciling(inner));
     const check = { ...this.#parts, kernel: this.#kernel, failed: this.#repairLater.bind(this) };
     group.spawn('rules check', (inner) => keepRules(check, inner));
@@ -264,7 +294,7 @@ export class NodeNetworks implements NetworkSink {
     const changed = [...update.remove, ...update.put.map(({ serviceId }) => serviceId)];
     try {
       if (this.#isCapable)
-        await (isWhole ? this.#kernel.sync(signal) : this.#kernel.update(changed, signal));
+        await (isWhole ? this.#syncTopology(signal) : this.#kernel.update(changed, signal));
     } catch (error) {
       if (this.#dependsOnKernel) throw error;
       this.#repairLater(error, signal);
@@ -431,6 +461,7 @@ export class NodeNetworks implements NetworkSink {
     return new Encryption({
       ...this.#parts,
       countRepairs,
+      statusChanged: this.#reportStatus.bind(this),
       plan: () => this.#kernel.plan,
       isComplete: () => this.#hasUpdate && this.#bridgeReconciler.isListed,
       changed: () => {
@@ -438,6 +469,17 @@ export class NodeNetworks implements NetworkSink {
         this.#kicked.notify();
       },
     });
+  }
+
+  /** With a mesh, the routes to a new peer work only once WireGuard has the peer too. A failure of WireGuard is reported in `mesh`. */
+  async #syncTopology(signal: AbortSignal): Promise<void> {
+    await this.#kernel.sync(signal);
+    const { plan } = this.#kernel;
+    if (plan === undefined || !hasMesh(plan) || this.encryption.failure !== '') return;
+    await this.#encryption.sync(signal).catch((error: unknown) => {
+      this.#repairLater(error, signal);
+    });
+    if (!plan.canEncrypt) await this.#kernel.sync(signal);
   }
 
   async #setUp(network: NodeNetwork, signal: AbortSignal): Promise<void> {
@@ -560,7 +602,7 @@ export class NodeNetworks implements NetworkSink {
 
   #reportStatus(): void {
     const { publicKey, error } = this.encryption;
-    const status = `${this.localIngressOnly} ${this.#overlayError} ${publicKey} ${error}`;
+    const status = `${this.localIngressOnly} ${this.#overlayError} ${publicKey} ${error} ${JSON.stringify(this.mesh)}`;
     if (status !== this.#reportedStatus) this.#parts.statusChanged();
     this.#reportedStatus = status;
   }

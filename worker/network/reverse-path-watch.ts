@@ -4,7 +4,7 @@ import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plan
 import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
-import { hasBridges, type NodePlan } from '../dataplane/kernel/node-plan.ts';
+import { needsKernelState, type NodePlan } from '../dataplane/kernel/node-plan.ts';
 import { wireGuardDevice } from '../dataplane/kernel/wireguard-plan.ts';
 import type { HostFiles } from './host-files.ts';
 import { KernelTools } from './kernel-tools.ts';
@@ -55,7 +55,7 @@ export async function keepReversePathLoose(
 
 /** The devices of the plan that carry overlay traffic. */
 function routedDevices(plan: NodePlan | undefined): string[] {
-  if (plan === undefined || !hasBridges(plan)) return [];
+  if (plan === undefined || !needsKernelState(plan)) return [];
   return [
     ...(plan.tunnel === undefined ? [] : [tunnelDevice]),
     ...(plan.canEncrypt ? [encryptedTunnelDevice, wireGuardDevice(plan.nodeId)] : []),

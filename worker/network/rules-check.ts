@@ -1,5 +1,5 @@
 import { TaskGroup } from '../../common/run/task-group.ts';
-import { hasBridges } from '../dataplane/kernel/node-plan.ts';
+import { needsKernelState } from '../dataplane/kernel/node-plan.ts';
 import type { KernelState } from './kernel-state.ts';
 import { networkRulesCheckMs } from './limits.ts';
 import { RuleMonitors, type RuleMonitorsParts } from './rule-monitors.ts';
@@ -20,7 +20,7 @@ export async function keepRules(parts: RulesCheckParts, signal: AbortSignal): Pr
   await using group = new TaskGroup(signal);
   while (!group.signal.aborted) {
     await clock.sleep(networkRulesCheckMs, group.signal);
-    if (kernel.plan === undefined || !hasBridges(kernel.plan)) continue;
+    if (kernel.plan === undefined || !needsKernelState(kernel.plan)) continue;
     if (!isMonitoring) group.spawn('rule monitors', (inner) => monitors.run(inner));
     isMonitoring = true;
     try {

@@ -5,6 +5,7 @@ import {
   peerPort,
   routedBridgePrefix,
   tunnelDevice,
+  tunnelTestPort,
   wireGuardPrefix,
 } from '../../../common/pure/data-plane.ts';
 import { listsPort, type Openings, type OpenPort } from './openings.ts';
@@ -60,7 +61,7 @@ export function ufwCalls(
   ].map(words);
 }
 
-/** DNS, the reports of peers, and VXLAN inside WireGuard. Shoal's nftables table has checked their addresses. */
+/** DNS, the reports and echoes of peers, and VXLAN inside WireGuard. Shoal's nftables table has checked their addresses. */
 function deviceRules({ dataPathPort }: Openings): string[] {
   return [
     ...['udp', 'tcp'].map(
@@ -68,6 +69,7 @@ function deviceRules({ dataPathPort }: Openings): string[] {
         `-i ${routedBridgePrefix}+ ${match(protocol, dnsPort)} -m conntrack --ctstate DNAT`,
     ),
     `-i ${tunnelDevice} ${match('udp', peerPort)}`,
+    `-i ${tunnelDevice}+ ${match('udp', tunnelTestPort)}`,
     `-i ${wireGuardPrefix}+ ${match('udp', dataPathPort)}`,
   ];
 }

@@ -3,7 +3,8 @@ import { formatCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
 import type { EndpointSet, NetworkMember } from '../../../proto/gen/dispatcher.ts';
 import { entry, type Entry } from './entries.ts';
 import { portEntries, vipEntries } from './frontend-entries.ts';
-import { addressWithin, plainId, tunnelMac, type NodePlan } from './node-plan.ts';
+import { forwardingEntries, meshEntries } from './mesh-entries.ts';
+import { addressWithin, plainId, sendsEncrypted, tunnelMac, type NodePlan } from './node-plan.ts';
 import { replyEntries } from './reply-path.ts';
 
 /** The node-local inputs to the kernel rules for published ports. */
@@ -15,8 +16,9 @@ export interface IngressInfo {
 }
 
 /** The routes, neighbours and nftables elements for the node's networks and peers. */
-export function nodeEntries({ tunnel, peers, networks }: NodePlan): Entry[] {
-  const entries: Entry[] = [];
+export function nodeEntries(plan: NodePlan): Entry[] {
+  const { tunnel, peers, networks } = plan;
+  const entries = meshEntries(plan);
   for (const network of networks.values()) {
     const subnet = formatCidr(network.subnet);
     entries.push(entry('nets', subnet));
@@ -35,13 +37,14 @@ export function nodeEntries({ tunnel, peers, networks }: NodePlan): Entry[] {
     entry('tunnels', tunnel.address),
   );
   const hasIngress = networks.values().some(({ isIngress }) => isIngress);
-  for (const { tunnelAddress, dataPathAddress, otherAddresses } of peers.values()) {
+  for (const peer of peers.values()) {
+    const { tunnelAddress, dataPathAddress, otherAddresses } = peer;
     const mac = tunnelMac(tunnelAddress);
     entries.push(
       entry('nodes', dataPathAddress),
       entry('tunnels', tunnelAddress),
       entry('neighbour', tunnelAddress, mac),
-      entry('fdb', mac, dataPathAddress),
+      ...forwardingEntries(plan, peer),
       entry('route', tunnelAddress),
     );
     if (!hasIngress) continue;
@@ -119,6 +122,7 @@ function reachableAddresses(member: NetworkMember, plan: NodePlan): MemberAddres
   const { id: memberId, serving: isServing } = member;
   const peer = plan.peers.get(member.nodeId);
   if (peer === undefined && plainId(member.nodeId) !== plan.nodeId) return [];
+  if (peer !== undefined && sendsEncrypted(plan) && !isWireGuardKey(peer.wireguardKey)) return [];
   return member.addresses.flatMap(({ networkId, address: cidr }) => {
     const network = plan.networks.get(networkId) ?? (peer && plan.unrouted.get(networkId));
     const address = network === undefined ? undefined : addressWithin(network, cidr);

@@ -7,6 +7,8 @@ export type NftCollection =
   | 'nodes'
   | 'tunnels'
   | 'vxlan_port'
+  | 'sealed_port'
+  | 'mss_limit'
   | 'self'
   | 'dns'
   | 'vips'
@@ -22,7 +24,7 @@ export type NftCollection =
   | 'masqueraded';
 
 /**
- * `route`, `neighbour` and `fdb` belong to the VXLAN device. A `picker` is a chain that chooses a backend. `reply_rule` and `reply_route` send
+ * `route`, `neighbour` and `fdb` belong to the VXLAN device. A `picker` is a chain that chooses a backend or an MSS. `reply_rule` and `reply_route` send
  * replies back to a peer; their key is the number of that peer's routing table. An `encrypted_route` belongs to the VXLAN device inside WireGuard.
  */
 export type Collection =

@@ -76,6 +76,14 @@ const fields = {
   fdb: ['mac', 'dst'],
 } as const;
 
+/** Reads the JSON output of `bridge fdb show`, with the device through which each entry sends. */
+export function readForwarding(output: string): Entry[] {
+  return listAt(parseOutput(output)).map((item) => {
+    const [address, device] = [textAt(item, 'dst'), textAt(item, 'viaIf')];
+    return entry('fdb', textAt(item, 'mac'), device === '' ? address : `${address} via ${device}`);
+  });
+}
+
 /** Reads the JSON output of `ip neigh show` or `bridge fdb show`. */
 export function readDeviceEntries(collection: keyof typeof fields, output: string): Entry[] {
   const [key, value] = fields[collection];

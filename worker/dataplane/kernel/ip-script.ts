@@ -2,7 +2,7 @@ import { encryptedTunnelDevice, tunnelDevice } from '../../../common/pure/data-p
 import type { Change } from './entries.ts';
 import type { Link } from './ip-listing.ts';
 import { vni } from './nft-table.ts';
-import { tunnelMac, type NodePlan, type Tunnel } from './node-plan.ts';
+import { sendsEncrypted, tunnelMac, type NodePlan, type Tunnel } from './node-plan.ts';
 import { replyRulePriority } from './reply-path.ts';
 
 /** The alias of the VXLAN device that the node owns. */
@@ -85,7 +85,31 @@ export function fdbLines(changes: readonly Change[]): string[] {
     );
 }
 
-function tunnelLines({ nodeId, tunnel }: NodePlan, found: Link | undefined): string[] {
+/**
+ * Lines for `ip -batch` that change the source address of an existing VXLAN device. Peers accept the tunnel address only inside WireGuard, so
+ * it must be set after the forwarding entries have moved there, and be gone before they move back.
+ */
+export function sourceLines(plan: NodePlan, links: readonly Link[]): string[] {
+  const found = links.find(({ name }) => name === tunnelDevice);
+  if (plan.tunnel === undefined || found === undefined || !isSameTunnel(found, plan.tunnel))
+    return [];
+  const source = sourceAddress(plan, plan.tunnel);
+  if (found.vxlan?.local === source) return [];
+  // Each forwarding entry caches its route with the source address.
+  return [
+    `link set dev ${tunnelDevice} type vxlan local ${source || '0.0.0.0'}`,
+    'route flush cache',
+  ];
+}
+
+/** Empty when the kernel chooses. Inside WireGuard the source must be unique, which a data path address behind NAT is not. */
+function sourceAddress(plan: NodePlan, tunnel: Tunnel): string {
+  if (sendsEncrypted(plan)) return tunnel.address;
+  return tunnel.isBound ? tunnel.dataPathAddress : '';
+}
+
+function tunnelLines(plan: NodePlan, found: Link | undefined): string[] {
+  const { nodeId, tunnel } = plan;
   const removal = found === undefined ? [] : [`link del dev ${tunnelDevice}`];
   if (tunnel === undefined) return removal;
   const { address, mtuBytes, port } = tunnel;
@@ -98,17 +122,13 @@ function tunnelLines({ nodeId, tunnel }: NodePlan, found: Link | undefined): str
       ...(found.addresses.includes(address) ? [] : [addAddress]),
     ];
   }
-  const local = tunnel.isBound ? ` local ${tunnel.dataPathAddress}` : '';
+  const source = sourceAddress(plan, tunnel);
+  const local = source === '' ? '' : ` local ${source}`;
   const type = `type vxlan id ${vni} dstport ${port}${local} nolearning`;
   const creation = `link add ${tunnelDevice} address ${tunnelMac(address)} ${type}`;
   return [...removal, creation, bringUp, addAddress];
 }
 
 function isSameTunnel({ vxlan, mac }: Link, tunnel: Tunnel): boolean {
-  return (
-    vxlan?.vni === vni &&
-    vxlan.port === tunnel.port &&
-    vxlan.local === (tunnel.isBound ? tunnel.dataPathAddress : '') &&
-    mac === tunnelMac(tunnel.address)
-  );
+  return vxlan?.vni === vni && vxlan.port === tunnel.port && mac === tunnelMac(tunnel.address);
 }

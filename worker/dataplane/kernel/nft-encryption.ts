@@ -18,30 +18,34 @@ function confine(device: 'iifname' | 'oifname'): string[] {
   return ['saddr', 'daddr'].map((field) => `ip ${field} @encrypted ${elsewhere} drop`);
 }
 
-export const encryptionChains: readonly { name: string; hook: string; rules: string[] }[] = [
-  {
-    name: 'encrypted_prerouting',
-    hook: 'type filter hook prerouting priority -300;',
-    rules: confine('iifname'),
-  },
-  {
-    name: 'encrypted_input',
-    hook: 'type filter hook input priority -10;',
-    rules: [
-      `${innerVxlan} iifname != ${wireGuard} drop`,
-      // firewalld trusts the WireGuard device, which must carry nothing else to the host.
-      `${innerVxlan} accept`,
-      `iifname ${wireGuard} meta l4proto != icmp ct state new drop`,
-    ],
-  },
-  {
-    name: 'encrypted_postrouting',
-    hook: 'type filter hook postrouting priority 110;',
-    rules: [
-      ...confine('oifname'),
-      `${innerVxlan} oifname != ${wireGuard} drop`,
-      // An ICMP error about a decrypted VXLAN packet, as from a firewall that rejects it, quotes its payload.
-      `icmp type { 3, 11, 12 } @th,136,8 17 @th,320,24 ${encryptedVni} oifname != "lo" drop`,
-    ],
-  },
-];
+/** @param vni that of the other networks, which WireGuard carries in an encrypted cluster */
+export function encryptionChains(vni: number): { name: string; hook: string; rules: string[] }[] {
+  return [
+    {
+      name: 'encrypted_prerouting',
+      hook: 'type filter hook prerouting priority -300;',
+      rules: confine('iifname'),
+    },
+    {
+      name: 'encrypted_input',
+      hook: 'type filter hook input priority -10;',
+      rules: [
+        `${innerVxlan} iifname != ${wireGuard} drop`,
+        // firewalld trusts the WireGuard device, which must carry nothing else to the host.
+        `${innerVxlan} accept`,
+        `udp dport @vxlan_port @th,96,24 ${vni} accept`,
+        `iifname ${wireGuard} meta l4proto != icmp ct state new drop`,
+      ],
+    },
+    {
+      name: 'encrypted_postrouting',
+      hook: 'type filter hook postrouting priority 110;',
+      rules: [
+        ...confine('oifname'),
+        `${innerVxlan} oifname != ${wireGuard} drop`,
+        // An ICMP error about a decrypted VXLAN packet, as from a firewall that rejects it, quotes its payload.
+        `icmp type { 3, 11, 12 } @th,136,8 17 @th,320,24 ${encryptedVni} oifname != "lo" drop`,
+      ],
+    },
+  ];
+}

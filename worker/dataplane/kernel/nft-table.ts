@@ -7,6 +7,7 @@ import {
   peerReportAddress,
   routedBridgePrefix,
   tunnelDevice,
+  tunnelTestPort,
   wireGuardPrefix,
 } from '../../../common/pure/data-plane.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
@@ -39,6 +40,9 @@ export const nftCollections: Readonly<Record<NftCollection, string>> = {
   nodes: 'type ipv4_addr;',
   tunnels: 'type ipv4_addr;',
   vxlan_port: 'type inet_service;',
+  // The VXLAN port, while only WireGuard may carry it.
+  sealed_port: 'type inet_service;',
+  mss_limit: 'type inet_proto : verdict;',
   self: 'type ipv4_addr . ipv4_addr;',
   dns: 'type ipv4_addr : ipv4_addr;',
   vips: 'type ipv4_addr : verdict;',
@@ -71,6 +75,9 @@ const notLoopback = 'ip daddr != 127.0.0.0/8 ip saddr != 127.0.0.0/8';
 const toIngress = `iifname ${tunnel} ip daddr @ingress`;
 const isSteered = `ct direction reply ct mark & ${replyFlag} != 0 ct status & dnat == 0`;
 const foreignVxlan = `udp dport @vxlan_port @th,96,24 ${vni} ip saddr != @nodes`;
+const wireGuard = `"${wireGuardPrefix}*"`;
+const sealedVxlan = `udp dport @sealed_port @th,96,24 ${vni}`;
+const tunnelTest = `udp dport ${tunnelTestPort} udp sport ${tunnelTestPort} ip daddr @tunnels`;
 /** A packet to a VIP that was not translated follows the VIP's route, which has no gateway. */
 const noBackend = `oifname ${tunnel} ct state new ct status & dnat == 0 rt ip nexthop != @tunnels`;
 
@@ -81,6 +88,8 @@ const peerInputRules = [
   `${fromPeer} ip daddr @tunnels tcp dport ${peerPort} reject with tcp reset`,
   `${fromPeer} ip daddr ${peerReportAddress} udp dport ${peerPort} accept`,
   `ip daddr ${peerReportAddress} udp dport ${peerPort} drop`,
+  `${tunnelTest} ${fromPeer} accept`,
+  `${tunnelTest} drop`,
   // A probe that this host rejects, by a reset or by ICMP, must not pass for answered.
   `iifname "lo" ip daddr @tunnels tcp sport ${peerPort} drop`,
   `iifname "lo" ip daddr @tunnels icmp type destination-unreachable @th,240,16 ${peerPort} drop`,
@@ -169,7 +178,7 @@ const forwardChains: readonly NftChain[] = [
       // Drop VXLAN packets that a container sends to a node. After masquerading they would look
       // like this node's own.
       `${foreignVxlan} ip daddr @nodes drop`,
-      `iifname "${wireGuardPrefix}*" drop`,
+      `iifname ${wireGuard} drop`,
       // As in swarm mode, `--dport` in DOCKER-USER must match the published port. The packet carries it until `task_port`.
       ...setPort('ct original proto-dst'),
       ...[bridge, tunnel].flatMap((device) => [
@@ -215,12 +224,16 @@ const hostChains: readonly NftChain[] = [
       'iifname != "lo" ip daddr 127.0.0.0/8 drop',
       `iifname ${bridge} ct state invalid,new fib saddr . iif oif missing drop`,
       `${fromPeer} ip daddr @tunnels udp dport ${peerPort} ip daddr set ${peerReportAddress}`,
+      // The bridges of one network differ in MTU after encryption was switched. Clear DF, so that a datagram is fragmented instead of lost.
+      `meta l4proto udp iifname ${tunnel} ip daddr @nets ip frag-off 0x4000 ip frag-off set 0`,
     ],
   },
   {
     name: 'filter_input',
     hook: 'type filter hook input priority -5;',
     rules: [
+      `iifname ${wireGuard} udp dport @vxlan_port accept`,
+      `${sealedVxlan} drop`,
       `${foreignVxlan} drop`,
       ...peerInputRules,
       `iifname ${bridge} ip daddr @tunnels ${tcpOrUdp} th dport ${dnsPort} ct status dnat accept`,
@@ -234,7 +247,12 @@ const hostChains: readonly NftChain[] = [
   {
     name: 'filter_output',
     hook: 'type filter hook output priority -5;',
-    rules: [`${noBackend} goto refuse`],
+    rules: [
+      `${noBackend} goto refuse`,
+      `${sealedVxlan} oifname != ${wireGuard} drop`,
+      // An echo that has missed its routing rule must not pass for a proof of WireGuard.
+      `${tunnelTest} oifname "${tunnelDevice}" drop`,
+    ],
   },
   {
     name: 'filter_postrouting',
@@ -244,6 +262,7 @@ const hostChains: readonly NftChain[] = [
       `oifname ${tunnel} meta mark set meta mark & 0xffffefff`,
       `oifname ${tunnel} ${isSteered} meta mark set meta mark & ${~replyMask >>> 0}`,
       `oifname ${tunnel} tcp flags & syn == syn tcp option maxseg size set rt mtu`,
+      `oifname ${tunnel} tcp flags & syn == syn meta l4proto vmap @mss_limit`,
     ],
   },
 ];
@@ -254,14 +273,21 @@ export const nftChains: readonly NftChain[] = [
   ...forwardChains,
   ...replyChains,
   ...hostChains,
-  ...encryptionChains,
+  ...encryptionChains(vni),
   ...probeChains(vni),
 ];
 
 export const pickerPrefix = 'pick_';
+const mssPrefix = 'mss_';
 
-/** The keys of one backend-picking chain of each kind. */
-export const samplePickers: readonly string[] = ['1', 'hash_2', 'port_1', 'port_hash_2'];
+/** The keys of one `picker` chain of each kind. */
+export const samplePickers: readonly string[] = [
+  '1',
+  'hash_2',
+  'port_1',
+  'port_hash_2',
+  mssKey(1350),
+];
 
 /** The comment of every rule. It changes with the layout, so a table of another release is recognised and replaced. */
 export const layoutStamp: string = crc32(
@@ -283,6 +309,11 @@ export function pickerKey({ backends, isPort, hasAffinity }: Choice): string {
   return `${isPort ? 'port_' : ''}${hasAffinity ? 'hash_' : ''}${backends}`;
 }
 
+/** The key of the `picker` entry that lowers the MSS of a TCP connection to `bytes`. */
+export function mssKey(bytes: number): string {
+  return `${mssPrefix}${bytes}`;
+}
+
 export function pickerChain(key: string): string {
   return `${pickerPrefix}${key}`;
 }
@@ -293,7 +324,10 @@ export function pickerChain(key: string): string {
  * hash alike.
  */
 export function picker(key: string): NftChain {
-  const modulus = `mod ${key.slice(key.lastIndexOf('_') + 1)}`;
+  const number = key.slice(key.lastIndexOf('_') + 1);
+  if (key.startsWith(mssPrefix))
+    return { name: pickerChain(key), rules: [`tcp option maxseg size set ${number}`] };
+  const modulus = `mod ${number}`;
   const index = key.includes('hash_')
     ? `jhash ip saddr ${modulus} seed ${vni}`
     : `numgen random ${modulus}`;

@@ -15,6 +15,7 @@ import {
 } from '../../../common/pure/ipv4.ts';
 import { isEncrypted } from '../../../common/pure/network-kinds.ts';
 import type { NodeNetwork, Peer, Topology } from '../../../proto/gen/dispatcher.ts';
+import { MeshStage } from '../../../proto/gen/objects.ts';
 import type { Link } from './ip-listing.ts';
 
 /** Bytes that VXLAN adds to a packet. */
@@ -41,6 +42,8 @@ export interface NodePlan {
   readonly addresses: ReadonlySet<string>;
   /** True while the VXLAN device inside WireGuard is up. Without it, encrypted networks have no routes to other nodes. */
   readonly canEncrypt: boolean;
+  readonly meshStage: MeshStage;
+  readonly meshRound: number;
 }
 
 export interface Tunnel {
@@ -95,12 +98,34 @@ export function planKernelState({ nodeId, topology, bridged, links }: NodePlanIn
   }
   const addresses = new Set(links.flatMap((link) => link.addresses));
   const canEncrypt = links.some(({ name, isUp }) => name === encryptedTunnelDevice && isUp);
-  return { nodeId: plainId(nodeId), tunnel, peers, networks, unrouted, addresses, canEncrypt };
+  const { meshStage = MeshStage.meshClear, meshRound = 0 } = topology ?? {};
+  const encryption = { canEncrypt, meshStage, meshRound };
+  return { nodeId: plainId(nodeId), tunnel, peers, networks, unrouted, addresses, ...encryption };
 }
 
-/** True when the node has a bridge of a cluster network, and therefore needs kernel state. */
+/** True when the node has a bridge of a cluster network. */
 export function hasBridges({ networks, unrouted }: NodePlan): boolean {
   return networks.size + unrouted.size > 0;
+}
+
+/** True when the node needs its VXLAN device and nftables table: for its bridges, or so that paths can be tested before the first task. */
+export function needsKernelState(plan: NodePlan): boolean {
+  return hasBridges(plan) || hasMesh(plan) || plan.peers.values().some((peer) => peer.provesPaths);
+}
+
+/** True when the node keeps a WireGuard tunnel to every peer, whichever networks it has. */
+export function hasMesh({ tunnel, meshStage }: NodePlan): boolean {
+  return tunnel !== undefined && meshStage !== MeshStage.meshClear;
+}
+
+/** True at the stages between clear and encrypted. */
+export function isSwitching({ meshStage }: NodePlan): boolean {
+  return meshStage === MeshStage.meshTesting || meshStage === MeshStage.meshSending;
+}
+
+/** True when the node sends all its traffic through WireGuard. */
+export function sendsEncrypted({ meshStage }: Pick<NodePlan, 'meshStage'>): boolean {
+  return meshStage >= MeshStage.meshSending;
 }
 
 /** The MTU of the node's VXLAN device, and the default for its bridges. */

@@ -1,6 +1,6 @@
 import { isWireGuardKey, wireGuardPort, wireGuardPrefix } from '../../../common/pure/data-plane.ts';
 import type { Peer } from '../../../proto/gen/dispatcher.ts';
-import { plainId, vxlanOverheadBytes, type NodePlan } from './node-plan.ts';
+import { hasMesh, isSwitching, plainId, vxlanOverheadBytes, type NodePlan } from './node-plan.ts';
 
 /** Bytes that WireGuard adds to a packet over IPv4. */
 export const wireGuardOverheadBytes = 60;
@@ -17,13 +17,18 @@ export interface WireGuardPlan {
   /** The MTU of the WireGuard device. */
   readonly mtuBytes: number;
   readonly peers: readonly Peer[];
+  /** True when the tunnels stay open without traffic and follow a peer's packets, as a peer behind NAT needs. */
+  readonly isPersistent: boolean;
+  /** True while the echoes of `TunnelTest` need their route. */
+  readonly isTested: boolean;
 }
 
 /**
  * Derives the WireGuard configuration from the node's plan. Returns undefined while the node has no
  * tunnel.
  */
-export function planWireGuard({ nodeId, tunnel, peers }: NodePlan): WireGuardPlan | undefined {
+export function planWireGuard(plan: NodePlan): WireGuardPlan | undefined {
+  const { nodeId, tunnel, peers } = plan;
   if (tunnel === undefined) return undefined;
   return {
     device: wireGuardDevice(nodeId),
@@ -32,6 +37,8 @@ export function planWireGuard({ nodeId, tunnel, peers }: NodePlan): WireGuardPla
     vxlanPort: tunnel.port,
     mtuBytes: tunnel.mtuBytes + vxlanOverheadBytes - wireGuardOverheadBytes,
     peers: [...peers.values()].filter(({ wireguardKey }) => isWireGuardKey(wireguardKey)),
+    isPersistent: hasMesh(plan),
+    isTested: isSwitching(plan),
   };
 }
 

@@ -1,62 +1,28 @@
-import { encryptedTunnelDevice } from '../../../common/pure/data-plane.ts';
+import { encryptedTunnelDevice, tunnelTestPort } from '../../../common/pure/data-plane.ts';
 import { diffEntries, type Entry } from './entries.ts';
 import type { Link } from './ip-listing.ts';
+import { listAt, parseOutput, textAt } from './json-output.ts';
 import { encryptedVni } from './nft-encryption.ts';
 import { tunnelMac, vxlanOverheadBytes } from './node-plan.ts';
+import { replyRulePriority } from './reply-path.ts';
 import type { WireGuardPlan } from './wireguard-plan.ts';
 
-/** A WireGuard device as `wg` lists it, without its private key. */
-export interface WireGuardListing {
-  readonly publicKey: string;
-  readonly port: number;
-  /** Endpoint, allowed addresses and keepalive interval, by public key. */
-  readonly peers: ReadonlyMap<string, string>;
-}
+/** The routing table that leads the echoes of `TunnelTest` into WireGuard. It lies just below the reply tables. */
+const testTable = '4239999';
 
 /**
- * Maximum number of peers in one `wg set` call, which keeps the command line far below the kernel's
- * limit.
+ * Lines for `ip -batch` that add or remove the route of the tunnel test.
+ * @param rules the JSON output of `ip rule show`
  */
-const peersPerCall = 200;
-
-/** Reads the output of `wg show DEVICE dump`. */
-export function readWireGuard(output: string): WireGuardListing {
-  const [[, publicKey = '', port] = [], ...rows] = output
-    .trim()
-    .split('\n')
-    .map((line) => line.split('\t'));
-  const peers = rows.map(
-    ([key = '', , endpoint, allowed, , , , keepalive]) =>
-      [key, [endpoint, allowed, keepalive].join(' ')] as const,
-  );
-  return { publicKey, port: Number(port), peers: new Map(peers) };
-}
-
-/**
- * The arguments of the `wg` calls that bring the device's peers to the plan. A peer that is added gets a keepalive for a moment, which starts a
- * handshake: after a restart of this end, the peer would otherwise use its old session for 15 seconds.
- */
-export function peerCalls(plan: WireGuardPlan, listing: WireGuardListing): string[][] {
-  // `wg` ignores a peer with the device's own key, and holds one peer for each key.
-  const wanted = new Map(plan.peers.map((peer) => [peer.wireguardKey, peer]));
-  wanted.delete(listing.publicKey);
-  const removals = [...listing.peers.keys()]
-    .filter((key) => !wanted.has(key))
-    .map((key) => ['peer', key, 'remove']);
-  const additions: string[][] = [];
-  const keepalivesOff: string[][] = [];
-  for (const [key, { dataPathAddress, tunnelAddress }] of wanted) {
-    const [endpoint, allowed] = [`${dataPathAddress}:${plan.port}`, `${tunnelAddress}/32`];
-    if (listing.peers.get(key) === `${endpoint} ${allowed} off`) continue;
-    const settings = ['endpoint', endpoint, 'allowed-ips', allowed, 'persistent-keepalive', '25'];
-    additions.push(['peer', key, ...settings]);
-    keepalivesOff.push(['peer', key, 'persistent-keepalive', 'off']);
-  }
-  return [removals, additions, keepalivesOff].flatMap((clauses) =>
-    Array.from({ length: Math.ceil(clauses.length / peersPerCall) }, (_, call) =>
-      ['set', plan.device].concat(...clauses.slice(call * peersPerCall, (call + 1) * peersPerCall)),
-    ),
-  );
+export function testRouteLines(isWanted: boolean, rules: string): string[] {
+  const exists = listAt(parseOutput(rules)).some((rule) => textAt(rule, 'table') === testTable);
+  const rule = `pref ${replyRulePriority} table ${testTable}`;
+  if (!isWanted) return exists ? [`rule del ${rule}`] : [];
+  const echoes = `iif lo ipproto 17 sport ${tunnelTestPort} dport ${tunnelTestPort}`;
+  return [
+    `route replace default dev ${encryptedTunnelDevice} table ${testTable}`,
+    ...(exists ? [] : [`rule add ${rule} ${echoes} protocol kernel`]),
+  ];
 }
 
 /** Lines for `ip -batch` that bring the WireGuard device, which must exist, to the planned state. */

@@ -3,7 +3,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-import type { NodePlan } from '../../dataplane/kernel/node-plan.ts';
+import { hasMesh, type NodePlan } from '../../dataplane/kernel/node-plan.ts';
 import { planWireGuard } from '../../dataplane/kernel/wireguard-plan.ts';
 import type { CountRepairs } from '../metrics.ts';
 import { Serial } from '../serial.ts';
@@ -29,6 +29,8 @@ export interface EncryptionParts extends WireGuardKeyFileParts {
   readonly isComplete: () => boolean;
   /** Called when the devices have changed and need their routes. */
   readonly changed: () => void;
+  /** Called when `status` may have changed. */
+  readonly statusChanged: () => void;
 }
 
 export interface EncryptionStatus {
@@ -43,7 +45,7 @@ export interface EncryptionStatus {
 }
 
 /**
- * Runs WireGuard while the node has the bridge of an encrypted network. It has a loop of its own, so that a hanging `wireguard-go` does not
+ * Runs WireGuard while the node has the bridge of an encrypted network, or the cluster encrypts all traffic. It has a loop of its own, so that a hanging `wireguard-go` does not
  * delay other networks.
  */
 export class Encryption {
@@ -140,15 +142,17 @@ export class Encryption {
         this.#failure = error.message;
         this.#running = undefined;
         throw error;
+      } finally {
+        this.#parts.statusChanged();
       }
     }, signal);
   }
 
   async #sync(signal: AbortSignal): Promise<void> {
-    const { countRepairs, changed, log } = this.#parts;
+    const { countRepairs, changed, clock, log } = this.#parts;
     const plan = this.#parts.plan() ?? this.#running?.plan;
     if (plan === undefined) return;
-    if (!plan.networks.values().some(({ isEncrypted }) => isEncrypted))
+    if (!hasMesh(plan) && !plan.networks.values().some(({ isEncrypted }) => isEncrypted))
       return await this.#remove(signal);
     const wanted = planWireGuard(plan);
     if (wanted === undefined) return;
@@ -162,7 +166,7 @@ export class Encryption {
     }
     this.#isRemoved = false;
     const key = { publicKey: this.#publicKey, path: this.#keyFile.path };
-    const hasChanged = await this.#devices.converge(wanted, key, signal);
+    const hasChanged = await this.#devices.converge(wanted, key, clock.wallMs(), signal);
     if (hasChanged || this.#failure !== '') changed();
     this.#running = { plan, port: wanted.port };
     this.#failure = '';

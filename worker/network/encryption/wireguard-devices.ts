@@ -2,14 +2,17 @@ import type { Commands } from '../../../common/ports/commands.ts';
 import { encryptedTunnelDevice, wireGuardPrefix } from '../../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { readDeviceEntries, type Link } from '../../dataplane/kernel/ip-listing.ts';
+import {
+  peerCalls,
+  readWireGuard,
+  type WireGuardListing,
+} from '../../dataplane/kernel/wireguard-peers.ts';
 import { wireGuardDevice, type WireGuardPlan } from '../../dataplane/kernel/wireguard-plan.ts';
 import {
   encryptedPeerLines,
   encryptedTunnelLines,
-  peerCalls,
-  readWireGuard,
+  testRouteLines,
   wireGuardLinkLines,
-  type WireGuardListing,
 } from '../../dataplane/kernel/wireguard-script.ts';
 import { commandError, KernelTools } from '../kernel-tools.ts';
 
@@ -59,7 +62,12 @@ export class WireGuardDevices {
    * Creates or reconfigures the WireGuard devices to match the plan. @returns true when a device
    * was created or changed
    */
-  async converge(plan: WireGuardPlan, key: WireGuardKey, signal: AbortSignal): Promise<boolean> {
+  async converge(
+    plan: WireGuardPlan,
+    key: WireGuardKey,
+    wallMs: number,
+    signal: AbortSignal,
+  ): Promise<boolean> {
     const tools = this.#tools;
     let links = await tools.links(signal);
     const exists = links.some(({ name }) => name === this.#device);
@@ -78,13 +86,15 @@ export class WireGuardDevices {
     await tools.script('ip', tunnelLines, signal);
     await this.#setSysctls(signal);
     await this.#setTunnelPeers(plan, signal);
-    for (const args of peerCalls(plan, { ...listing, publicKey: key.publicKey }))
+    for (const args of peerCalls(plan, { ...listing, publicKey: key.publicKey }, wallMs))
       await tools.output('wg', args, signal);
+    await this.#setTestRoute(plan.isTested, signal);
     return wireGuardLines.length + tunnelLines.length > 0;
   }
 
   /** Removes both devices, and with them a `wireguard-go` process and its socket. */
   async remove(signal: AbortSignal): Promise<void> {
+    await this.#setTestRoute(false, signal);
     const links = await this.#tools.links(signal);
     if (links.some(({ name }) => name === this.#device))
       return await this.#delete(this.#device, signal);
@@ -151,6 +161,11 @@ export class WireGuardDevices {
       .filter(([name, value]) => (actual.get(name) ?? value) !== value)
       .map((setting) => setting.join('='));
     if (wrong.length > 0) await this.#tools.output('sysctl', ['-w', ...wrong], signal);
+  }
+
+  async #setTestRoute(isWanted: boolean, signal: AbortSignal): Promise<void> {
+    const rules = await this.#tools.output('ip', ['-j', '-4', 'rule', 'show'], signal);
+    await this.#tools.script('ip', testRouteLines(isWanted, rules), signal);
   }
 
   async #setTunnelPeers(plan: WireGuardPlan, signal: AbortSignal): Promise<void> {

@@ -5,7 +5,7 @@ import { Refusal } from './nftables.ts';
 export interface FakeLink {
   readonly name: string;
   readonly addresses: string[];
-  readonly vxlan?: { readonly id: number; readonly port: number; readonly local?: string };
+  vxlan?: { readonly id: number; readonly port: number; readonly local?: string };
   readonly master?: string;
   readonly sysctls: Map<string, string>;
   mac: string;
@@ -101,13 +101,18 @@ export class FakeDevices {
 
   /** Runs one line of `ip -batch` or `bridge -batch` input against the fake devices. */
   run(line: string): void {
+    if (line === 'route flush cache') return;
     const words = line.split(' ');
     const [object, verb, key = ''] = words;
     const after = (word: string): string | undefined =>
       words.includes(word) ? words[words.indexOf(word) + 1] : undefined;
     if (object === 'link' && verb === 'add') return this.#add(key, after);
     if (object === 'rule')
-      return this.#changeRule(after('table') ?? '', after('fwmark'), after('protocol'));
+      return this.#changeRule(
+        after('table') ?? '',
+        after('fwmark') ?? after('dport'),
+        after('protocol'),
+      );
     const link = this.find(after('dev') ?? '');
     if (object === 'link' && verb === 'del') return this.#delete(link);
     if (object === 'link' && verb === 'set') return set(link, words, after);
@@ -119,7 +124,9 @@ export class FakeDevices {
     const table = Object.entries(tables).find(([name]) => name === object)?.[1];
     if (table === undefined) throw new Error(`the model of ip does not know: ${line}`);
     if (object === 'route' && !link.isUp) throw new Refusal('Device for nexthop is not up');
-    if (verb === 'replace') table.set(row, after('dst') ?? after('via') ?? after('lladdr') ?? '');
+    if (object === 'fdb' && words.includes('via')) this.find(after('via') ?? '');
+    if (verb === 'replace')
+      table.set(row, line.split(' dst ')[1] ?? after('via') ?? after('lladdr') ?? '');
     else if (!table.delete(row)) throw new Refusal('No such process');
   }
 
@@ -151,6 +158,8 @@ export class FakeDevices {
   #delete(link: FakeLink): void {
     this.own.delete(link.name);
     if (link.name.startsWith('shwg-')) {
+      // A forwarding entry keeps the index of the deleted device.
+      for (const [mac, target] of this.fdb) this.fdb.set(mac, target.replace(link.name, 'if9'));
       const upper = link.isUp ? this.own.get('shvxe') : undefined;
       return upper && this.#delete(upper);
     }
@@ -171,6 +180,8 @@ function set(
   after: (word: string) => string | undefined,
 ): void {
   link.mtu = Number(after('mtu') ?? link.mtu);
+  const local = after('local')?.replace(/^0\.0\.0\.0$/, '');
+  if (link.vxlan !== undefined && local !== undefined) link.vxlan = { ...link.vxlan, local };
   link.alias = after('alias') ?? link.alias;
   link.isUp ||= words.includes('up');
   link.callsNetfilter ||= after('nf_call_iptables') === '1';

@@ -132,10 +132,10 @@ export class FakeKernel implements Commands {
     if (args.includes('route'))
       return JSON.stringify([
         ...rows(tables.routes, 'dst', 'gateway'),
-        ...rows(tables.replyRoutes, 'table', 'gateway'),
+        ...(args.includes('all') ? rows(tables.replyRoutes, 'table', 'gateway') : []),
       ]);
     if (args.includes('neigh')) return JSON.stringify(rows(tables.neighbours, 'dst', 'lladdr'));
-    return JSON.stringify(rows(tables.fdb, 'mac', 'dst'));
+    return JSON.stringify([...tables.fdb].map(fdbJson));
   }
 
   #iptables(args: readonly string[]): string {
@@ -169,6 +169,11 @@ export class FakeKernel implements Commands {
 
 function rows(table: ReadonlyMap<string, string>, key: string, value: string): object[] {
   return [...table].map((row) => ({ [key]: row[0], [value]: row[1] || undefined }));
+}
+
+function fdbJson([mac, target]: readonly [string, string]): object {
+  const [dst, viaIf] = target.split(' via ');
+  return { mac, dst, viaIf };
 }
 
 function ruleJson([table, rules]: readonly [string, readonly string[]]): object[] {

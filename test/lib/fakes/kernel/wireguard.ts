@@ -51,7 +51,15 @@ export class FakeWireGuard {
     const keys = settings.has('private-key') ? [fakeKey('S'), fakeKey('P')] : ['(none)', '(none)'];
     const rows = [...peers].map(([key, peer]) => {
       const route = [peer.get('endpoint'), peer.get('allowed-ips')];
-      return [key, '(none)', ...route, 0, 0, 0, peer.get('persistent-keepalive')];
+      return [
+        key,
+        '(none)',
+        ...route,
+        peer.get('handshake') ?? 0,
+        0,
+        0,
+        peer.get('persistent-keepalive'),
+      ];
     });
     return [[...keys, port, 'off'], ...rows].map((row) => `${row.join('\t')}\n`).join('');
   }

@@ -5,6 +5,7 @@ import { limits } from '../../../../common/pure/limits.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
 import { sweepNode } from '../../../../node/daemon/sweep.ts';
 import { newNetworkUpdate } from '../../../../proto/gen/dispatcher.ts';
+import { MeshStage } from '../../../../proto/gen/objects.ts';
 import { failureOf, makeWorld, signal } from '../../../lib/worker/executor-world.ts';
 import { FakeKernel } from '../../../lib/fakes/kernel/fake-kernel.ts';
 import { fakeKey } from '../../../lib/fakes/kernel/wireguard.ts';
@@ -186,4 +187,108 @@ test('neither tunnel takes IPv6, which firewalld would let through to the host',
   expect(
     tunnels.map(({ name, sysctls }) => sysctls.get(`net.ipv6.conf.${name}.disable_ipv6`)),
   ).toEqual(['1', '1']);
+});
+
+const { meshClear, meshTesting, meshSending, meshEncrypted } = MeshStage;
+const atStage = (meshStage) => ({ ...topology(), meshStage, meshRound: 7 });
+const [ownTunnel, peerTunnel] = topology().peers.map(({ tunnelAddress }) => tunnelAddress);
+const throughWireGuard = [`${peerTunnel} via shwg-node1`];
+
+test('the stages move only the forwarding entries, and leave nothing behind', async () => {
+  const { kernel, startDaemon } = makeHost();
+  const { networks, ensure, apply } = await startDaemon();
+  await ensure(front);
+  const [device, traces] = [kernel.devices.find('shvx'), kernel.traces()];
+  const clear = { to: ['10.99.0.2', '10.99.0.3'], from: '10.99.0.1', mss: [], backends: 3 };
+  const encrypted = {
+    to: throughWireGuard,
+    from: ownTunnel,
+    mss: ['goto pick_mss_1350'],
+    backends: 2,
+  };
+  for (const stage of [
+    meshTesting,
+    meshSending,
+    meshEncrypted,
+    meshSending,
+    meshTesting,
+    meshClear,
+  ]) {
+    await apply({ topology: atStage(stage) });
+    expect({
+      to: [...kernel.devices.fdb.values()],
+      from: device.vxlan.local,
+      mss: [...kernel.nftables.elements('mss_limit').values()],
+      backends: kernel.backends('10.50.0.200').length,
+    }).toEqual(stage >= meshSending ? encrypted : clear);
+    expect(kernel.nftables.elements('sealed_port').size).toBe(stage === meshEncrypted ? 1 : 0);
+    expect(networks.mesh).toEqual(
+      stage === meshClear ? undefined : expect.objectContaining({ stage, round: 7, error: '' }),
+    );
+  }
+  expect(kernel.devices.find('shvx')).toBe(device);
+  expect(kernel.traces()).toEqual(traces);
+});
+
+test('a new node of an encrypted cluster has tunnels before bridges, which get room for WireGuard once', async () => {
+  const { kernel, engine, ran, startDaemon } = makeHost();
+  const { ensure, stop } = await startDaemon(atStage(meshEncrypted));
+  expect([...kernel.devices.fdb.values()]).toEqual(throughWireGuard);
+  expect(ran.map(({ input }) => input).join()).not.toContain('dst 10.99.');
+  for (const network of [front, vault]) await ensure(network);
+  const mtus = engine
+    .networks()
+    .flatMap(({ options }) => options['com.docker.network.driver.mtu'] ?? []);
+  expect(mtus).toEqual(['1390', '1390']);
+  await stop();
+  ran.length = 0;
+  await startDaemon(atStage(meshEncrypted));
+  expect(ran.filter(({ args }) => /^(set|-batch|--wait)$/.test(args[0]))).toEqual([]);
+});
+
+test('a node whose WireGuard fails sends nothing and says why, until it works', async () => {
+  const { kernel, clock, startDaemon } = makeHost();
+  const { networks, ensure, apply } = await startDaemon();
+  await ensure(front);
+  kernel.wireGuard.isPortTaken = true;
+  await apply({ topology: atStage(meshEncrypted) });
+  expect(kernel.devices.fdb.size).toBe(0);
+  expect(networks.mesh.error).toContain('port 4791/udp');
+  kernel.wireGuard.isPortTaken = false;
+  for (let round = 0; round < 2; round += 1) {
+    await clock.advance(wireGuardPollMs + 500);
+    expect([...kernel.devices.fdb.values()]).toEqual(throughWireGuard);
+    expect(networks.mesh.error).toBe('');
+    kernel.devices.run('link del dev shwg-node1');
+  }
+});
+
+test('a learned endpoint lasts as long as its session, and a configured one follows the address', async () => {
+  const { kernel, clock, startDaemon } = makeHost();
+  const first = atStage(meshEncrypted);
+  const { apply } = await startDaemon(first);
+  const peer = kernel.wireGuard.device('shwg-node1').peers.get(fakeKey('B'));
+  expect(peer.get('persistent-keepalive')).toBe('25');
+  peer.set('handshake', String(Math.floor(clock.wallMs() / 1000)));
+  const peers = first.peers.with(1, { ...first.peers[1], dataPathAddress: '10.99.0.9' });
+  await apply({ topology: { ...first, peers } });
+  expect(peer.get('endpoint')).toBe('10.99.0.9:4791');
+  peer.set('endpoint', '192.0.2.1:50000');
+  await clock.advance(120_000);
+  expect(peer.get('endpoint')).toBe('192.0.2.1:50000');
+  await clock.advance(120_000);
+  expect(peer.get('endpoint')).toBe('10.99.0.9:4791');
+});
+
+test('peers with the same private address are told apart by their tunnel addresses', async () => {
+  const { kernel, startDaemon } = makeHost();
+  const peers = topology([front], ['P', 'B', 'C'].map(fakeKey)).peers.map((peer) => ({
+    ...peer,
+    dataPathAddress: '192.168.1.2',
+  }));
+  await startDaemon({ ...atStage(meshEncrypted), peers });
+  const listed = [...kernel.wireGuard.device('shwg-node1').peers.values()];
+  expect(listed.map((peer) => peer.get('allowed-ips'))).toEqual(
+    peers.slice(1).map(({ tunnelAddress }) => `${tunnelAddress}/32`),
+  );
 });

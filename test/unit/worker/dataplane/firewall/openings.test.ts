@@ -60,6 +60,7 @@ describe('ufw', () => {
     '-A SHOAL-INPUT -i shb-+ -p udp -m udp --dport 4753 -m conntrack --ctstate DNAT -j ACCEPT',
     '-A SHOAL-INPUT -i shb-+ -p tcp -m tcp --dport 4753 -m conntrack --ctstate DNAT -j ACCEPT',
     '-A SHOAL-INPUT -i shvx -p udp -m udp --dport 4753 -j ACCEPT',
+    '-A SHOAL-INPUT -i shvx+ -p udp -m udp --dport 4754 -j ACCEPT',
     '-A SHOAL-INPUT -i shwg-+ -p udp -m udp --dport 4789 -j ACCEPT',
     http,
   ];
