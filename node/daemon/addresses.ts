@@ -165,7 +165,10 @@ function parseAdvertiseAddress(text: string, listen: HostPort, interfaces: Inter
 }
 
 /** The address fields of a node's identity. */
-export type Place = Pick<Identity, 'advertiseAddress' | 'listenAddress' | 'advertiseInterface'>;
+export type Place = Pick<
+  Identity,
+  'advertiseAddress' | 'listenAddress' | 'advertiseInterface' | 'dataPath'
+>;
 
 /**
  * Computes the node's current addresses. In order of preference: the daemon's `--advertise-addr`,
@@ -190,10 +193,14 @@ export function currentPlace(
     advertiseAddress === place.advertiseAddress && advertiseInterface === place.advertiseInterface;
   if (isSame) return undefined;
   const listen = readHostPort(place.listenAddress);
-  // A listen address that the host has lost follows the advertise address.
-  const isGone = listen.host === before.host && interfaceWith(before.host, interfaces) === '';
-  const listenAddress = isGone ? hostPortText({ host, port: listen.port }) : place.listenAddress;
-  return { advertiseAddress, listenAddress, advertiseInterface };
+  // A listen or data path address that the host has lost follows the advertise address.
+  const isGone = interfaceWith(before.host, interfaces) === '';
+  const listenAddress =
+    isGone && listen.host === before.host
+      ? hostPortText({ host, port: listen.port })
+      : place.listenAddress;
+  const dataPath = isGone && place.dataPath === before.host ? { dataPath: host } : {};
+  return { advertiseAddress, listenAddress, advertiseInterface, ...dataPath };
 }
 
 /**

@@ -31,6 +31,7 @@ import { hasSegments } from '../roles/role-tracker.ts';
 import { Roles } from '../roles/roles.ts';
 import { bindAddress, readHostPort, withAdvertise, withDefaultAdvertise } from './addresses.ts';
 import { probeEncryption, requireEncryption } from './encryption-check.ts';
+import { isHostShuttingDown } from './host-shutdown.ts';
 import { enrol, planJoin } from './joining.ts';
 import { leaveRefusal } from './leaving.ts';
 import { loadManagerCode } from './load-manager-code.ts';
@@ -42,7 +43,7 @@ import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import type { RestoreLocation } from './restore-location.ts';
 
 const noManagerWarning =
-  'this node has no manager, so it gets no changes and its routes may be out of date: check that a majority of the managers runs, and that this node reaches their cluster port';
+  'this node has no manager, so it gets no changes and its routes may be out of date: check that a majority of the managers runs, and that this node reaches their cluster port. If the managers have new addresses, restart this daemon with --managers NEW_ADDRESS:2377 (SHOAL_MANAGERS in /etc/default/shoal)';
 
 /** How long `swarm join` waits for the node's roles to start. They keep starting afterwards. */
 const joinWaitMs = 20_000;
@@ -372,7 +373,8 @@ export class Node implements NodeControl, AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#isDisposed) return;
     this.#isDisposed = true;
-    await this.#roles?.agent?.announce('returning');
+    // The managers wait longer for a returning node, which is in vain if its containers end too.
+    if (!(await isHostShuttingDown())) await this.#roles?.agent?.announce('returning');
     await this.#endRoles();
   }
 

@@ -4,6 +4,7 @@ import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { nodeAddress } from '../../common/pure/node-address.ts';
+import { TaskGroup } from '../../common/run/task-group.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import { newMoveRequest } from '../../proto/gen/managers.ts';
 import { nodesClient } from '../../proto/rpc/managers.ts';
@@ -13,7 +14,9 @@ import type { AddressTracker } from '../roles/port.ts';
 import { currentPlace, hostPortText, isLost, readHostPort } from './addresses.ts';
 import type { Interfaces } from './addresses.ts';
 
-/** Interval at which a node checks whether its own address has changed. */
+/** Interval at which a node checks its own address. It must reconnect within `limits.suspectGraceMs` of a change. */
+const addressPollMs = 500;
+/** Interval at which a node reports an address that the cluster has not recorded. */
 export const addressLookMs = 2000;
 /**
  * How long a node waits to learn the address that the cluster has for it before it reports its
@@ -31,6 +34,8 @@ export interface OwnAddressParts {
   readonly dialer: RpcDialer;
   /** Returns a channel to this node's manager while it serves. */
   readonly ownManager: () => RpcChannel | undefined;
+  /** Called when the identity has a new advertise address. */
+  readonly moved: () => void;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -74,11 +79,13 @@ export class OwnAddress implements AddressTracker {
     const { current } = identity;
     const place = currentPlace(current, advertise, interfaces());
     if (place === undefined) return;
+    const saved = identity.change(place);
     if (place.advertiseAddress !== current.advertiseAddress) {
       const fields = { address: place.advertiseAddress, before: current.advertiseAddress };
       log.at('info', 'the advertise address of this node changed', fields);
+      this.#parts.moved();
     }
-    await identity.change(place).catch((error: unknown) => {
+    await saved.catch((error: unknown) => {
       // The new address still applies in memory, and the next start detects it again.
       log.at('warn', 'cannot persist the advertise address of this node', { error });
     });
@@ -89,13 +96,27 @@ export class OwnAddress implements AddressTracker {
    * @throws the reason of `signal` once it aborts
    */
   async run(signal: AbortSignal): Promise<void> {
+    await using group = new TaskGroup(signal);
+    group.spawn('poll', (inner) => this.#keepPolling(inner));
+    group.spawn('report', (inner) => this.#keepReporting(inner));
+    await group.settle();
+    signal.throwIfAborted();
+  }
+
+  async #keepPolling(signal: AbortSignal): Promise<void> {
+    for (;;) {
+      await this.#parts.clock.sleep(addressPollMs, signal);
+      await this.poll();
+    }
+  }
+
+  async #keepReporting(signal: AbortSignal): Promise<void> {
     const { clock } = this.#parts;
     for (;;) {
       // A node with a session learns the cluster's record from it, and rarely has a change to
       // report.
       const waitMs = this.#recorded === undefined ? addressHearMs : addressLookMs;
       await clock.sleep(waitMs, signal);
-      await this.poll();
       if (!this.#isKnown) await this.#report(signal);
     }
   }

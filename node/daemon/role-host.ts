@@ -105,8 +105,8 @@ export function roleHost(parts: RoleHostParts): RoleHost {
       return new code.ManagerRole({ ...parts, ...launch, directory: parts.paths.raft });
     },
     requireManagerPorts: (listenAddress) => requireManagerPorts(readHostPort(listenAddress)),
-    newAddressTracker: (ownManager) =>
-      new OwnAddress({ ...parts, dialer: parts.net.dialer, ownManager }),
+    newAddressTracker: (ownManager, moved) =>
+      new OwnAddress({ ...parts, dialer: parts.net.dialer, ownManager, moved }),
     renewCertificate,
     newCertificateRenewer: (links) =>
       new Renewer({ ...parts, ...links, random: parts.random.fork('renewal') }),

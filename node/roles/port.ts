@@ -18,8 +18,11 @@ export interface RoleHost {
   newManager(launch: ManagerLaunch): LocalManager;
   /** @throws ShoalError `unavailable` if a manager could not listen on `listenAddress` (host:port) */
   requireManagerPorts(listenAddress: string): Promise<void>;
-  /** @param localManager returns a channel to this node's manager while it serves */
-  newAddressTracker(localManager: () => RpcChannel | undefined): AddressTracker;
+  /**
+   * @param localManager returns a channel to this node's manager while it serves
+   * @param moved called when the node's address has changed
+   */
+  newAddressTracker(localManager: () => RpcChannel | undefined, moved: () => void): AddressTracker;
   readonly renewCertificate: RenewCertificate;
   /** Creates the certificate renewer. Absent in the simulator, where certificates do not expire. */
   readonly newCertificateRenewer?: (links: RenewerLinks) => CertificateRenewer;

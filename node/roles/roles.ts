@@ -95,7 +95,14 @@ export class Roles implements AsyncDisposable {
         this.#report(error, what);
       },
     });
-    this.#address = host.newAddressTracker(() => this.#manager.serving?.channel());
+    this.#address = host.newAddressTracker(
+      () => this.#manager.serving?.channel(),
+      () => {
+        // A connection from the old address only times out, and by then the node counts as down.
+        this.#selector.reset();
+        this.#agent?.describeAgain();
+      },
+    );
     this.#renewer = host.newCertificateRenewer?.({
       localManager: () => this.#manager.serving?.channel(),
       membershipChanged: (outcome) => {

@@ -67,7 +67,7 @@ export class FailureDetector {
     liveness.seen(session.nodeId, session.heardAtMs, {
       ageMs: 0,
       periodMs: this.heartbeatPeriodMs,
-      canBeAsked: probes !== undefined,
+      canBeAsked: probes !== undefined && !request.returning,
       isLeaving: request.leaving,
     });
     this.#recordProbes(session.nodeId, probes);
@@ -75,9 +75,10 @@ export class FailureDetector {
   }
 
   /** Records a peer manager's report on one of its sessions. */
-  recordRemote(nodeId: NodeId, { heartbeatAgeMs, periodMs, probes, leaving }: ObservedNode): void {
+  recordRemote(nodeId: NodeId, observed: ObservedNode): void {
+    const { heartbeatAgeMs, periodMs, probes, leaving, returning } = observed;
     const { clock, liveness } = this.#parts;
-    const canBeAsked = probes !== undefined;
+    const canBeAsked = probes !== undefined && !returning;
     const heartbeat = { ageMs: heartbeatAgeMs, periodMs, canBeAsked, isLeaving: leaving };
     // The node may have a newer session elsewhere, and only its latest report counts.
     if (liveness.seen(nodeId, clock.nowMs(), heartbeat)) this.#recordProbes(nodeId, probes);

@@ -17,7 +17,10 @@ export interface NodeEvidence {
   readonly heardAtMs: number;
   /** The heartbeat period that the node was given. */
   readonly periodMs: number;
-  /** True if the manager of the node's last session asks suspected nodes for extra heartbeats. */
+  /**
+   * True if the manager of the node's last session asks suspected nodes for extra heartbeats. False
+   * while the node's daemon restarts, because it may return at another address.
+   */
   readonly canBeAsked: boolean;
   /** True if the last heartbeat announced that the node leaves the cluster. */
   readonly isLeaving: boolean;

@@ -49,8 +49,9 @@ export function nodeFindings(sources: ProblemSources): readonly Finding[] {
   const readyNames = new Set(
     nodes.filter(({ status }) => status.state === NodeState.nodeReady).map(nodeName),
   );
+  const hint = movedManagerHint(nodes);
   return nodes.flatMap((node) => [
-    ...notReady(node, nowMs, readyNames),
+    ...notReady(node, nowMs, readyNames, hint),
     ...drainedForReboot(node),
     // This manager knows its own warnings sooner, and also while it cannot write.
     ...warned(node, node.id === nodeId ? warnings : reportedWarnings(node)),
@@ -76,10 +77,18 @@ function drainedForReboot(node: NodeRow): readonly Finding[] {
   return [{ kind: 'reboot-unfinished', subject: nodeSubject(node), cause, remedy }];
 }
 
+/** Workers cannot learn the new address of the only manager, so they all go down. */
+function movedManagerHint(nodes: readonly NodeRow[]): string {
+  const [only, second] = nodes.filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
+  if (only === undefined || second !== undefined) return '';
+  return `. If the manager's address has changed, restart that node's daemon with --managers ${only.lifecycle.managerAddress} (SHOAL_MANAGERS in /etc/default/shoal)`;
+}
+
 function notReady(
   node: NodeRow,
   nowMs: number,
   readyNames: ReadonlySet<string>,
+  hint: string,
 ): readonly Finding[] {
   const { state, message } = shownStatus(node.status);
   if (state === NodeState.nodeReady) return [];
@@ -100,7 +109,9 @@ function notReady(
     ];
   }
   const cause = `${isDrained ? 'drained ' : ''}node ${name} is ${what}${message === '' ? '' : `: ${message}`}`;
-  const remedy = `${reviveNode(node).description}, or, if it is gone for good, remove it with "shoal node rm"`;
+  const isSilent =
+    node.status.state !== NodeState.nodeReady && node.lifecycle.role === NodeRole.worker;
+  const remedy = `${reviveNode(node).description}, or, if it is gone for good, remove it with "shoal node rm"${isSilent ? hint : ''}`;
   return [{ ...about, cause, remedy }];
 }
 

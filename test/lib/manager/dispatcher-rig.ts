@@ -129,7 +129,11 @@ export class NodeClient {
    * Sends a node's last heartbeat, which announces that the node restarts or leaves the cluster.
    */
   async announce(intent: 'returning' | 'leaving'): Promise<void> {
-    const request = newHeartbeatRequest({ sessionId: this.sessionId, [intent]: true });
+    const request = newHeartbeatRequest({
+      sessionId: this.sessionId,
+      probes: newProbeReport(),
+      [intent]: true,
+    });
     const answered = this.client.heartbeat(request, this.options);
     await this.#rig.clock.advance(100);
     await answered;

@@ -98,6 +98,11 @@ describe('the place of a node', () => {
     expect(both?.listenAddress).toBe('10.0.0.1:2377');
   });
 
+  test('takes along a --data-path-addr that was the old address', () => {
+    const before = { ...placed('10.0.0.1:2377'), dataPath: '10.0.0.1' };
+    expect(currentPlace(before, '', machine({ eth0: ['10.0.0.7'] }))?.dataPath).toBe('10.0.0.7');
+  });
+
   test('that the daemon was told is that of a new swarm, and no other', () => {
     expect(withAdvertise({ advertiseAddress: '' }, 'eth0')).toEqual({ advertiseAddress: 'eth0' });
     expect(withAdvertise({ advertiseAddress: 'eth1' }, '')).toEqual({ advertiseAddress: 'eth1' });
@@ -114,6 +119,7 @@ describe('the managers', () => {
   let kept: PersistedIdentity;
   let log: KeptLog;
   let own: OwnAddress;
+  let moves: string[];
   let addresses: readonly string[];
 
   beforeEach(async () => {
@@ -137,7 +143,9 @@ describe('the managers', () => {
     const disk = new MemoryDisk({ random: seededRandom(1) });
     const file = new IdentityFile(disk, '/n');
     kept = new PersistedIdentity(file, identity as unknown as Identity, false);
+    moves = [];
     own = new OwnAddress({
+      moved: () => moves.push(kept.current.advertiseAddress),
       identity: kept,
       advertise: '',
       managersAt: [],
@@ -183,6 +191,12 @@ describe('the managers', () => {
     own.handleSession(said('10.0.0.7'));
     await clock.advance(60_000);
     expect(managers.moved).toHaveLength(3);
+  });
+
+  test('get a new session within a second of the change', async () => {
+    addresses = ['10.0.0.7'];
+    await clock.advance(1000);
+    expect(moves).toEqual(['10.0.0.7:2377']);
   });
 
   test('are told of a port that they have wrong, but not where the node has no manager', async () => {

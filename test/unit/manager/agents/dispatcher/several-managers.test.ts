@@ -261,6 +261,12 @@ describe('a node that stops answering the probes of two peers', () => {
     expect([session.last?.suspected, downsOf('one')]).toEqual([false, 0]);
   });
 
+  test('keeps three heartbeats while its daemon restarts, perhaps at another address', async () => {
+    await one.announce('returning');
+    await a.clock.advance(9000);
+    expect(a.state('one')).toBe(NodeState.nodeReady);
+  });
+
   test('keeps three heartbeats if its manager is of the first release', async () => {
     a.group.spawn('old manager', (signal) => a.dispatcher.follow('old', tellsOf('one', 0, signal)));
     await a.clock.advance(14_000);
