@@ -18,6 +18,8 @@ export const Capability = {
   encryption: 'encryption',
   /** The node follows the topology's `MeshStage`. It also needs `encryption` to leave the first stage. */
   mesh: 'mesh',
+  /** The node reports on floating addresses (`proto/floating.proto`). No task needs it. */
+  floating: 'floating',
   /** The node reads `shoal.*` labels. */
   labels: 'labels',
   /** The node expands all of Go's template language, and templated secrets and configs. */

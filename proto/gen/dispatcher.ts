@@ -2086,6 +2086,7 @@ export interface Topology {
   readonly meshRound: number;
   /** The ids of the nodes whose availability is `drain`. */
   readonly drainedNodes: readonly string[];
+  readonly floating: readonly FloatingGroup[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2102,6 +2103,7 @@ export function newTopology(fields: Partial<Topology> = {}): Topology {
     meshStage: fields.meshStage ?? MeshStage.meshClear,
     meshRound: fields.meshRound ?? 0,
     drainedNodes: fields.drainedNodes ?? noItems,
+    floating: fields.floating ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2140,10 +2142,15 @@ export function writeTopology(writer: Writer, value: Topology): void {
   if (value.meshStage !== MeshStage.meshClear) writer.int32(56, value.meshStage, 'Topology.meshStage');
   if (value.meshRound !== 0) writer.uint32(600, value.meshRound, 'Topology.meshRound');
   for (const item of value.drainedNodes) writer.string(722, item);
+  for (const item of value.floating) {
+    const mark = writer.begin(762);
+    writeFloatingGroup(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const topologyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 75, 90];
+const topologyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 75, 90, 95];
 
 export function readTopology(reader: Reader): Topology {
   const value: Draft<Topology> = {
@@ -2156,6 +2163,7 @@ export function readTopology(reader: Reader): Topology {
     meshStage: MeshStage.meshClear,
     meshRound: 0,
     drainedNodes: noItems,
+    floating: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2197,8 +2205,163 @@ export function readTopology(reader: Reader): Topology {
       case 722:
         value.drainedNodes = reader.added('drainedNodes', value.drainedNodes, reader.string('drainedNodes'));
         break;
+      case 762: {
+        const outerEnd = reader.enter('floating');
+        value.floating = reader.added('floating', value.floating, readFloatingGroup(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, topologyFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** A `FloatingAddress` with the nodes that may hold it. */
+export interface FloatingGroup {
+  readonly address: string;
+  readonly routerId: number;
+  readonly provider: boolean;
+  readonly members: readonly FloatingMember[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FloatingGroup of `fields`, with defaults for the rest. */
+export function newFloatingGroup(fields: Partial<FloatingGroup> = {}): FloatingGroup {
+  const value: FloatingGroup = {
+    address: fields.address ?? '',
+    routerId: fields.routerId ?? 0,
+    provider: fields.provider ?? false,
+    members: fields.members ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFloatingGroup(value: FloatingGroup): Uint8Array {
+  const writer = new Writer();
+  writeFloatingGroup(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFloatingGroup(bytes: Uint8Array): FloatingGroup {
+  return readFloatingGroup(new Reader(bytes, 'FloatingGroup'));
+}
+
+export function writeFloatingGroup(writer: Writer, value: FloatingGroup): void {
+  if (value.address !== '') writer.string(10, value.address);
+  if (value.routerId !== 0) writer.uint32(16, value.routerId, 'FloatingGroup.routerId');
+  if (value.provider) writer.bool(24, value.provider);
+  for (const item of value.members) {
+    const mark = writer.begin(34);
+    writeFloatingMember(writer, item);
+    writer.finish(mark);
+  }
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const floatingGroupFields: readonly number[] = [1, 2, 3, 4];
+
+export function readFloatingGroup(reader: Reader): FloatingGroup {
+  const value: Draft<FloatingGroup> = {
+    address: '',
+    routerId: 0,
+    provider: false,
+    members: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.address = reader.string('address');
+        break;
+      case 16:
+        value.routerId = reader.uint32('routerId');
+        break;
+      case 24:
+        value.provider = reader.bool('provider');
+        break;
+      case 34: {
+        const outerEnd = reader.enter('members');
+        value.members = reader.added('members', value.members, readFloatingMember(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      default:
+        unknown = reader.skip(tag, floatingGroupFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface FloatingMember {
+  readonly nodeId: string;
+  /** See `FloatingReport.source`. */
+  readonly source: string;
+  /** The node is not down, and has reported that it holds the address. */
+  readonly holds: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FloatingMember of `fields`, with defaults for the rest. */
+export function newFloatingMember(fields: Partial<FloatingMember> = {}): FloatingMember {
+  const value: FloatingMember = {
+    nodeId: fields.nodeId ?? '',
+    source: fields.source ?? '',
+    holds: fields.holds ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFloatingMember(value: FloatingMember): Uint8Array {
+  const writer = new Writer();
+  writeFloatingMember(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFloatingMember(bytes: Uint8Array): FloatingMember {
+  return readFloatingMember(new Reader(bytes, 'FloatingMember'));
+}
+
+export function writeFloatingMember(writer: Writer, value: FloatingMember): void {
+  if (value.nodeId !== '') writer.string(10, value.nodeId);
+  if (value.source !== '') writer.string(18, value.source);
+  if (value.holds) writer.bool(24, value.holds);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const floatingMemberFields: readonly number[] = [1, 2, 3];
+
+export function readFloatingMember(reader: Reader): FloatingMember {
+  const value: Draft<FloatingMember> = {
+    nodeId: '',
+    source: '',
+    holds: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 18:
+        value.source = reader.string('source');
+        break;
+      case 24:
+        value.holds = reader.bool('holds');
+        break;
+      default:
+        unknown = reader.skip(tag, floatingMemberFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

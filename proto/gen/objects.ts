@@ -1534,6 +1534,8 @@ export interface NodeDescription {
   readonly mesh: MeshReport | undefined;
   /** Absent if the node does not test its paths to other nodes. */
   readonly paths: PathReport | undefined;
+  /** One for each floating address in the node's topology. */
+  readonly floating: readonly FloatingReport[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1569,6 +1571,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     diskNearlyFull: fields.diskNearlyFull ?? false,
     mesh: fields.mesh,
     paths: fields.paths,
+    floating: fields.floating ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1646,10 +1649,15 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writePathReport(writer, value.paths);
     writer.finish(mark);
   }
+  for (const item of value.floating) {
+    const mark = writer.begin(762);
+    writeFloatingReport(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -1681,6 +1689,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     diskNearlyFull: false,
     mesh: undefined,
     paths: undefined,
+    floating: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1794,8 +1803,128 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         reader.leave(outerEnd);
         break;
       }
+      case 762: {
+        const outerEnd = reader.enter('floating');
+        value.floating = reader.added('floating', value.floating, readFloatingReport(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface FloatingReport {
+  readonly address: string;
+  /** The node's own address for VRRP. Empty when the node cannot take part. */
+  readonly source: string;
+  /** Why the node's keepalived does not run, or empty. */
+  readonly error: string;
+  readonly running: boolean;
+  /** By the node's wall clock; 0 unless it holds the address. */
+  readonly heldSinceMs: number;
+  /** Why the node cannot serve clients, or empty. */
+  readonly fault: string;
+  /** The hardware address of another machine that answers while this node holds the address. */
+  readonly rival: string;
+  /** The holder's `--address-program` has not succeeded yet. */
+  readonly programPending: boolean;
+  readonly programError: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FloatingReport of `fields`, with defaults for the rest. */
+export function newFloatingReport(fields: Partial<FloatingReport> = {}): FloatingReport {
+  const value: FloatingReport = {
+    address: fields.address ?? '',
+    source: fields.source ?? '',
+    error: fields.error ?? '',
+    running: fields.running ?? false,
+    heldSinceMs: fields.heldSinceMs ?? 0,
+    fault: fields.fault ?? '',
+    rival: fields.rival ?? '',
+    programPending: fields.programPending ?? false,
+    programError: fields.programError ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFloatingReport(value: FloatingReport): Uint8Array {
+  const writer = new Writer();
+  writeFloatingReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFloatingReport(bytes: Uint8Array): FloatingReport {
+  return readFloatingReport(new Reader(bytes, 'FloatingReport'));
+}
+
+export function writeFloatingReport(writer: Writer, value: FloatingReport): void {
+  if (value.address !== '') writer.string(10, value.address);
+  if (value.source !== '') writer.string(18, value.source);
+  if (value.error !== '') writer.string(26, value.error);
+  if (value.running) writer.bool(32, value.running);
+  if (value.heldSinceMs !== 0) writer.uint64(40, value.heldSinceMs, 'FloatingReport.heldSinceMs');
+  if (value.fault !== '') writer.string(50, value.fault);
+  if (value.rival !== '') writer.string(58, value.rival);
+  if (value.programPending) writer.bool(64, value.programPending);
+  if (value.programError !== '') writer.string(74, value.programError);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const floatingReportFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+
+export function readFloatingReport(reader: Reader): FloatingReport {
+  const value: Draft<FloatingReport> = {
+    address: '',
+    source: '',
+    error: '',
+    running: false,
+    heldSinceMs: 0,
+    fault: '',
+    rival: '',
+    programPending: false,
+    programError: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.address = reader.string('address');
+        break;
+      case 18:
+        value.source = reader.string('source');
+        break;
+      case 26:
+        value.error = reader.string('error');
+        break;
+      case 32:
+        value.running = reader.bool('running');
+        break;
+      case 40:
+        value.heldSinceMs = reader.uint64('heldSinceMs');
+        break;
+      case 50:
+        value.fault = reader.string('fault');
+        break;
+      case 58:
+        value.rival = reader.string('rival');
+        break;
+      case 64:
+        value.programPending = reader.bool('programPending');
+        break;
+      case 74:
+        value.programError = reader.string('programError');
+        break;
+      default:
+        unknown = reader.skip(tag, floatingReportFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

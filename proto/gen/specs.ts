@@ -280,6 +280,8 @@ export interface ClusterSpec {
   readonly forceRotateDigits: string;
   /** Absent until `shoal route config` changes a setting. Docker's swarm update leaves it as it is. */
   readonly routes: RouteSettings | undefined;
+  /** Docker's swarm update leaves them as they are. */
+  readonly floatingAddresses: readonly FloatingAddress[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -303,6 +305,7 @@ export function newClusterSpec(fields: Partial<ClusterSpec> = {}): ClusterSpec {
     longNodeCertExpiryMs: fields.longNodeCertExpiryMs ?? 0,
     forceRotateDigits: fields.forceRotateDigits ?? '',
     routes: fields.routes,
+    floatingAddresses: fields.floatingAddresses ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -344,10 +347,15 @@ export function writeClusterSpec(writer: Writer, value: ClusterSpec): void {
     writeRouteSettings(writer, value.routes);
     writer.finish(mark);
   }
+  for (const item of value.floatingAddresses) {
+    const mark = writer.begin(762);
+    writeFloatingAddress(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const clusterSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16];
+const clusterSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 95];
 
 export function readClusterSpec(reader: Reader): ClusterSpec {
   const value: Draft<ClusterSpec> = {
@@ -367,6 +375,7 @@ export function readClusterSpec(reader: Reader): ClusterSpec {
     longNodeCertExpiryMs: 0,
     forceRotateDigits: '',
     routes: undefined,
+    floatingAddresses: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -426,8 +435,90 @@ export function readClusterSpec(reader: Reader): ClusterSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 762: {
+        const outerEnd = reader.enter('floatingAddresses');
+        value.floatingAddresses = reader.added('floatingAddresses', value.floatingAddresses, readFloatingAddress(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, clusterSpecFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** An IPv4 address that one node at a time holds, elected by VRRP. */
+export interface FloatingAddress {
+  readonly address: string;
+  readonly routerId: number;
+  /** A provider routes the address, so each new holder runs its `--address-program`. */
+  readonly provider: boolean;
+  /** After a restore, the nodes of the backup. No other node may hold the address until it is added again. */
+  readonly onlyNodeIds: readonly string[];
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A FloatingAddress of `fields`, with defaults for the rest. */
+export function newFloatingAddress(fields: Partial<FloatingAddress> = {}): FloatingAddress {
+  const value: FloatingAddress = {
+    address: fields.address ?? '',
+    routerId: fields.routerId ?? 0,
+    provider: fields.provider ?? false,
+    onlyNodeIds: fields.onlyNodeIds ?? noItems,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeFloatingAddress(value: FloatingAddress): Uint8Array {
+  const writer = new Writer();
+  writeFloatingAddress(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeFloatingAddress(bytes: Uint8Array): FloatingAddress {
+  return readFloatingAddress(new Reader(bytes, 'FloatingAddress'));
+}
+
+export function writeFloatingAddress(writer: Writer, value: FloatingAddress): void {
+  if (value.address !== '') writer.string(10, value.address);
+  if (value.routerId !== 0) writer.uint32(16, value.routerId, 'FloatingAddress.routerId');
+  if (value.provider) writer.bool(24, value.provider);
+  for (const item of value.onlyNodeIds) writer.string(34, item);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const floatingAddressFields: readonly number[] = [1, 2, 3, 4];
+
+export function readFloatingAddress(reader: Reader): FloatingAddress {
+  const value: Draft<FloatingAddress> = {
+    address: '',
+    routerId: 0,
+    provider: false,
+    onlyNodeIds: noItems,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.address = reader.string('address');
+        break;
+      case 16:
+        value.routerId = reader.uint32('routerId');
+        break;
+      case 24:
+        value.provider = reader.bool('provider');
+        break;
+      case 34:
+        value.onlyNodeIds = reader.added('onlyNodeIds', value.onlyNodeIds, reader.string('onlyNodeIds'));
+        break;
+      default:
+        unknown = reader.skip(tag, floatingAddressFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -12,6 +12,7 @@ import * as dispatcher from '../../proto/gen/dispatcher.ts';
 import * as logs from '../../proto/gen/logs.ts';
 import * as managers from '../../proto/gen/managers.ts';
 import * as moves from '../../proto/gen/moves.ts';
+import * as floating from '../../proto/gen/floating.ts';
 import * as node from '../../proto/gen/node.ts';
 import * as objects from '../../proto/gen/objects.ts';
 import * as raft from '../../proto/gen/raft.ts';
@@ -66,6 +67,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...managers,
   ...moves,
   ...raft,
+  ...floating,
   ...node,
   ...objects,
   ...routes,

@@ -39,6 +39,7 @@ const features: Readonly<Record<Capability, string>> = {
   compose: 'port addresses and other Compose behaviours',
   'file-trees': 'file trees',
   'mount-owners': 'owners of project directories',
+  floating: 'floating addresses',
   traffic: 'traffic reports',
   'route-guards': 'route guards',
   'default-route': 'the default route',
