@@ -25,6 +25,7 @@ import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
 import { NodeHostFiles } from '../../worker/network/kernel/node-host-files.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
+import { bindUdp } from '../../worker/network/kernel/node-datagrams.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
 import type { VolumePorts } from '../../worker/volumes/node-volumes.ts';
 import { hostBackupPorts } from '../../worker/volumes/platform/backup/backup-ports.ts';
@@ -141,6 +142,7 @@ export async function startHostWorker(
     commands: parts.commands,
     taskSockets,
     hostFiles: new NodeHostFiles(),
+    bindUdp,
     peerSockets: new NodePeerSockets(),
     metrics: parts.metrics,
     publishedPorts: parts.publishedPorts,
