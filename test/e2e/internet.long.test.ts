@@ -1,0 +1,16 @@
+/**
+ * A cluster of rented servers: no private network, NAT, firewalls that drop UDP, and one address for visitors.
+ *
+ * The groups share the hosts and run in order. Each removes its services and leaves the cluster healthy and unencrypted, so `-t` can select one.
+ */
+import { describe } from 'vitest';
+
+import { loadSiteImage } from './careless/site.ts';
+import { encryptionSteps } from './internet/encryption-steps.ts';
+import { Cluster } from './lib/project-cluster.ts';
+
+const cluster = new Cluster({ site: loadSiteImage });
+
+describe('encryption', () => {
+  encryptionSteps(cluster);
+});
