@@ -3203,9 +3203,9 @@ export function readApiToken(reader: Reader): ApiToken {
   return value;
 }
 
-/** The certificate of one host name of the HTTP routes, the key of the ACME account, or the internal CA. */
+/** The certificate of one host name of the HTTP routes, the DNS provider of a zone, the key of the ACME account, or the internal CA. */
 export interface Certificate {
-  /** `host/<name>`, `acme-account` or `internal-ca`. */
+  /** `host/<name>`, `dns/<zone>`, `acme-account` or `internal-ca`. */
   readonly id: string;
   readonly createdAtMs: number;
   /** The lifecycle facet. */
@@ -3293,6 +3293,12 @@ export interface CertificateState {
   readonly failure: CertificateFailure | undefined;
   /** When the last route that needed the certificate went; 0 while one needs it. */
   readonly unusedSinceMs: number;
+  /** The time chosen within the CA's renewal window (RFC 9773); 0 without one. */
+  readonly renewalHintMs: number;
+  /** How many certificates in a row a hint has replaced early. */
+  readonly earlyRenewals: number;
+  /** The only field of a row `dns/<zone>`. */
+  readonly dnsProvider: DnsProvider | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -3308,6 +3314,9 @@ export function newCertificateState(fields: Partial<CertificateState> = {}): Cer
     order: fields.order,
     failure: fields.failure,
     unusedSinceMs: fields.unusedSinceMs ?? 0,
+    renewalHintMs: fields.renewalHintMs ?? 0,
+    earlyRenewals: fields.earlyRenewals ?? 0,
+    dnsProvider: fields.dnsProvider,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -3341,10 +3350,17 @@ export function writeCertificateState(writer: Writer, value: CertificateState): 
     writer.finish(mark);
   }
   if (value.unusedSinceMs !== 0) writer.uint64(64, value.unusedSinceMs, 'CertificateState.unusedSinceMs');
+  if (value.renewalHintMs !== 0) writer.uint64(800, value.renewalHintMs, 'CertificateState.renewalHintMs');
+  if (value.earlyRenewals !== 0) writer.uint32(808, value.earlyRenewals, 'CertificateState.earlyRenewals');
+  if (value.dnsProvider !== undefined) {
+    const mark = writer.begin(818);
+    writeDnsProvider(writer, value.dnsProvider);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const certificateStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8];
+const certificateStateFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 100, 101, 102];
 
 export function readCertificateState(reader: Reader): CertificateState {
   const value: Draft<CertificateState> = {
@@ -3356,6 +3372,9 @@ export function readCertificateState(reader: Reader): CertificateState {
     order: undefined,
     failure: undefined,
     unusedSinceMs: 0,
+    renewalHintMs: 0,
+    earlyRenewals: 0,
+    dnsProvider: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -3391,8 +3410,98 @@ export function readCertificateState(reader: Reader): CertificateState {
       case 64:
         value.unusedSinceMs = reader.uint64('unusedSinceMs');
         break;
+      case 800:
+        value.renewalHintMs = reader.uint64('renewalHintMs');
+        break;
+      case 808:
+        value.earlyRenewals = reader.uint32('earlyRenewals');
+        break;
+      case 818: {
+        const outerEnd = reader.enter('dnsProvider');
+        value.dnsProvider = readDnsProvider(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, certificateStateFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** How lego publishes the DNS-01 challenges of a zone. */
+export interface DnsProvider {
+  /** The value of `lego --dns`. */
+  readonly name: string;
+  /** The credentials, as lego's environment. The API never returns the values. */
+  readonly variables: ReadonlyMap<string, string>;
+  /** Each is `address:port`. Empty means the resolvers of the host. */
+  readonly resolvers: readonly string[];
+  /** If not 0, a fixed wait replaces lego's check of the name servers. */
+  readonly waitSeconds: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A DnsProvider of `fields`, with defaults for the rest. */
+export function newDnsProvider(fields: Partial<DnsProvider> = {}): DnsProvider {
+  const value: DnsProvider = {
+    name: fields.name ?? '',
+    variables: fields.variables ?? noEntries,
+    resolvers: fields.resolvers ?? noItems,
+    waitSeconds: fields.waitSeconds ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeDnsProvider(value: DnsProvider): Uint8Array {
+  const writer = new Writer();
+  writeDnsProvider(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeDnsProvider(bytes: Uint8Array): DnsProvider {
+  return readDnsProvider(new Reader(bytes, 'DnsProvider'));
+}
+
+export function writeDnsProvider(writer: Writer, value: DnsProvider): void {
+  if (value.name !== '') writer.string(10, value.name);
+  writer.stringMap(18, value.variables);
+  for (const item of value.resolvers) writer.string(26, item);
+  if (value.waitSeconds !== 0) writer.uint32(32, value.waitSeconds, 'DnsProvider.waitSeconds');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const dnsProviderFields: readonly number[] = [1, 2, 3, 4];
+
+export function readDnsProvider(reader: Reader): DnsProvider {
+  const value: Draft<DnsProvider> = {
+    name: '',
+    variables: noEntries,
+    resolvers: noItems,
+    waitSeconds: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.variables = reader.stringEntry('variables', value.variables);
+        break;
+      case 26:
+        value.resolvers = reader.added('resolvers', value.resolvers, reader.string('resolvers'));
+        break;
+      case 32:
+        value.waitSeconds = reader.uint32('waitSeconds');
+        break;
+      default:
+        unknown = reader.skip(tag, dnsProviderFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
