@@ -300,6 +300,13 @@ groups:
         annotations:
           summary: Deliveries to a notifier fail. Run shoal notify ls.
 
+      - alert: ShoalEncryptionFailing
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-not-encrypting|encryption-stuck|encryption-switch-failed"}[45s]))
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Encryption between nodes needs attention ({{ $labels.kind }}). Run shoal encryption status.
+
       - alert: ShoalAddressShortage
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"network-nearly-full|allocation-failed"}[45s]))
         for: 5m

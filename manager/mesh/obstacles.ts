@@ -1,6 +1,5 @@
-import { Capability } from '../../common/pure/capabilities.ts';
 import { MeshStage, NodeState, type MeshState } from '../../proto/gen/objects.ts';
-import { canEncrypt } from '../specs/mesh.ts';
+import { canEncrypt, knowsMesh } from '../specs/mesh.ts';
 import type { NodeRow } from '../store/rows.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 
@@ -39,7 +38,7 @@ export function faultOf(node: NodeRow): Obstacle | undefined {
   const { description } = node.status;
   if (description === undefined) return undefined;
   const subject = `node ${nodeName(node)}`;
-  if (!description.capabilities.includes(Capability.mesh))
+  if (!knowsMesh(node))
     return {
       cause: `${subject} runs an older release of Shoal, which cannot encrypt all traffic`,
       remedy: 'upgrade Shoal there',

@@ -1,6 +1,7 @@
 // Judges what the nodes have found out about the paths that a switch would send traffic over.
-import { defaultDataPathPort, wireGuardPort } from '../../common/pure/data-plane.ts';
+import { wireGuardPort } from '../../common/pure/data-plane.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
+import { dataPathPortOf } from '../specs/mesh.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -13,10 +14,6 @@ interface Verdict {
   readonly failure: Obstacle | undefined;
   /** Names the pairs that reach each other in no way, and so lose nothing by the switch. */
   readonly unconnected: string;
-}
-
-export function dataPathPortOf(view: StoreView): number {
-  return view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort;
 }
 
 /** Judges the WireGuard tunnels. Returns undefined while a node still tests. */

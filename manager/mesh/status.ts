@@ -5,13 +5,12 @@ import type {
   EncryptionStatus,
   NodeEncryption,
 } from '../../proto/http/encryption.ts';
-import { meshOf, sendsEncrypted } from '../specs/mesh.ts';
+import { dataPathPortOf, meshOf, sendsEncrypted } from '../specs/mesh.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { nodeName } from '../volumes/rules/copies.ts';
 import { delayOf, faultOf, hasArrived, isDown, summarize, type Obstacle } from './obstacles.ts';
-import { dataPathPortOf } from './path-test.ts';
 import { isTest, nodesBehind, stageMs } from './stages.ts';
 
 /** How long a node that has joined or restarted may take to report its tunnels. */

@@ -34,13 +34,14 @@ export function followsChanges(view: StoreView): boolean {
   );
 }
 
-/** True if the repository was set, a release has ended or a volume was backed up, and the stored state differs from the present one. */
+/** True if the repository was set, encryption was switched, a release has ended or a volume was backed up, and the stored state differs from the present one. */
 export function isStateBehind(view: StoreView): boolean {
   const repository = backupRepository(view);
   if (repository === undefined || !followsChanges(view)) return false;
   const mark = repository.backups?.success?.state;
   if (mark === undefined || repository.specVersion > mark.revision) return true;
   const isLater = (version: number): boolean => version > mark.revision;
+  if (isLater(meshVersion(view))) return true;
   const hasOccasion =
     view.rows(Table.stacks).some((row) => isLater(row.lifecycleVersion) && !activeRelease(row)) ||
     view
@@ -49,6 +50,12 @@ export function isStateBehind(view: StoreView): boolean {
   if (!hasOccasion) return false;
   const versions = versionsOf(view);
   return versions.length !== mark.objects || versions.some(isLater);
+}
+
+/** Rises when a switch of encryption ends. An earlier backup would restore a cluster that sends in clear. */
+function meshVersion(view: StoreView): number {
+  const cluster = view.cluster();
+  return cluster?.lifecycle.mesh?.switching === false ? cluster.lifecycleVersion : 0;
 }
 
 /** The revision of each object's last change. */

@@ -1,4 +1,5 @@
 import { Capability } from '../../common/pure/capabilities.ts';
+import { defaultDataPathPort } from '../../common/pure/data-plane.ts';
 import { MeshStage, newMeshState, type MeshState } from '../../proto/gen/objects.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
@@ -10,9 +11,18 @@ export function meshOf(view: StoreView): MeshState {
   return view.cluster()?.lifecycle.mesh ?? newMeshState();
 }
 
+export function dataPathPortOf(view: StoreView): number {
+  return view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort;
+}
+
 /** True while no node may send in clear. */
 export function sendsEncrypted(view: StoreView): boolean {
   return meshOf(view).stage >= MeshStage.meshSending;
+}
+
+/** False for a node of an older release, which would send in clear at every stage. */
+export function knowsMesh(node: NodeRow | undefined): boolean {
+  return node?.status.description?.capabilities.includes(Capability.mesh) === true;
 }
 
 export function canEncrypt({ status }: NodeRow): boolean {

@@ -5,6 +5,7 @@
 export const problemKinds = {
   'no-leader': 'critical',
   'node-error': 'critical',
+  'node-not-encrypting': 'critical',
   'restore-unfinished': 'critical',
   'volume-home-unavailable': 'critical',
   'volume-vanished': 'critical',
@@ -18,6 +19,8 @@ export const problemKinds = {
   'node-down': 'warning',
   'node-warning': 'warning',
   'reboot-unfinished': 'warning',
+  'encryption-stuck': 'warning',
+  'encryption-switch-failed': 'warning',
   'allocation-failed': 'warning',
   'group-split': 'warning',
   'service-degraded': 'warning',

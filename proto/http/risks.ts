@@ -5,6 +5,10 @@ import type { ProblemSubject } from './problems.ts';
  * docs/reference/risks.md is generated from `when`, and from `until`, which says when an acceptance ends.
  */
 export const riskKinds = {
+  'clear-traffic': {
+    when: 'A cluster of several nodes does not encrypt the traffic between them, and the data path address of a node is public.',
+    until: 'you undo it',
+  },
   'database-no-volume': {
     when: 'A service runs the image of a known database, and no volume holds its data directory. A tmpfs or a disposable path counts as intended.',
     until: 'the service is removed',

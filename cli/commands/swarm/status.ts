@@ -1,5 +1,6 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { Node, Service, Task } from '../../../proto/http/docker-objects.ts';
+import type { EncryptionStatus } from '../../../proto/http/encryption.ts';
 import { problemId, problemKinds, type Problem } from '../../../proto/http/problems.ts';
 import type { Risk } from '../../../proto/http/risks.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
@@ -46,14 +47,15 @@ export async function runStatus(
   const answer = await getDocker(context.api, '/info', signal);
   const info = readInfo(answer);
   const isAsked = info.swarmState === 'active' && info.isManager;
-  const [lists, listed, risks, isRehearsal] = isAsked
+  const [lists, listed, risks, isRehearsal, encryption] = isAsked
     ? await Promise.all([
         orRefusal(askSwarm(context, flags, signal)),
         orRefusal(unlessOld(callRoute(context, 'GET /shoal/problems', {}, signal))),
         askRisks(context, signal),
         askRehearsal(context, signal),
+        askEncryption(context, signal),
       ])
-    : [noLists, undefined, undefined, undefined];
+    : [noLists, undefined, undefined, undefined, undefined];
   const { nodes, services, tasks, volumeProblems } = lists instanceof DaemonError ? noLists : lists;
   const refusal = [lists, listed].find((one) => one instanceof DaemonError);
   const known = listed instanceof DaemonError ? undefined : listed;
@@ -69,6 +71,7 @@ export async function runStatus(
       Problems: problems,
       Risks: risks,
       Rehearsal: isRehearsal,
+      Encryption: encryption,
     });
   } else {
     const views = {
@@ -76,6 +79,7 @@ export async function runStatus(
       services: services.map(readService),
       tasks: tasks.map(readTask),
       isRehearsal,
+      encryption,
     };
     const isKnown = known !== undefined && refusal === undefined;
     context.out(renderStatus({ info, ...views, problems, risks, volumeProblems, nowMs, isKnown }));
@@ -153,6 +157,14 @@ async function askRehearsal(
 ): Promise<boolean | undefined> {
   const answer = await orRefusal(callRoute(context, 'GET /shoal/restore', {}, signal));
   return answer instanceof DaemonError ? undefined : answer.Rehearsal;
+}
+
+async function askEncryption(
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<EncryptionStatus | undefined> {
+  const answer = await orRefusal(callRoute(context, 'GET /shoal/encryption', {}, signal));
+  return answer instanceof DaemonError ? undefined : answer;
 }
 
 /** Returns undefined if the daemon is of an older release and lacks the route. */

@@ -242,7 +242,13 @@ export class Dispatcher implements DispatcherServer {
       // The node gets no message to acknowledge, so report its progress to the peers' drain barriers here.
       if (progress.revision > progress.version) this.#exchange.publish(session.nodeId);
     };
-    const stream = { view, feed, told, readsNetworks: session.readsNetworks };
+    const stream = {
+      view,
+      feed,
+      told,
+      nodeId: session.nodeId,
+      readsNetworks: session.readsNetworks,
+    };
     yield* streamInSession(session, feed, call, (signal) => streamEndpoints(stream, signal));
   }
 

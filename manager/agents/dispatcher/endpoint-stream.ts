@@ -1,4 +1,4 @@
-import { asId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { newNetworkUpdate } from '../../../proto/gen/dispatcher.ts';
 import type {
   EndpointSet,
@@ -11,9 +11,10 @@ import { endpointMessages } from './endpoint-messages.ts';
 import { endpointSetOf } from './endpoint-set.ts';
 import type { Feed } from './feed.ts';
 import { overlaySetIds, overlaySetOf } from './overlay-set.ts';
-import { topologyOf } from './topology.ts';
+import { topologyFor } from './topology.ts';
 
 export interface EndpointStream {
+  readonly nodeId: NodeId;
   /** Returns the current state of the store. */
   readonly view: () => StoreView;
   /** Changed endpoint sets and topology. It must be subscribed before the stream is first read. */
@@ -74,7 +75,7 @@ export async function* streamEndpoints(
  * of the endpoint sets that the node has.
  */
 function updateOf(
-  { view, readsNetworks }: EndpointStream,
+  { view, nodeId, readsNetworks }: EndpointStream,
   keys: readonly string[],
   known: Set<string>,
 ): NetworkUpdate {
@@ -87,7 +88,8 @@ function updateOf(
       put.push(set);
     } else if (known.delete(id)) remove.push(id);
   }
-  const topology = readsNetworks && keys.includes(topologyKey) ? topologyOf(view()) : undefined;
+  const topology =
+    readsNetworks && keys.includes(topologyKey) ? topologyFor(view(), nodeId) : undefined;
   return newNetworkUpdate({ topology, put, remove });
 }
 

@@ -1,5 +1,6 @@
 import { equalBytes } from '../../../common/pure/bytes.ts';
-import { defaultDataPathPort, isWireGuardKey } from '../../../common/pure/data-plane.ts';
+import { isWireGuardKey } from '../../../common/pure/data-plane.ts';
+import { asId, type NodeId } from '../../../common/pure/ids.ts';
 import { firstAddress, formatCidr, parseCidr, parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { newPeer, newTopology } from '../../../proto/gen/dispatcher.ts';
 import type { Peer, Topology } from '../../../proto/gen/dispatcher.ts';
@@ -9,7 +10,7 @@ import {
   NodeAvailability,
   type RouteSettings,
 } from '../../../proto/gen/specs.ts';
-import { meshOf } from '../../specs/mesh.ts';
+import { dataPathPortOf, knowsMesh, meshOf, sendsEncrypted } from '../../specs/mesh.ts';
 import { routeSettingsOf } from '../../specs/routes.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -35,7 +36,7 @@ export function topologyOf(view: StoreView): Topology {
       .filter(({ allocation }) => allocation?.subnet)
       .map(nodeNetworkOf),
     peers: nodes.flatMap((node) => peerOf(node) ?? []),
-    dataPathPort: view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort,
+    dataPathPort: dataPathPortOf(view),
     routes: nodeRouteSettings(routeSettingsOf(view)),
     drainedNodes: nodes.filter(isDrained).map(({ id }) => id),
     hostNames: hasFeature(view, 'hostNames'),
@@ -43,6 +44,20 @@ export function topologyOf(view: StoreView): Topology {
     meshRound: meshOf(view).round,
     tunnelSubnet: tunnel ? formatCidr({ ...tunnel, address: firstAddress(tunnel) }) : '',
   });
+}
+
+/**
+ * The topology that one node gets. While the cluster encrypts, a node of an older release has no peers and is nobody's peer.
+ * A node uses only the backends of its peers, so none of its traffic leaves in clear.
+ */
+export function topologyFor(view: StoreView, receiver: NodeId): Topology {
+  const topology = topologyOf(view);
+  if (!sendsEncrypted(view)) return topology;
+  const isInMesh = (id: string): boolean => knowsMesh(view.node(asId<'node'>(id)));
+  const peers = topology.peers.filter(
+    ({ nodeId }) => nodeId === receiver || (isInMesh(receiver) && isInMesh(nodeId)),
+  );
+  return { ...topology, peers };
 }
 
 /** True if both versions of the route settings are the same for the nodes. */
@@ -75,6 +90,7 @@ export function isSamePeer(before: NodeRow | undefined, after: NodeRow | undefin
   const is = after && peerOf(after);
   return (
     isDrained(before) === isDrained(after) &&
+    (is === undefined || knowsMesh(before) === knowsMesh(after)) &&
     was?.dataPathAddress === is?.dataPathAddress &&
     was?.tunnelAddress === is?.tunnelAddress &&
     was?.localIngressOnly === is?.localIngressOnly &&

@@ -55,7 +55,8 @@ function checkOverlay(spec: NetworkSpec): void {
       `unknown option ${JSON.stringify(misspelt)}: to encrypt the network, use "${encryptedOption}"`,
     );
   if (ingress && isEncrypted(spec)) {
-    const message = 'an encrypted ingress network is not supported: use TLS for published ports';
+    const message =
+      'an encrypted ingress network is not supported: run "shoal encryption on" to encrypt all traffic between nodes';
     throw new ShoalError('notImplemented', message, { fields: { field: 'Options.encrypted' } });
   }
   if (ingress && attachable) refuse('Attachable', 'ingress network cannot be attachable');

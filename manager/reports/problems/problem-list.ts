@@ -5,6 +5,7 @@ import { compareText } from '../../store/order.ts';
 import { anonymousVolumeFindings } from './anonymous-volumes.ts';
 import { certificateFindings } from './certificates.ts';
 import { isLeftToRestore, restoreFindings } from './cluster-restore.ts';
+import { encryptionFindings } from './encryption.ts';
 import { treeFindings } from './file-trees.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { missingImageFindings } from './images.ts';
@@ -23,6 +24,7 @@ import { groupFindings } from './groups.ts';
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   quorumFindings,
   restoreFindings,
+  encryptionFindings,
   nodeFindings,
   routeFindings,
   refusalFindings,

@@ -7,6 +7,7 @@ import { isRehearsal } from '../../store/cluster-restore.ts';
 import { compareText } from '../../store/order.ts';
 import type { StoreView } from '../../store/view.ts';
 import { clusterBackupRisks, volumeBackupRisks } from './backups.ts';
+import { clearTrafficRisks } from './clear-traffic.ts';
 import { databaseRisks } from './databases.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { homelessRisks } from './homeless.ts';
@@ -16,6 +17,7 @@ import { repositoryRisks } from './repository.ts';
 import { tiedReplicaRisks } from './tied-replicas.ts';
 
 const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
+  clearTrafficRisks,
   databaseRisks,
   volumeBackupRisks,
   homelessRisks,

@@ -5,8 +5,10 @@ import { isEncrypted, isOverlay } from '../../../common/pure/network-kinds.ts';
 import { fileReferences } from '../../../common/pure/file-references.ts';
 import { needsFullTemplates } from '../../../common/pure/template/spec-templates.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { meshCapabilities, sendsEncrypted } from '../../specs/mesh.ts';
 import { hasFeature } from '../../store/levels.ts';
+import type { NetworkRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { countNodes, type Filter } from './filter.ts';
 import { hashesOf, pendingSeed } from '../../volumes/rules/file-trees.ts';
@@ -47,7 +49,7 @@ const features: Readonly<Record<Capability, string>> = {
   'one-offs': 'one-off tasks',
 };
 
-/** The capabilities that a node needs to run a task of `spec`. Published ports need none. */
+/** The capabilities that a node needs to run a task of `spec`. */
 export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly Capability[] {
   const { container, networks = [] } = spec.task ?? {};
   const needed: Capability[] = [];
@@ -56,8 +58,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   if (networks.length > 0) needed.push(Capability.networks);
   const rows = networks.flatMap(({ target }) => view.network(asId<'network'>(target)) ?? []);
   if (rows.some((row) => isOverlay(row.spec))) needed.push(Capability.overlay);
-  if (rows.some((row) => isOverlay(row.spec) && isEncrypted(row.spec)))
-    needed.push(Capability.encryption);
+  needed.push(...encryptionNeeds(view, spec, rows));
   if (container?.pushedImage === true) needed.push(Capability.images);
   const isSeeded = container?.mounts.some(({ source }) => pendingSeed(view, source) !== undefined);
   if (hashesOf(spec).length > 0 || isSeeded === true) needed.push(Capability.fileTrees);
@@ -80,6 +81,18 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   );
   if (isTemplated || needsFullTemplates(container, spec.labels)) needed.push(Capability.templates);
   return spec.oneOff === undefined ? needed : [...needed, Capability.oneOffs];
+}
+
+function encryptionNeeds(
+  view: StoreView,
+  spec: ServiceSpec,
+  networks: readonly NetworkRow[],
+): readonly Capability[] {
+  const overlays = networks.filter((row) => isOverlay(row.spec));
+  const isPublished = spec.endpoint?.ports.some((port) => port.publishMode === PublishMode.ingress);
+  const crossesNodes = overlays.length > 0 || spec.route !== undefined || isPublished === true;
+  if (crossesNodes && sendsEncrypted(view)) return meshCapabilities;
+  return overlays.some((row) => isEncrypted(row.spec)) ? [Capability.encryption] : [];
 }
 
 /** Filter that accepts nodes that advertise `capability`. */

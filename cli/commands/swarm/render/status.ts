@@ -1,8 +1,10 @@
 import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import type { EncryptionStatus } from '../../../../proto/http/encryption.ts';
 import type { Problem } from '../../../../proto/http/problems.ts';
 import type { Risk } from '../../../../proto/http/risks.ts';
 import type { VolumeProblem } from '../../../../proto/http/volume-problem.ts';
 import { humanAgo } from '../../../render/age.ts';
+import { stateText } from '../../encryption/render/encryption.ts';
 import { managerText, sortNodes } from '../../node/render/node-list.ts';
 import { renderRisks } from '../../risk/render/risks.ts';
 import { portsText, replicasText, sortServices } from '../../service/render/service-list.ts';
@@ -28,6 +30,7 @@ export interface StatusView {
   /** At least the tasks of the services whose update is unfinished. */
   readonly tasks: readonly TaskView[];
   readonly isRehearsal: boolean | undefined;
+  readonly encryption: EncryptionStatus | undefined;
   readonly problems: readonly Problem[];
   readonly risks: readonly Risk[] | undefined;
   /** They have the sizes of the copies that a user has to choose from. */
@@ -50,11 +53,14 @@ export function renderStatus(status: StatusView): string {
   return sections.filter((section) => section !== '').join('\n');
 }
 
-function renderFacts({ info, nodes }: StatusView): string {
+function renderFacts({ encryption, info, nodes }: StatusView): string {
   const facts = [
     ['Node', nodeText(info)],
     ['Engine', info.engineVersion || 'unavailable'],
     ['Swarm', swarmText(info)],
+    ...(encryption && encryption.State !== 'off'
+      ? [['Traffic', stateText(encryption)] as const]
+      : []),
     ...managerLines(info, nodes).map(
       (line, index) => [index === 0 ? 'Managers' : '', line] as const,
     ),

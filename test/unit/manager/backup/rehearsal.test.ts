@@ -38,7 +38,7 @@ const reloaded = async ({ store }) =>
 /** A manager, a worker, and a cron job that runs and is due again. */
 function original() {
   const fixture = new StoreFixture();
-  const { claims, ops } = bootstrapSet(bootstrap);
+  const { claims, ops } = bootstrapSet({ ...bootstrap, encryptedAtMs: 1 });
   fixture.change({ claims, ops });
   const description = objects.newNodeDescription({ dataPathAddress: '10.1.0.2' });
   const status = objects.newNodeStatus({ address: '10.0.0.2', description });
@@ -81,6 +81,11 @@ test('a rehearsal has its own id, root and tokens, and keeps the claims of the c
   expect(cluster).toMatchObject({ id: 'copy', spec: bootstrap.spec, lifecycle });
   expect(authority).toMatchObject({ id: 'copy', keys });
   expect(removedRaftIds(store.view)).toEqual([bootstrap.raftId]);
+});
+
+test('encryption survives the backup, the takeover and the new identity', async () => {
+  const { mesh } = (await rehearsed()).cluster.lifecycle;
+  expect(mesh).toMatchObject({ wanted: true, stage: objects.MeshStage.meshEncrypted });
 });
 
 test('no node of the original is fenced, awaited or a peer', async () => {

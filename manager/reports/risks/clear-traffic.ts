@@ -1,0 +1,44 @@
+import { AddressRanges } from '../../../common/pure/address-ranges.ts';
+import { wireGuardPort } from '../../../common/pure/data-plane.ts';
+import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import { dataPathPortOf, meshOf, sendsEncrypted } from '../../specs/mesh.ts';
+import { compareText } from '../../store/order.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { clusterSubject } from '../problems/finding.ts';
+import type { RiskFinding, RiskSources } from './finding.ts';
+
+/** Private, shared (RFC 6598), loopback and link-local addresses. */
+const local = new AddressRanges([
+  '10.0.0.0/8',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+  '100.64.0.0/10',
+  '127.0.0.0/8',
+  '169.254.0.0/16',
+]);
+
+/** Nodes that exchange their tasks' traffic in clear, over a public address. */
+export function clearTrafficRisks({ view }: RiskSources): readonly RiskFinding[] {
+  if (sendsEncrypted(view) && meshOf(view).wanted) return [];
+  const peers = view.nodes().filter((node) => parseIpv4(addressOf(node)) !== undefined);
+  const exposed = peers
+    .filter((node) => !local.has(addressOf(node)))
+    .map((node) => `${nodeName(node)} (${addressOf(node)})`)
+    .toSorted(compareText);
+  if (peers.length < 2 || exposed.length === 0) return [];
+  return [
+    {
+      kind: 'clear-traffic',
+      subject: clusterSubject,
+      instance: '',
+      cause: `traffic between nodes crosses a public network in clear, to ${shortList(exposed)}: anyone on the path can read database queries and the requests of visitors, also of HTTPS routes`,
+      remedy: `install wireguard-tools on every node, allow ${wireGuardPort(dataPathPortOf(view))}/udp between them, and run "shoal encryption on"`,
+    },
+  ];
+}
+
+function addressOf({ status }: NodeRow): string {
+  return status.description?.dataPathAddress ?? '';
+}
