@@ -528,6 +528,19 @@ tests:
             exp_annotations:
               summary: No node has the image that api would roll back to. Run shoal status.
 
+  - name: a switch of encryption that waits for a node
+    interval: 1m
+    input_series:
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="encryption-stuck"}
+        values: 1x10
+    alert_rule_test:
+      - alertname: ShoalEncryptionFailing
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: encryption-stuck }
+            exp_annotations:
+              summary: Encryption between nodes needs attention (encryption-stuck). Run shoal encryption status.
+
   - name: a notifier whose deliveries fail
     interval: 1m
     input_series:

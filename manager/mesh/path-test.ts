@@ -21,9 +21,11 @@ export function judgeTunnels(view: StoreView, nodes: readonly NodeRow[]): Verdic
   const unproven = pairsWithout(nodes, listed(nodes, 'provenPeers'));
   if (unproven === undefined) return undefined;
   const [isNarrow, isClear] = [listed(nodes, 'narrowPeers'), listed(nodes, 'clearPeers')];
+  // Without one working tunnel there is nothing to switch to, and the test itself may be what a firewall drops.
+  const provesNone = unproven.length === (nodes.length * (nodes.length - 1)) / 2;
   const { narrow, blocked, apart } = Object.groupBy(unproven, (pair) => {
     if (isNarrow(pair)) return 'narrow';
-    return isClear(pair) ? 'blocked' : 'apart';
+    return provesNone || isClear(pair) ? 'blocked' : 'apart';
   });
   const port = `${wireGuardPort(dataPathPortOf(view))}/udp`;
   const obstacles = [

@@ -1,10 +1,17 @@
 import type { Commands } from '../../common/ports/commands.ts';
 import { isShoalError, lastingRefusal } from '../../common/pure/errors.ts';
+import { parseIpv6 } from '../../common/pure/ipv6.ts';
 import { WireGuardDevices } from '../../worker/network/encryption/wireguard-devices.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
 
-/** Why this host cannot encrypt its traffic, or empty. It leaves the host unchanged. */
-export async function probeEncryption(commands: Commands, signal: AbortSignal): Promise<string> {
+/** Why this host cannot encrypt its traffic at the data path address `address`, or empty. It leaves the host unchanged. */
+export async function probeEncryption(
+  commands: Commands,
+  address: string,
+  signal: AbortSignal,
+): Promise<string> {
+  if (parseIpv6(address) !== undefined)
+    return 'the tunnels need an IPv4 address: give one with --data-path-addr';
   try {
     await new WireGuardDevices(commands, '').probe(signal);
   } catch (error) {
@@ -15,7 +22,11 @@ export async function probeEncryption(commands: Commands, signal: AbortSignal): 
 }
 
 /** @throws ShoalError `failedPrecondition` if this host cannot be the first node of an encrypted swarm */
-export async function requireEncryption(commands: Commands, signal: AbortSignal): Promise<void> {
-  const error = await probeEncryption(commands, signal);
+export async function requireEncryption(
+  commands: Commands,
+  address: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const error = await probeEncryption(commands, address, signal);
   if (error !== '') throw lastingRefusal(`this node cannot run an encrypted swarm: ${error}`);
 }

@@ -227,7 +227,9 @@ export class Node implements NodeControl, AsyncDisposable {
     const listen = bindAddress(plan.identity);
     await checkBesideSwarm(this.#parts, { listen, cluster: plan.bootstrap }, context.signal);
     await requireManagerPorts(listen);
-    if (request.encrypt === true) await requireEncryption(this.#parts.commands, context.signal);
+    const dataPath = request.dataPathAddress || plan.bootstrap.nodeAddress;
+    if (request.encrypt === true)
+      await requireEncryption(this.#parts.commands, dataPath, context.signal);
     this.#step({ kind: 'initRequested' });
     try {
       await this.#clearWaste();
@@ -255,7 +257,8 @@ export class Node implements NodeControl, AsyncDisposable {
     if (refusal !== undefined) throw refusal;
     await checkBesideSwarm(this.#parts, { listen: plan.listen }, context.signal);
     await requireManagerPorts(plan.listen);
-    const encryptionError = await probeEncryption(this.#parts.commands, context.signal);
+    const dataPath = plan.dataPath || (plan.advertise?.host ?? '');
+    const encryptionError = await probeEncryption(this.#parts.commands, dataPath, context.signal);
     const { clock } = this.#parts;
     const untilMs = clock.nowMs() + joinWaitMs;
     this.#step({ kind: 'joinRequested' });

@@ -144,6 +144,7 @@ describe('encryption on', () => {
   test.each([
     ['(4790/udp) does not pass between n1 and n3', (rig) => rig.noTunnel.push('n1 n3')],
     ['loses packets of full size between n1 and n3', (rig) => rig.narrow.push('n1 n3')],
+    ['does not pass between n1 and n2', (rig) => (rig.noClear = rig.noTunnel = ['n1 n2 n3'])],
     ['node n3 has not confirmed', (rig) => rig.silent.push('n3')],
     ['node n3 is down', (rig) => rig.kill('n3')],
   ])('goes back and says: %s', async (cause, spoil) => {
