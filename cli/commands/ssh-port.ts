@@ -25,6 +25,8 @@ export interface Ssh {
   run(destination: string, script: RemoteScript, signal: AbortSignal): Promise<RemoteResult>;
   /** The API of the host's Shoal daemon. Each call after a restart or a reboot connects again. Its calls may throw `SshError`. */
   api(destination: string): DaemonApi;
+  /** The IPv4 address that ssh connects to. Empty if it is unknown, or a loopback address. */
+  addressOf(destination: string, signal: AbortSignal): Promise<string>;
   /** Closes the shared login, for example because the host reboots. The next call logs in again. */
   disconnect(destination: string): void;
 }

@@ -1,4 +1,4 @@
-import { startProgram, type RunningProgram } from '../../common/platform/programs.ts';
+import { runProgram, startProgram, type RunningProgram } from '../../common/platform/programs.ts';
 import { decodeSetting } from '../../common/pure/text.ts';
 import { decoded } from '../commands/context.ts';
 import { splitWords } from '../commands/service/spec/shell-words.ts';
@@ -54,6 +54,16 @@ export class SshLogins implements Disposable {
       .addAbortListener(signal, () => aborted.reject(signal.reason));
     await Promise.race([login.ready, aborted.promise]);
     return this.#spawn(destination, ['-o', 'ControlMaster=no', '-S', login.controlPath], script);
+  }
+
+  /** The host that a destination stands for in the user's ssh config. */
+  async hostName(destination: string, signal: AbortSignal): Promise<string> {
+    const { host } = parseDestination(destination);
+    const [program = 'ssh', ...first] = this.#command;
+    return await runProgram(program, [...first, '-G', '--', host], { signal }).then(
+      ({ stdout }) => /^hostname (\S+)/m.exec(stdout)?.[1] ?? host,
+      () => host,
+    );
   }
 
   disconnect(destination: string): void {

@@ -1,5 +1,6 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { printable } from '../../render/text.ts';
+import type { Member } from './membership.ts';
 import type { ShoalPackages } from './ports.ts';
 import { compareVersions } from './roll-nodes.ts';
 import type { Host, Survey } from './survey.ts';
@@ -7,8 +8,12 @@ import type { Host, Survey } from './survey.ts';
 /** The space for the packages, their downloads and a first image. */
 const freeBytesMin = 1_000_000_000;
 
-export function isMember({ info }: Host, { cluster }: Survey): boolean {
-  return cluster?.members.some(({ id }) => id === info?.nodeId) === true;
+export function memberOf({ info }: Host, { cluster }: Survey): Member | undefined {
+  return cluster?.members.find(({ id }) => id === info?.nodeId);
+}
+
+export function isMember(host: Host, survey: Survey): boolean {
+  return memberOf(host, survey) !== undefined;
 }
 
 export function needsInstallation(host: Host, { version }: ShoalPackages): boolean {

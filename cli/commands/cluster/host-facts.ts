@@ -3,6 +3,7 @@ import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
 import { lastLine, type Ssh } from '../ssh-port.ts';
 import { firewallFactsScript, type HostFirewall, readFirewall } from './firewall.ts';
+import { readTools, toolFunctions } from './tools.ts';
 
 export interface HostAddress extends Ipv4Cidr {
   readonly device: string;
@@ -14,6 +15,8 @@ export interface HostFacts {
   readonly hostname: string;
   /** Equal only for two destinations of one machine. Clones of an image may share a machine id, so this is the boot id. */
   readonly machine: string;
+  /** A fresh random word, which marks the packets of the address test. */
+  readonly nonce: string;
   readonly hasSystemd: boolean;
   /** The Debian architecture. Empty on a host without apt. */
   readonly architecture: string;
@@ -28,10 +31,13 @@ export interface HostFacts {
   readonly hasIdentity: boolean;
   readonly hasEngine: boolean;
   readonly hasRestic: boolean;
+  /** The packages of `tools.ts` that the host needs, and those of them in apt's present lists. */
+  readonly lackingTools: readonly string[];
+  readonly offeredTools: readonly string[];
   readonly isInDockerSwarm: boolean;
   /** The free space of the fuller of /usr and /var. */
   readonly freeBytes: number;
-  /** Without those of containers' networks. */
+  /** Without those of containers' networks, and without floating addresses. */
   readonly addresses: readonly HostAddress[];
   readonly firewall: HostFirewall | undefined;
 }
@@ -42,6 +48,7 @@ export LC_ALL=C PATH=$PATH:/usr/local/bin
 fact() { printf '\n@%s\n' "$1"; }
 fact hostname; uname -n
 fact machine; cat /proc/sys/kernel/random/boot_id; readlink /proc/self/ns/net
+fact nonce; cat /proc/sys/kernel/random/uuid
 fact systemd; ls -d /run/systemd/system
 fact architecture; command -v apt-get >/dev/null && dpkg --print-architecture
 fact version; shoal --version
@@ -52,6 +59,9 @@ fact root; echo "$root"
 fact identity; ls "$root/node/identity.json"
 fact engine; command -v dockerd || ls /var/run/docker.sock
 fact restic; command -v restic
+${toolFunctions}
+fact lacking; lacking
+fact offered; installable $(lacking)
 # Asking a stopped engine would start it through docker.socket.
 fact swarm
 systemctl -q is-active docker && timeout 20 docker -H unix:///var/run/docker.sock info -f '{{.Swarm.LocalNodeState}}' ||
@@ -83,6 +93,7 @@ export async function inspectHost(
     destination,
     hostname: fact('hostname'),
     machine: fact('machine'),
+    nonce: /^[\w-]*/.exec(fact('nonce'))?.[0] ?? '',
     hasSystemd: fact('systemd') !== '',
     architecture: fact('architecture'),
     version: /^shoal (\S+)/.exec(fact('version'))?.[1] ?? '',
@@ -92,6 +103,8 @@ export async function inspectHost(
     hasIdentity: fact('identity') !== '',
     hasEngine: fact('engine') !== '' && !/^docker.io (?:half-|unpacked)/m.test(fact('packages')),
     hasRestic: fact('restic') !== '',
+    lackingTools: readTools(fact('lacking')),
+    offeredTools: readTools(fact('offered')),
     isInDockerSwarm: /^(?:active|pending|locked|\/)/m.test(fact('swarm')),
     freeBytes: 1024 * Math.min(...fact('free').split('\n').map(Number)),
     addresses: readAddresses(fact('addresses')),
@@ -100,10 +113,12 @@ export async function inspectHost(
 }
 
 function readAddresses(text: string): readonly HostAddress[] {
-  return [...text.matchAll(/^\d+: (\S+)\s+inet ([\d.]+)(\/\d+)?/gm)].flatMap(
-    ([, device = '', address = '', prefix = '/32']) => {
+  return [...text.matchAll(/^\d+: (\S+)\s+inet ([\d.]+)(\/\d+)?(.*:shoal\b)?/gm)].flatMap(
+    ([, device = '', address = '', prefix = '/32', floatingLabel]) => {
       const cidr = parseCidr(address + prefix);
-      return cidr === undefined || containerDevice.test(device) ? [] : [{ ...cidr, device }];
+      return cidr === undefined || floatingLabel !== undefined || containerDevice.test(device)
+        ? []
+        : [{ ...cidr, device }];
     },
   );
 }

@@ -1,7 +1,8 @@
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
-import { lastLine } from '../ssh-port.ts';
+import { lastLine, type Ssh } from '../ssh-port.ts';
 import type { ClusterPorts } from './ports.ts';
+import { readTools, toolFunctions } from './tools.ts';
 
 export interface Installation {
   readonly destination: string;
@@ -13,12 +14,54 @@ export interface Installation {
   readonly withRestic?: boolean;
 }
 
-const logPath = '/var/log/shoal-install.log';
+export const logPath = '/var/log/shoal-install.log';
 
-/** What the package recommends. apt is told to ignore recommendations, or it would add a second engine to one that it does not know. */
-const recommended = 'kmod restic wireguard-tools';
+/** What the package recommends, besides `tools.ts`. apt is told to ignore recommendations, or it would add a second engine to one that it does not know. */
+const recommended = 'kmod restic';
 /** Debian 13 has the client in a package of its own. Without `apparmor`, containers do not start on a kernel that enables it. */
 const engineRecommended = 'docker-cli apparmor ca-certificates xz-utils';
+
+const aptPrelude = `
+export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C
+trap '' HUP PIPE
+umask 022
+fail() { echo "$1" >&2; exit 1; }
+command -v apt-get >/dev/null || fail 'it has no apt'
+dir=$(mktemp -d /var/tmp/shoal-install.XXXXXX) || exit 1
+trap 'rm -rf "$dir"' EXIT
+# Runs a command, and repeats it for up to ten minutes while another program holds a lock of apt or dpkg.
+patiently() {
+  for try in $(seq 300); do
+    "$@" >"$dir/out" 2>&1 </dev/null
+    code=$?
+    [ $code != 0 ] && grep -Eq 'Could not get lock|Unable to (acquire|lock)|(is|was) locked by' "$dir/out" || break
+    sleep 2
+  done
+  { echo "$(date) $*"; cat "$dir/out"; } >>${logPath}
+  return $code
+}
+apt_install() {
+  patiently apt-get install -qy --no-remove --no-install-recommends -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$@"
+}
+${toolFunctions}`;
+
+/** Installs as many of the packages of `tools.ts` as apt can. @returns those that the host still lacks */
+export async function installTools(
+  ssh: Ssh,
+  destination: string,
+  names: readonly string[],
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const script = `${aptPrelude}
+set -- ${names.join(' ')}
+apt_install "$@" || {
+  patiently apt-get update -q
+  for name in $(installable "$@"); do apt_install "$name"; done
+}
+lacking`;
+  const { code, stdout } = await ssh.run(destination, { script }, signal);
+  return code === 0 ? readTools(stdout).filter((name) => names.includes(name)) : names;
+}
 
 /**
  * Installs this version of Shoal with apt, also over the same version. The package restarts the daemon.
@@ -38,39 +81,17 @@ export async function installShoal(
 }
 
 function installScript(bytes: number, withEngine: boolean, withRestic: boolean): string {
-  return String.raw`
-export DEBIAN_FRONTEND=noninteractive NEEDRESTART_SUSPEND=1 LC_ALL=C
-trap '' HUP PIPE
-umask 022
-fail() { echo "$1" >&2; exit 1; }
-command -v apt-get >/dev/null || fail 'it has no apt'
-dir=$(mktemp -d /var/tmp/shoal-install.XXXXXX) || exit 1
-trap 'rm -rf "$dir"' EXIT
+  return String.raw`${aptPrelude}
 chmod 755 "$dir"
 cat >"$dir/shoal.deb" || exit 1
 [ "$(wc -c <"$dir/shoal.deb")" -eq ${bytes} ] || fail 'the package arrived incomplete'
 
-# Runs a command, and repeats it for up to ten minutes while another program holds a lock of apt or dpkg.
-patiently() {
-  for try in $(seq 300); do
-    "$@" >"$dir/out" 2>&1 </dev/null
-    code=$?
-    [ $code != 0 ] && grep -Eq 'Could not get lock|Unable to (acquire|lock)|(is|was) locked by' "$dir/out" || break
-    sleep 2
-  done
-  { echo "$(date) $*"; cat "$dir/out"; } >>${logPath}
-  return $code
-}
-installable() {
-  apt-cache policy "$@" | awk '/^[^ ]/ { name = $1; sub(/:$/, "", name) } /Installed:/ { absent = $2 == "(none)" } /Candidate: [0-9]/ && absent { print name }'
-}
 install() {
   # apt refuses to work after an interrupted dpkg. Whatever this cannot configure, --fix-broken repairs.
   [ -z "$(ls /var/lib/dpkg/updates)" ] || patiently dpkg --force-confdef --force-confold --configure -a
   set -- ${withEngine ? `docker.io $(installable ${engineRecommended})` : ''} ${withRestic ? 'restic' : ''}
   command -v shoal >/dev/null || set -- "$@" $(installable ${recommended})
-  patiently apt-get install -qy --fix-broken --reinstall --no-remove --no-install-recommends \
-    -o Dpkg::Use-Pty=0 -o Dpkg::Options::=--force-confdef -o Dpkg::Options::=--force-confold "$dir/shoal.deb" "$@"
+  apt_install --fix-broken --reinstall "$dir/shoal.deb" "$@"
 }
 ${withEngine ? '' : 'install && exit'}
 patiently apt-get update -q

@@ -60,6 +60,13 @@ function addUp(cluster: Command, run: RunBody): void {
       'subnet of the addresses that nodes use among themselves (repeatable; default: a private one that all share)',
       collect,
     )
+    .option(
+      '--advertise-addr <host=address>',
+      'address at which the other nodes reach a host (repeatable; default: one that passes the test)',
+      collect,
+    )
+    .option('--no-address-test', 'use the addresses without testing them between the hosts')
+    .option('--no-encrypt', 'do not encrypt the traffic between the nodes of a new cluster')
     .addOption(packageOption())
     .option('--restore <location>', 'bring back a lost cluster from its backup location');
   addLocationOptions(up)

@@ -6,17 +6,19 @@ import type { InfoView } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { lastLine } from '../ssh-port.ts';
 import { waitUntil } from '../waiter.ts';
-import { installShoal } from './install.ts';
+import { installShoal, installTools, logPath } from './install.ts';
 import { readCluster, type RunningCluster } from './membership.ts';
 import { askInfo } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { onEach, type Survey } from './survey.ts';
+import { isClusterEncrypted, missingTunnel } from './up-encryption.ts';
+import { isWireGuard, toolList } from './tools.ts';
 import type { ContextPlan, HostPlan, Plan } from './up-plan.ts';
 
 /** How long a daemon may take to start, and a node to become ready. */
 const waitMs = 90_000;
 const joinHint =
-  "The nodes must reach each other at the addresses in the plan. Check your provider's firewall, or choose others with --node-subnet.";
+  "The nodes must reach each other at the addresses in the plan. Check your provider's firewall, or choose others with --advertise-addr.";
 
 interface Decisions {
   readonly survey: Survey;
@@ -48,7 +50,11 @@ export class ClusterBuilder {
   async create(hosts: readonly HostPlan[]): Promise<RunningCluster> {
     const { results, failures } = await onEach(hosts.slice(0, 1), async (first) => {
       const api = this.#ports.ssh.api(first.destination);
-      const body = { ...addressesOf(first), Spec: { Labels: { [rotateLogsLabel]: 'all' } } };
+      const body = {
+        ...addressesOf(first),
+        Encrypt: first.isEncrypted,
+        Spec: { Labels: { [rotateLogsLabel]: 'all' } },
+      };
       await api.call({ method: 'POST', path: '/swarm/init', body }, this.#signal);
       this.#report(first, 'started the cluster');
       return await readCluster(api, this.#signal);
@@ -56,7 +62,7 @@ export class ClusterBuilder {
     return results[0] ?? stop(failures);
   }
 
-  /** Saves the context and the record, and joins the hosts that are not members yet. */
+  /** Saves the context and the record, joins the hosts that are not members yet, and waits for their tunnels. */
   async complete(cluster: RunningCluster, { survey, plan, saved }: Decisions): Promise<void> {
     const fresh = plan.hosts.filter(({ isNew }) => isNew);
     if (saved.host !== undefined) {
@@ -86,6 +92,17 @@ export class ClusterBuilder {
     } finally {
       if (fresh.length > 0 && !this.#signal.aborted) await record();
     }
+    if (!(plan.isEncrypted ?? (await isClusterEncrypted(cluster.api, this.#signal)))) return;
+    const planned = new Map(
+      [...destinations].filter(([, one]) => plan.hosts.some((host) => host.destination === one)),
+    );
+    const whyNot = (): Promise<string | undefined> =>
+      missingTunnel(this.#ports.ssh, cluster.api, planned, this.#signal);
+    await waitUntil(
+      this.#context,
+      { whyNot, timeoutMs: waitMs, pollMs: 1000, expectsRestart: true },
+      this.#signal,
+    );
   }
 
   async openFirewalls(hosts: readonly HostPlan[]): Promise<void> {
@@ -141,6 +158,7 @@ export class ClusterBuilder {
       await installShoal(this.#ports, installation, this.#signal);
       this.#report(plan, `installed Shoal ${this.#ports.packages.version}`);
     }
+    if (plan.tools.length > 0) await this.#installTools(plan);
     await this.#openFirewall(plan);
     if (!plan.isNew) return;
     // The unit also starts the engine.
@@ -150,6 +168,19 @@ export class ClusterBuilder {
       'its Docker Engine does not respond; see "systemctl status docker" there',
       async () => (await this.#info(plan)).engineVersion !== '',
     );
+  }
+
+  async #installTools(plan: HostPlan): Promise<void> {
+    const lacking = await installTools(this.#ports.ssh, plan.destination, plan.tools, this.#signal);
+    const installed = plan.tools.filter((name) => !lacking.includes(name));
+    if (installed.length > 0) this.#report(plan, `installed ${installed.join(', ')}`);
+    if (lacking.length === 0) return;
+    const failure = `cannot install ${toolList(lacking)}; see ${logPath} there`;
+    if (plan.isEncrypted && lacking.some(isWireGuard))
+      throw new CliError(
+        `${failure}. A new cluster does without WireGuard if you give --no-encrypt`,
+      );
+    this.#report(plan, `WARNING: ${failure}`);
   }
 
   async #openFirewall(plan: HostPlan): Promise<void> {

@@ -1,36 +1,44 @@
 /** The second phase of `cluster up`: decides what to do on each host. */
 import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
-import { formatIpv4, type Ipv4Cidr, subnetContains } from '../../../common/pure/ipv4.ts';
+import { formatIpv4, parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { defaultManagerPort } from '../../../common/pure/node-address.ts';
 import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
-import { addressList, isPrivate, sharedAddresses } from './addresses.ts';
-import { openingCommands, type PortPair } from './firewall.ts';
-import { hostProblems, isMember, needsInstallation } from './host-checks.ts';
-import type { HostAddress } from './host-facts.ts';
+import type { Ssh } from '../ssh-port.ts';
+import { type AddressInput, type AddressPlan, planAddresses } from './address-plan.ts';
+import { AddressTest } from './address-test.ts';
+import { isPrivate } from './addresses.ts';
+import { type Opening, openingCommands, type PortPair } from './firewall.ts';
+import { hostProblems, isMember, memberOf, needsInstallation } from './host-checks.ts';
 import type { Member } from './membership.ts';
-import type { ShoalPackages } from './ports.ts';
+import type { ClusterPorts, ShoalPackages } from './ports.ts';
 import type { Host, Survey } from './survey.ts';
+import { encryptionLine, encryptionProblems, isClusterEncrypted } from './up-encryption.ts';
+import type { Wishes } from './wishes.ts';
 
 /** From this many nodes on, a cluster gets five managers. */
 const largeClusterNodes = 20;
 
-export interface Wishes {
-  readonly managers: number | undefined;
-  readonly subnets: readonly Ipv4Cidr[];
-}
+/** How long the address test runs. The second round tries the addresses that the first has seen, and waits for slow hosts. */
+const testRoundsSeconds = [2, 5];
 
 export interface HostPlan {
   readonly destination: string;
   readonly host: Host;
   readonly address: string;
+  readonly isBehindNat: boolean;
   readonly role: 'manager' | 'worker';
   readonly isNew: boolean;
   readonly installs: boolean;
   /** The installation must include restic, which the package only recommends. */
   readonly installsRestic?: boolean;
+  /** The packages of `tools.ts` to install. */
+  readonly tools: readonly string[];
+  /** The cluster is known to be encrypted, so the host needs WireGuard. */
+  readonly isEncrypted: boolean;
+  readonly admitted: Omit<Opening, 'ports'>;
   readonly firewallCommands: readonly string[];
 }
 
@@ -47,49 +55,139 @@ export const contextName: RegExp = /^[a-z0-9][\w.-]{0,63}$/i;
 export interface Plan {
   /** The named hosts in their order, then the other nodes that need a change. */
   readonly hosts: readonly HostPlan[];
+  /** Undefined if a backup decides. */
+  readonly isEncrypted: boolean | undefined;
   readonly warnings: readonly string[];
 }
 
-/** @throws CliError that names every cause for which a host cannot be used */
-export function planCluster(survey: Survey, packages: ShoalPackages, wishes: Wishes): Plan {
+/** Tests the addresses, and changes nothing. @throws CliError that names every cause for which a host cannot be used */
+export async function planCluster(
+  survey: Survey,
+  { ssh, packages }: ClusterPorts,
+  wishes: Wishes,
+  signal: AbortSignal,
+): Promise<Plan> {
   refuseAny(hostProblems(survey, packages));
-  const members = survey.cluster?.members ?? [];
+  const { cluster } = survey;
+  const members = cluster?.members ?? [];
   const fresh = survey.hosts.filter((host) => !isMember(host, survey));
-  const reached = [...survey.hosts, ...survey.others.filter((host) => isMember(host, survey))];
-  const addresses = chooseAddresses(fresh, { members, reached }, wishes.subnets);
+  const isEncrypted =
+    cluster === undefined ? wishes.encrypts : await isClusterEncrypted(cluster.api, signal);
+  refuseAny(encryptionProblems(survey, wishes, isEncrypted));
+  const test = new AddressTest(survey, wishes);
   const newManagers = fresh.slice(0, countNewManagers(members, fresh.length, wishes.managers));
-  const everyAddress = [...members.map(({ address }) => address), ...addresses.values()];
-  const peers = [...new Set(everyAddress)].filter((address) => address !== undefined);
-  const ports = clusterPorts(survey);
-  const hosts = reached.map((host): HostPlan => {
-    const member = members.find(({ id }) => id === host.info?.nodeId);
-    const address = member?.address ?? addresses.get(host);
-    const device = host.addresses.find((each) => each.address === address)?.device ?? '';
-    const opening = { device, ports, peers: peers.filter((peer) => peer !== address) };
-    return {
-      destination: host.destination,
-      host,
-      address: address === undefined ? '' : formatIpv4(address),
-      role: member?.manager !== undefined || newManagers.includes(host) ? 'manager' : 'worker',
-      isNew: member === undefined,
-      installs: member === undefined && needsInstallation(host, packages),
-      firewallCommands: host.firewall === undefined ? [] : openingCommands(host.firewall, opening),
-    };
-  });
-  const portList = ports.map(({ first, protocol }) => `${first}-${first + 1}/${protocol}`);
+  const managers = test.hosts.filter(
+    (host) => newManagers.includes(host) || memberOf(host, survey)?.manager !== undefined,
+  );
+  const input = { survey, wishes, test, managers, isEncrypted };
+  const chosen = await testedAddresses(ssh, input, signal);
+  refuseAny(chosen.problems);
+  const promotable = members.filter(
+    ({ id }) => !chosen.behindNat.some(({ info }) => info?.nodeId === id),
+  );
+  const reachable = fresh.filter((host) => !chosen.behindNat.includes(host));
+  const warnings = [
+    ...networkWarnings(input, chosen),
+    ...(wishes.managers === undefined ? promotionAdvice(promotable, reachable, newManagers) : []),
+  ];
+  return {
+    hosts: test.hosts
+      .map((host) => planHost(host, input, chosen, packages))
+      .filter((each) => survey.hosts.includes(each.host) || stepsOf(each).length > 0),
+    isEncrypted,
+    warnings: fresh.length === 0 ? [] : warnings,
+  };
+}
+
+async function testedAddresses(
+  ssh: Ssh,
+  input: AddressInput,
+  signal: AbortSignal,
+): Promise<AddressPlan> {
+  const { survey, wishes, test } = input;
+  const guess = planAddresses(input);
+  if (!wishes.testsAddresses || guess.addresses.size === 0 || test.hosts.length < 2) return guess;
+  for (const seconds of testRoundsSeconds) {
+    await test.run(ssh, { ports: clusterPorts(survey.cluster), seconds }, signal);
+    const { problems, addresses } = planAddresses(input);
+    if (
+      problems.length === 0 &&
+      [...addresses].every(([host, one]) => guess.addresses.get(host) === one)
+    )
+      break;
+  }
+  return planAddresses(input);
+}
+
+function planHost(
+  host: Host,
+  input: AddressInput,
+  chosen: AddressPlan,
+  packages: ShoalPackages,
+): HostPlan {
+  const { survey, test, managers, isEncrypted } = input;
+  const member = memberOf(host, survey);
+  const isNew = member === undefined;
+  const address = member?.address ?? chosen.addresses.get(host);
+  const others = test.hosts.filter((other) => other !== host);
+  const everyAddress = [
+    ...(survey.cluster?.members ?? []).map((each) => each.address),
+    ...chosen.addresses.values(),
+    // The firewalls may have kept a node from reporting its new address.
+    ...others.map(({ info }) => parseIpv4(info?.nodeAddress ?? '')),
+    ...others.flatMap((other) => test.arrivals(other, host, address).map(({ source }) => source)),
+  ];
+  const peers = [...new Set(everyAddress)]
+    .filter((peer) => peer !== undefined)
+    .filter((peer) => peer !== address);
+  const { device = '' } =
+    host.addresses.find((each) => each.address === address) ?? host.addresses[0] ?? {};
+  const admitted = { device, peers };
+  // A new host's package lists may be empty. A node gets only what apt offers, so that a second run changes nothing.
+  const tools = isNew ? host.lackingTools : host.offeredTools;
+  return {
+    destination: host.destination,
+    host,
+    address: address === undefined ? '' : formatIpv4(address),
+    isBehindNat: chosen.behindNat.includes(host),
+    role: managers.includes(host) ? 'manager' : 'worker',
+    isNew,
+    installs: isNew && needsInstallation(host, packages),
+    tools: host.architecture !== '' && survey.hosts.includes(host) ? tools : [],
+    isEncrypted: isEncrypted === true,
+    admitted,
+    firewallCommands: firewallCommandsOf({ host, admitted }, survey.cluster),
+  };
+}
+
+export function firewallCommandsOf(
+  { host, admitted }: Pick<HostPlan, 'host' | 'admitted'>,
+  cluster: Survey['cluster'],
+): readonly string[] {
+  if (host.firewall === undefined) return [];
+  return openingCommands(host.firewall, { ...admitted, ports: clusterPorts(cluster) });
+}
+
+function networkWarnings(
+  { survey: { cluster }, test, isEncrypted }: AddressInput,
+  chosen: AddressPlan,
+): readonly string[] {
+  const portList = clusterPorts(cluster).map(
+    ({ first, protocol }) => `${first}-${first + 1}/${protocol}`,
+  );
+  const members = cluster?.members ?? [];
   const warnings = members
-    .filter(({ id }) => !reached.some(({ info }) => info?.nodeId === id))
+    .filter(({ id }) => !test.hosts.some(({ info }) => info?.nodeId === id))
     .map(
       ({ hostname }) =>
         `node ${hostname} was not reached over ssh. If it has a firewall, name it in another run, or admit the new nodes to ${portList.join(' and ')}`,
     );
-  if (peers.length > 1 && [...addresses.values()].some((address) => !isPrivate(address)))
-    warnings.push('the nodes use public addresses, and only encrypted networks hide their traffic');
-  if (wishes.managers === undefined) warnings.push(...promotionAdvice(members, fresh, newManagers));
-  return {
-    hosts: hosts.filter((each) => survey.hosts.includes(each.host) || stepsOf(each).length > 0),
-    warnings: fresh.length === 0 ? [] : warnings,
-  };
+  const addresses = [...chosen.addresses.values()];
+  if (isEncrypted === false && members.length + addresses.length > 1 && !addresses.every(isPrivate))
+    warnings.push(
+      'the nodes use public addresses, so others can read their traffic until you run "shoal encryption on"',
+    );
+  return [...warnings, ...chosen.warnings];
 }
 
 export function refuseAny(problems: readonly string[]): void {
@@ -98,30 +196,37 @@ export function refuseAny(problems: readonly string[]): void {
 
 /** What will be done on a host. Empty if nothing. */
 export function stepsOf(plan: HostPlan): readonly string[] {
-  const { host, isNew, installs, installsRestic, firewallCommands } = plan;
+  const { host, isNew, installs, installsRestic, tools, firewallCommands } = plan;
   const shoal = host.version === '' || host.isHalfInstalled ? '' : ` over ${host.version}`;
   return [
     installs &&
       `install ${host.hasEngine ? '' : 'docker.io and '}Shoal${shoal}${installsRestic ? ' with restic' : ''}`,
+    tools.length > 0 && 'install tools',
     firewallCommands.length > 0 && `admit the other nodes in ${host.firewall?.kind ?? ''}`,
     isNew && 'join',
   ].filter((step) => step !== false);
 }
 
-export function renderPlan({ hosts, warnings }: Plan): string {
+export function renderPlan({ hosts, isEncrypted, warnings }: Plan): string {
   const rows = hosts.map((each) => [
     each.destination,
     each.host.hostname,
-    each.address,
+    each.address + (each.isBehindNat ? ' (behind NAT)' : ''),
     each.role,
     stepsOf(each).join(', ') || 'none',
   ]);
   const table = renderTable(['HOST', 'NAME', 'ADDRESS', 'ROLE', 'CHANGES'], rows);
-  return table + warnings.map((warning) => `WARNING: ${printable(warning)}\n`).join('');
+  const tools = [...new Set(hosts.flatMap((each) => each.tools))];
+  const lines = [
+    encryptionLine(isEncrypted),
+    ...(tools.length === 0 ? [] : [`Tools: ${tools.join(', ')}`]),
+    ...warnings.map((warning) => `WARNING: ${printable(warning)}`),
+  ];
+  return `${table}\n${lines.join('\n')}\n`;
 }
 
 /** Workers get the managers' ports too, so that they can be promoted. Raft and WireGuard each use the following port. */
-function clusterPorts({ cluster }: Survey): readonly PortPair[] {
+function clusterPorts(cluster: Survey['cluster']): readonly PortPair[] {
   const used = (cluster?.members ?? []).flatMap(({ manager }) =>
     manager === undefined ? [] : Number(manager.address.split(':').at(-1)) || [],
   );
@@ -132,39 +237,6 @@ function clusterPorts({ cluster }: Survey): readonly PortPair[] {
     })),
     { protocol: 'udp', first: cluster?.dataPathPort ?? defaultDataPathPort },
   ];
-}
-
-function chooseAddresses(
-  fresh: readonly Host[],
-  { members, reached }: { readonly members: readonly Member[]; readonly reached: readonly Host[] },
-  subnets: readonly Ipv4Cidr[],
-): ReadonlyMap<Host, number> {
-  const isWanted = ({ address }: HostAddress): boolean =>
-    subnets.length === 0 || subnets.some((subnet) => subnetContains(subnet, address));
-  const own = fresh.map((host) => host.addresses.filter(isWanted));
-  const having = (host: Host): string =>
-    `${host.destination}: its IPv4 addresses are ${addressList(host.addresses)}`;
-  const outside = fresh.filter((_, index) => own[index]?.length === 0);
-  refuseAny(
-    outside.map((host) => having(host) + (subnets.length > 0 ? ', outside --node-subnet' : '')),
-  );
-  // Members keep their addresses. One that is down may be a named host before it was reinstalled.
-  const fixed = members.flatMap(({ id, address, state }) => {
-    const host = reached.find(({ info }) => info?.nodeId === id);
-    const known = host?.addresses.find((each) => each.address === address);
-    if (address === undefined || state === 'down') return [];
-    return [[known ?? { address, prefix: 32, device: '' }]];
-  });
-  const chosen =
-    subnets.length > 0 || fresh.length === 0
-      ? own.flatMap((addresses) => addresses.slice(0, 1))
-      : sharedAddresses([...own, ...fixed]);
-  if (chosen === undefined) {
-    const advice =
-      'the nodes have no network in common. Name the subnets in which they reach each other with --node-subnet';
-    refuseAny([...fresh.map(having), advice]);
-  }
-  return new Map(fresh.map((host, index) => [host, chosen?.[index]?.address ?? 0]));
 }
 
 /** Members keep their roles. By default, new hosts become managers only if that leaves an odd number. */

@@ -18,7 +18,15 @@ import type { ClusterPorts } from './ports.ts';
 import { contextNotice, restoredContext } from './restored-context.ts';
 import { inspectHosts, type Survey } from './survey.ts';
 import { addressesOf, ClusterBuilder } from './up-apply.ts';
-import { type Plan, planCluster, refuseAny, renderPlan, stepsOf, type Wishes } from './up-plan.ts';
+import {
+  firewallCommandsOf,
+  type Plan,
+  planCluster,
+  refuseAny,
+  renderPlan,
+  stepsOf,
+} from './up-plan.ts';
+import type { Wishes } from './wishes.ts';
 
 interface UpRestore {
   readonly hosts: readonly string[];
@@ -38,7 +46,7 @@ export async function restoreOnHosts(
   const source = { location, flags: { ...flags, nodes: hosts.length } };
   const given = await readRestoreRequest(context, source, signal);
   const survey = await surveyForRestore(context, ports, hosts, signal);
-  const plan = withRestic(planCluster(survey, ports.packages, wishes));
+  const plan = withRestic(await planCluster(survey, ports, wishes, signal));
   const first = plan.hosts.find(({ role }) => role === 'manager');
   if (first === undefined) throw new CliError('name a manager too');
   const wanted = { given: flags.context, isRehearsal: flags.rehearse === true, first, hosts };
@@ -68,8 +76,10 @@ export async function restoreOnHosts(
   }
   const cluster = survey.cluster ?? (await readCluster(remote.api, signal));
   if (!survey.cluster && cluster.dataPathPort !== defaultDataPathPort) {
-    const withPort = { ...survey, cluster: { ...cluster, members: [] } };
-    await builder.openFirewalls(planCluster(withPort, ports.packages, wishes).hosts);
+    const withPort = { ...cluster, members: [] };
+    await builder.openFirewalls(
+      plan.hosts.map((host) => ({ ...host, firewallCommands: firewallCommandsOf(host, withPort) })),
+    );
   }
   const saved = restoredContext(ports.settings, wanted, cluster.id);
   await builder.complete(cluster, { survey, plan, saved });

@@ -1,10 +1,8 @@
-import { parseCidr } from '../../../common/pure/ipv4.ts';
 import { printable } from '../../render/text.ts';
 import type { LocationFlags } from '../backup/cluster-restore.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
 import { runDoctor } from '../swarm/doctor.ts';
-import { parseCount } from '../service/spec/quantities.ts';
 import { parseDestination } from '../ssh-port.ts';
 import type { ClusterPorts } from './ports.ts';
 import { type Survey, surveyHosts } from './survey.ts';
@@ -17,15 +15,12 @@ import {
   refuseAny,
   renderPlan,
   stepsOf,
-  type Wishes,
 } from './up-plan.ts';
 import { restoreOnHosts } from './up-restore.ts';
+import { parseWishes, type Wishes, type WishFlags } from './wishes.ts';
 
-export interface UpFlags extends Omit<LocationFlags, 'nodes'> {
-  readonly restore?: string;
+export interface UpFlags extends Omit<LocationFlags, 'nodes' | 'advertiseAddr'>, WishFlags {
   readonly context?: string | undefined;
-  readonly managers?: string;
-  readonly nodeSubnet?: readonly string[];
   readonly plan?: boolean;
 }
 
@@ -37,7 +32,9 @@ export async function runClusterUp(
   signal: AbortSignal,
 ): Promise<void> {
   for (const host of hosts) parseDestination(host);
-  const wishes = parseWishes(flags);
+  if (flags.context !== undefined && !contextName.test(flags.context))
+    throw usageError('a context name has up to 64 letters, digits, "_", "." and "-"');
+  const wishes = parseWishes(flags, hosts);
   const { restore: location, passwordFile, env, envFile, snapshot, rehearse } = flags;
   if (
     location === undefined &&
@@ -46,7 +43,8 @@ export async function runClusterUp(
     throw usageError(
       '--password-file, --env, --env-file, --snapshot and --rehearse need --restore',
     );
-  const input = { hosts, wishes, flags: { ...flags, dryRun: flags.plan ?? flags.dryRun ?? false } };
+  const { advertiseAddr: _, ...rest } = flags;
+  const input = { hosts, wishes, flags: { ...rest, dryRun: flags.plan ?? flags.dryRun ?? false } };
   try {
     if (location === undefined) await setUp(context, ports, input, signal);
     else await restoreOnHosts(context, ports, { ...input, location }, signal);
@@ -64,7 +62,7 @@ async function setUp(
 ): Promise<void> {
   const { hosts, wishes, flags } = input;
   const survey = await surveyHosts(ports, hosts, flags.context, signal);
-  const plan = planCluster(survey, ports.packages, wishes);
+  const plan = await planCluster(survey, ports, wishes, signal);
   const saved = planContext(ports, survey, plan, flags.context);
   const changes = plan.hosts.some((host) => stepsOf(host).length > 0);
   context.out(`${headline(ports, survey, saved, changes)}\n\n${renderPlan(plan)}\n`);
@@ -76,23 +74,6 @@ async function setUp(
   const cluster = survey.cluster ?? (await builder.create(plan.hosts));
   await builder.complete(cluster, { survey, plan, saved });
   await runDoctor({ ...context, api: cluster.api }, {}, signal);
-}
-
-function parseWishes(flags: UpFlags): Wishes {
-  if (flags.context !== undefined && !contextName.test(flags.context))
-    throw usageError('a context name has up to 64 letters, digits, "_", "." and "-"');
-  const managers =
-    flags.managers === undefined ? undefined : parseCount('--managers', flags.managers, 99);
-  if (managers !== undefined && managers % 2 === 0)
-    throw usageError('--managers must be odd: one more manager tolerates no more failures');
-  const subnets = (flags.nodeSubnet ?? []).map((text) => {
-    const subnet = parseCidr(text);
-    if (subnet !== undefined) return subnet;
-    throw usageError(
-      `--node-subnet "${printable(text)}" is not an IPv4 subnet such as 10.0.0.0/24`,
-    );
-  });
-  return { managers, subnets };
 }
 
 function planContext(

@@ -55,6 +55,7 @@ export function upSteps(servers: SharedServers): void {
 
     test('makes a cluster of fresh servers', async () => {
       expect(outputOf(await up('--yes', ...destinations()))).toContain('Checks of 3 nodes');
+      expect(await shoal('encryption', 'status')).toMatch(/s3 .*encrypted/);
       const nodes = await shoal('node', 'ls', '--format', '{{.Hostname}} {{.ManagerStatus}}');
       expect(nodes).toMatch(/^s1 \w+\ns2 \w+\ns3 \w+$/);
       for (const server of servers.bed.all) {

@@ -23,7 +23,7 @@ export interface Loss {
 
 /**
  * A router between a host and the network, which takes over the host's address. `masquerade` lets
- * in only replies, and picks random source ports. `one-to-one` forwards everything, as in a cloud.
+ * in only replies and ssh, and picks random source ports. `one-to-one` forwards everything, as in a cloud.
  */
 export type Nat = 'masquerade' | 'one-to-one';
 
@@ -153,7 +153,7 @@ function rulesFor({ from, to, only, largerThan }: Loss): string[] {
 }
 
 function routerScript(nat: Nat, privateAddress: string): string {
-  const inbound = nat === 'one-to-one' ? `iifname "eth0" dnat to ${privateAddress};` : '';
+  const inbound = `iifname "eth0" ${nat === 'one-to-one' ? '' : 'tcp dport 22'} dnat to ${privateAddress};`;
   return `
 echo 1 >/proc/sys/net/ipv4/ip_forward
 nft 'table ip router {

@@ -8,7 +8,7 @@ import { outputOf, runCommand, type CommandResult } from '../../e2e/lib/clients.
 import { eventually } from '../../e2e/lib/shoal-node.ts';
 import { Namespaces } from '../lib/namespaces.ts';
 import { endOf } from '../lib/processes.ts';
-import { addressOf, outsideAddress, type Network } from './network.ts';
+import { addressOf, outsideAddress, type Nat, type Network } from './network.ts';
 
 /** systemd-nspawn exits with this code when its machine asks to reboot. */
 const rebootCode = 133;
@@ -22,6 +22,8 @@ export interface ServerKind {
   readonly firewall?: 'ufw' | 'firewalld';
   /** Whether Debian's engine and Shoal's other dependencies are installed already. */
   readonly hasEngine?: boolean;
+  /** Puts the server behind NAT, at 192.168.77.NUMBER. Its `address` is then the public one. */
+  readonly nat?: Nat;
 }
 
 interface ServerPlace extends ServerKind {
@@ -39,10 +41,10 @@ interface ServerPlace extends ServerKind {
 
 /** Writes what distinguishes one server from another into its root `$1`. */
 const personalize = `
-  root=$1 name=$2 address=$3 gateway=$4 keys=$5 firewall=$6
+  root=$1 name=$2 address=$3 gateway=$4 keys=$5 firewall=$6 own=$7
   echo "$name" >"$root/etc/hostname"
   printf '127.0.0.1 localhost\\n127.0.1.1 %s\\n' "$name" >"$root/etc/hosts"
-  printf '[Match]\\nName=eth0\\n[Network]\\nAddress=%s/24\\nGateway=%s\\n' "$address" "$gateway" >"$root/etc/systemd/network/10-eth0.network"
+  printf '[Match]\\nName=eth0\\n[Network]\\nAddress=%s/24\\nGateway=%s\\n' "$own" "$gateway" >"$root/etc/systemd/network/10-eth0.network"
   ssh-keygen -q -t ed25519 -N '' -f "$root/etc/ssh/ssh_host_ed25519_key"
   echo "$address $(cat "$root/etc/ssh/ssh_host_ed25519_key.pub")" >>"$keys/known_hosts"
   ln -s /mnt/keys/known_hosts "$root/etc/ssh/ssh_known_hosts"
@@ -133,7 +135,7 @@ export class Server {
   }
 
   async #boot(isFirst: boolean): Promise<void> {
-    const { number, network, directory, tree, keys, hasEngine, firewall = '' } = this.#place;
+    const { number, network, directory, tree, keys, hasEngine, nat, firewall = '' } = this.#place;
     const root = join(directory, 'root');
     const group = join(cgroupRoot, this.#place.cgroup);
     if (this.#namespaces !== undefined) {
@@ -149,9 +151,14 @@ export class Server {
       atEndArgument: group,
     });
     this.#namespaces = namespaces;
-    const facts = [root, this.name, this.address, outsideAddress, keys, firewall];
+    const [own, gateway] =
+      nat === undefined
+        ? [this.address, outsideAddress]
+        : [`192.168.77.${String(number)}`, '192.168.77.254'];
+    const facts = [root, this.name, this.address, gateway, keys, firewall, own];
     if (isFirst) await namespaces.exec('sh', ['-ec', personalize, 'personalize', ...facts]);
     await network.plug(number, namespaces);
+    if (nat !== undefined) await network.putBehindNat(number, nat, own);
     await this.#startSystemd(namespaces, root, group);
   }
 

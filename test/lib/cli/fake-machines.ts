@@ -2,11 +2,13 @@ import type { ClusterPorts, ClusterRecord } from '../../../cli/commands/cluster/
 import { runClusterUp, type UpFlags } from '../../../cli/commands/cluster/up.ts';
 import { type ApiRequest, DaemonError } from '../../../cli/commands/context.ts';
 import { SshError } from '../../../cli/commands/ssh-port.ts';
+import { FakeInternet } from './fake-internet.ts';
 
 const version = '0.3.0';
 
 interface FakeCluster {
   readonly id: string;
+  readonly isEncrypted?: boolean;
   /** The request that has restored the cluster. */
   restore?: Record<string, unknown>;
   readonly nodes: { id: string; host: string; address: string; role: string; state: string }[];
@@ -25,6 +27,7 @@ export class FakeMachines {
   readonly failing = new Set<string>();
   readonly scripts: string[] = [];
   readonly contacted = new Set<string>();
+  readonly network = new FakeInternet();
   dataPathPort = 0;
 
   /** Runs `cluster up --yes`. @returns its output, and the changes that this run made */
@@ -61,7 +64,13 @@ export class FakeMachines {
   #ports(): ClusterPorts {
     const api = (host) => ({ call: async (request) => this.#call(host, request) });
     return {
-      ssh: { run: async (host, script) => this.#run(host, script), api, disconnect: () => {} },
+      ssh: {
+        run: async (host, script) => this.#run(host, script),
+        api,
+        addressOf: async (host) =>
+          this.network.nats[host]?.kind === 'one-to-one' ? this.network.nats[host].address : '',
+        disconnect: () => {},
+      },
       packages: {
         version,
         missing: (architecture) => (architecture === 'amd64' ? undefined : `no ${architecture}`),
@@ -88,7 +97,7 @@ export class FakeMachines {
     return !this.failing.has(`${host} ${step}`) && this.changes.push(`${host} ${step}`) > 0;
   }
 
-  #run(host: string, { script, input }) {
+  async #run(host: string, { script, input }) {
     this.#reach(host);
     this.scripts.push(script);
     const own = (this.facts[host] ??= {});
@@ -97,6 +106,7 @@ export class FakeMachines {
       const facts = {
         hostname: host,
         machine: host,
+        nonce: `${this.scripts.length}-`,
         systemd: '/run/systemd/system',
         architecture: 'amd64',
         root: '/var/lib/shoal',
@@ -110,6 +120,17 @@ export class FakeMachines {
         Object.entries(facts).reduce((all, [k, v]) => `${all}\n@${k}\n${v}\n`, ''),
       );
     }
+    if (script.includes('perl -e'))
+      return this.failing.has(`${host} probe`)
+        ? result(false)
+        : result(true, await this.network.probe(host, input));
+    if (script.startsWith('wg show'))
+      return result(
+        true,
+        `shwg-1\tkey\t${this.failing.has(`${host} handshake`) ? 0 : 1}\n`.repeat(5),
+      );
+    if (script.endsWith('lacking'))
+      return result(this.#succeeds(host, 'tools'), own.offered ? '' : own.lacking);
     const step = input ? 'install' : script.startsWith('ufw') ? 'firewall' : 'start';
     if (!this.#succeeds(host, step)) return result(false);
     if (step === 'firewall') own.ufw += `\n${script}`;
@@ -150,7 +171,7 @@ export class FakeMachines {
       if (!this.#succeeds(host, path.slice('/swarm/'.length)))
         throw new DaemonError(503, 'refused');
       const created = () =>
-        `c${this.clusters.push({ id: `c${this.clusters.length + 1}`, nodes: [] })}`;
+        `c${this.clusters.push({ id: `c${this.clusters.length + 1}`, nodes: [], isEncrypted: body.Encrypt })}`;
       const [, id, role] = (body.JoinToken ?? `SWMTKN-${created()}-manager`).split('-');
       own.identity = own.nodeId = `node${this.changes.length}`;
       const node = { id: own.identity, host, address: body.AdvertiseAddr, role, state: 'ready' };
@@ -160,6 +181,7 @@ export class FakeMachines {
     const self = cluster?.nodes.find(({ id }) => id === own.nodeId);
     const Swarm = self && {
       NodeID: self.id,
+      NodeAddr: own.movedTo ?? self.address,
       LocalNodeState: 'active',
       ControlAvailable: self.role === 'manager',
     };
@@ -181,6 +203,10 @@ export class FakeMachines {
             ? { Reachability: 'reachable', Addr: `${node.address}:2377` }
             : null,
       })),
+      '/shoal/encryption': {
+        State: cluster.isEncrypted ? 'on' : 'off',
+        Nodes: cluster.nodes.map(({ id }) => ({ ID: id, Sends: 'encrypted' })),
+      },
       '/shoal/doctor': { Status: 'ok', Scope: 'cluster', Nodes: cluster.nodes, Checks: [] },
     }[path];
   }

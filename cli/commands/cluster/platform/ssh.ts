@@ -30,6 +30,7 @@ export function openSsh(commandLine?: string): Ssh & Disposable {
       clients.set(destination, client);
       return client;
     },
+    addressOf: (destination, signal) => addressOf(logins, destination, signal),
     disconnect: (destination) => {
       clients.get(destination)?.transport.agent.destroy();
       logins.disconnect(destination);
@@ -39,6 +40,18 @@ export function openSsh(commandLine?: string): Ssh & Disposable {
       logins[Symbol.dispose]();
     },
   };
+}
+
+async function addressOf(
+  logins: SshLogins,
+  destination: string,
+  signal: AbortSignal,
+): Promise<string> {
+  const { lookup } = process.getBuiltinModule('node:dns/promises');
+  const name = await logins.hostName(destination, signal);
+  // Only a jump host may know the name.
+  const { address } = await lookup(name, { family: 4 }).catch(() => ({ address: '' }));
+  return address.startsWith('127.') ? '' : address;
 }
 
 async function runAsRoot(

@@ -61,7 +61,10 @@ describe('a new cluster', () => {
     const machines = new FakeMachines();
     const addresses = '2: eth0    inet 10.0.0.1/24\n3: tun0    inet 100.64.0.1 peer 100.64.0.9/32';
     machines.facts.h1 = { addresses };
-    await machines.up('h1 h2', { nodeSubnet: ['100.64.0.0/10', '10.0.0.2/32'] });
+    await machines.up('h1 h2', {
+      nodeSubnet: ['100.64.0.0/10', '10.0.0.2/32'],
+      addressTest: false,
+    });
     expect(machines.nodes()).toEqual(['h1 manager 100.64.0.1', 'h2 worker 10.0.0.2']);
   });
 });
@@ -84,7 +87,7 @@ describe('nothing is changed', () => {
   ])('for a host with %j', async (facts, cause) => {
     const machines = new FakeMachines();
     machines.facts.h2 = facts;
-    const { error, changes } = await machines.up('h1 h2');
+    const { error, changes } = await machines.up('h1 h2', { addressTest: false });
     expect([error.split('h2: ')[1], changes]).toEqual([expect.stringContaining(cause), []]);
   });
 

@@ -1,0 +1,49 @@
+/** The packages that only some features need. Hosts get them in advance, because the commands that turn those features on have no ssh. */
+
+interface Tool {
+  /** A shell command that succeeds if the host does not need the package. */
+  readonly unless: string;
+  readonly feature: string;
+}
+
+const encryption = 'encryption';
+
+const tools: Readonly<Record<string, Tool>> = {
+  'wireguard-tools': { unless: 'command -v wg', feature: encryption },
+  'wireguard-go': {
+    unless: '[ -d /sys/module/wireguard ] || modprobe -n wireguard || command -v wireguard-go',
+    feature: encryption,
+  },
+  // The package's unit starts only if that file exists, so a host that has the file does not get the package.
+  keepalived: {
+    unless: 'command -v keepalived || [ -s /etc/keepalived/keepalived.conf ]',
+    feature: 'a floating address',
+  },
+  'iputils-arping': { unless: 'command -v arping', feature: 'a floating address' },
+  lego: { unless: 'command -v lego', feature: 'DNS challenges' },
+};
+
+/** Defines the shell functions `lacking`, which lists the tools that the host needs, and `installable`, which lists those of its arguments that apt offers. */
+export const toolFunctions: string = `
+lacking() {
+${Object.entries(tools)
+  .map(([name, { unless }]) => `  { ${unless}; } >/dev/null 2>&1 || echo ${name}`)
+  .join('\n')}
+}
+installable() {
+  [ $# = 0 ] || apt-cache policy "$@" | awk '/^[^ ]/ { name = $1; sub(/:$/, "", name) } /Installed:/ { absent = $2 == "(none)" } /Candidate: [0-9]/ && absent { print name }'
+}`;
+
+/** Reads the output of one of the `toolFunctions`. */
+export function readTools(output: string): readonly string[] {
+  return output.split('\n').filter((name) => Object.hasOwn(tools, name));
+}
+
+export function isWireGuard(name: string): boolean {
+  return tools[name]?.feature === encryption;
+}
+
+/** Such as `lego (for DNS challenges)`. */
+export function toolList(names: readonly string[]): string {
+  return names.map((name) => `${name} (for ${tools[name]?.feature ?? ''})`).join(', ');
+}
