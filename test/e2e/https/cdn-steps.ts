@@ -47,7 +47,7 @@ function clientOf(cluster: Cluster) {
   const curl = (...rest: string[]) =>
     runCommand([...cluster.bed.outside, 'curl', '-sS', '-m', '10', '--noproxy', '*', ...rest], {});
   const health = async ({ address }: Host) => (await curl(`http://${address}${healthPath}`)).stdout;
-  const answers = async (host = 'nameless.test') => {
+  const answersFor = async (host: string) => {
     const report = ['-w', '%{stderr}%{http_code} %header{x-node}\n'];
     const { stderr } = await curl(
       ...report,
@@ -57,13 +57,13 @@ function clientOf(cluster: Cluster) {
     );
     return [...new Set(stderr.split('\n'))].toSorted();
   };
-  return { curl, health, answers };
+  return { curl, health, answersFor, answers: () => answersFor('nameless.test') };
 }
 
 export function cdnSteps(cluster: Cluster): void {
   let pebble: Pebble;
   let haproxy: ChildProcess;
-  const { curl, answers } = clientOf(cluster);
+  const { curl, answers, answersFor } = clientOf(cluster);
 
   beforeAll(async () => {
     const { outside, hosts } = cluster.bed;
@@ -92,7 +92,7 @@ export function cdnSteps(cluster: Cluster): void {
     const flags = ['-d', '--name=cdn', '--constraint=node.role==manager'];
     await manager.mustDocker('service', 'create', ...flags, ...labels, cluster.bed.image);
     await expect.poll(answers, patiently).toEqual(allNodes);
-    await expect.poll(() => answers('unknown.test'), patiently).toEqual(allNodes);
+    await expect.poll(() => answersFor('unknown.test'), patiently).toEqual(allNodes);
     const { Certificates } = JSON.parse((await manager.api('GET', '/shoal/routes/cdn')).text);
     expect(Certificates).toMatchObject(
       names.map((Host) => ({ Host, State: expect.stringMatching(/pending|failed/) })),

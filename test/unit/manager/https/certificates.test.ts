@@ -159,6 +159,16 @@ describe('shoal.http.tls=secret:NAME', () => {
     ).rejects.toThrow('label shoal.http.tls: secret v1 was removed');
   });
 
+  test('is the only source of a certificate for the default route', async () => {
+    await using rig = new HttpsRig();
+    await addSecret(rig, 'pem', shop.chainPem + shop.keyPem);
+    await rig.create('shop', 'shop.test,*', 'secret:pem');
+    expect(await rig.served('*')).toBe(shop.chainPem);
+    expect(await problems(rig)).toEqual([]);
+    await rig.update('shop', 'shop.test,*', 'internal');
+    expect(rig.status('*')).toBeUndefined();
+  });
+
   test('is served after a change of the source until a certificate is issued', async () => {
     await using rig = new HttpsRig();
     await addSecret(rig, 'pem', shop.chainPem + shop.keyPem);
