@@ -21,6 +21,7 @@ import type { EndpointSet, SessionMessage, Topology } from '../proto/gen/dispatc
 import { newJournalRecord } from '../proto/gen/node.ts';
 import type { NodeDescription } from '../proto/gen/objects.ts';
 import { challengeChecksHandlers } from '../proto/rpc/certificates.ts';
+import { addressChecksHandlers } from '../proto/rpc/floating.ts';
 import { routeReportsHandlers } from '../proto/rpc/routes.ts';
 import {
   callerReportsHandlers,
@@ -44,6 +45,8 @@ import { ImageCollector } from './executor/pulled/image-collector.ts';
 import { PulledImages } from './executor/pulled/pulled-images.ts';
 import { HeldImages } from './executor/pushed/held-images.ts';
 import { imageServer, type ImageServer } from './executor/pushed/image-server.ts';
+import { newFloating } from './floating-wiring.ts';
+import type { FloatingHost } from './floating/port.ts';
 import { Journal } from './journal/journal.ts';
 import { LogServer } from './logs/log-server.ts';
 import { auditDataPlane } from './network/audit.ts';
@@ -85,6 +88,7 @@ const capabilities = [
   Capability.defaultRoute,
   Capability.heldRequests,
   Capability.oneOffs,
+  Capability.floating,
   Capability.mesh,
 ];
 
@@ -102,6 +106,8 @@ export interface WorkerParts extends VolumePorts {
   readonly gauges?: HostGauges | undefined;
   /** Absent only where no container listens, as in the simulator. */
   readonly taskSockets?: TaskSockets | undefined;
+  /** Without it, the node holds no floating address. */
+  readonly floatingHost?: FloatingHost | undefined;
   readonly commands: Commands;
   readonly hostFiles?: NodeNetworksParts['hostFiles'];
   readonly bindUdp?: NodeNetworksParts['bindUdp'];
@@ -201,7 +207,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
       clock,
       log,
     }),
-    ...newSessionServers(parts, journal, { ...servers, ports, executor }),
+    ...newSessionServers(parts, journal, { ...servers, ports, executor }, () => agent),
     connect: parts.connect,
     replaceManager: parts.replaceManager,
     describe: (description) => {
@@ -277,11 +283,13 @@ function newSessionServers(
     ports,
     executor,
   }: Servers & { readonly ports: IngressPorts; readonly executor: DockerExecutor },
-): Pick<AgentParts, 'calls' | 'certificates' | 'heldImages' | 'history' | 'traffic'> {
+  agent: () => Agent,
+): Pick<AgentParts, 'calls' | 'certificates' | 'floating' | 'heldImages' | 'history' | 'traffic'> {
   const { callHandlers, publishedPorts, routeCertificates: proxy, clock, log } = parts;
   const history = newHistory(parts, journal, executor);
   const traffic = trafficReporter(publishedPorts, clock, history);
-  if (callHandlers === undefined) return { history, traffic };
+  const floating = newFloating(parts, journal, ports, agent);
+  if (callHandlers === undefined) return { floating, history, traffic };
   const servesHost = (host: string): boolean => ports.servesHost(host);
   const certificates = proxy && new CertificateFollower({ proxy, servesHost, clock, log });
   const setOf = (id: string): EndpointSet | undefined => journal.content.endpoints.get(id);
@@ -289,6 +297,7 @@ function newSessionServers(
     ...callHandlers,
     ...(pushed?.calls ?? []),
     ...fetches,
+    ...(floating === undefined ? [] : addressChecksHandlers(floating)),
     ...(volumes?.calls ?? []),
     ...routeReportsHandlers(routeReports(publishedPorts, () => ports.failures)),
     ...usageReportsHandlers(new UsageSampler(parts)),
@@ -298,7 +307,7 @@ function newSessionServers(
   ];
   const heldImages = parts.engineImages && new HeldImages(parts.engineImages);
   const calls = new CallServer({ streams, handlers, clock, log });
-  return { calls, certificates, heldImages, history, traffic };
+  return { calls, certificates, floating, heldImages, history, traffic };
 }
 
 function newPortWatch(

@@ -1,5 +1,6 @@
 /** The programs through which a node reads and changes the kernel's network state. */
 export type Program =
+  | 'arping'
   | 'bridge'
   | 'conntrack'
   | 'firewall-cmd'

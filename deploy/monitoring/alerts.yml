@@ -196,6 +196,20 @@ groups:
         annotations:
           summary: The latest release of stack {{ $labels.stack }} has failed or is stuck. Run shoal status.
 
+      - alert: ShoalAddressFailing
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="address-failing"}[45s]))
+        for: 2m
+        labels: { severity: critical }
+        annotations:
+          summary: A floating address has no holder or two, or its program fails. Run shoal status.
+
+      - alert: ShoalAddressAtRisk
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="address-at-risk"}[45s]))
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: A floating address may not survive the loss of its holder. Run shoal status.
+
       - alert: ShoalRouteFailing
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="route-failing"}[45s]))
         for: 2m

@@ -73,7 +73,11 @@ export async function loadBackupState(
  */
 export function takeOver({ store, cluster }: BackupState, self: Restorer): void {
   const others = store.view.nodes().map((row) => changeOfNode(row, cluster, self));
-  applyChanges(store, [changeOfCluster(cluster, self), ...others], self);
+  applyChanges(
+    store,
+    [changeOfCluster(cluster, self), changeOfAddresses(cluster, store.view.nodes()), ...others],
+    self,
+  );
 }
 
 /** Applies change sets to a state that has no log yet. */
@@ -117,6 +121,16 @@ function changeOfCluster({ id, lifecycle }: ClusterRow, self: Restorer): Change 
       createOp({ kind: 'node', value: node }),
     ],
   };
+}
+
+/** The original cluster may still run, so only its own nodes, should they connect, may hold its floating addresses. */
+function changeOfAddresses({ id: key, spec }: ClusterRow, nodes: readonly NodeRow[]): Change {
+  const floatingAddresses = spec.floatingAddresses.map((one) =>
+    one.onlyNodeIds.length > 0 ? one : { ...one, onlyNodeIds: nodes.map(({ id }) => id) },
+  );
+  const value = { ...spec, floatingAddresses };
+  const op = putOp({ ...homeOf.clusterSpec, key }, { kind: 'clusterSpec', value });
+  return { claims: [], ops: floatingAddresses.length > 0 ? [op] : [] };
 }
 
 /**

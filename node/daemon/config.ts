@@ -52,6 +52,8 @@ export interface DaemonConfig {
   readonly defaultAdvertise: string;
   /** `--managers`: manager addresses (host:port) to try besides the ones that the node knows. */
   readonly managersAt: readonly string[];
+  /** Absolute path of the program that claims a provider's floating IP for this node. */
+  readonly addressProgram: string | undefined;
   /** Listen address of the Prometheus endpoint. */
   readonly metricsAddr: TcpAddress;
   /**
@@ -139,6 +141,12 @@ const options = {
     value: 'ADDR:PORT,…',
     fallback: '',
     help: 'Manager addresses to try, if all the addresses that this node knows have changed',
+  },
+  '--address-program': {
+    variable: 'SHOAL_ADDRESS_PROGRAM',
+    value: 'FILE',
+    fallback: '',
+    help: "Program that points a provider's floating IP, its argument, at this machine",
   },
   '--metrics-addr': {
     variable: 'SHOAL_METRICS_ADDR',
@@ -236,6 +244,7 @@ export function parseDaemonConfig(
     advertise: parseAdvertise(give('--advertise-addr')),
     defaultAdvertise: parseAdvertise(give('--default-advertise-addr')),
     managersAt: parseManagers(give('--managers')),
+    addressProgram: parseProgram(give('--address-program')),
     metricsAddr: parseAddress(give('--metrics-addr')),
     isMetricsAddrGiven: !give('--metrics-addr').isDefault,
     remoteApi: parseRemoteApi(give),
@@ -329,6 +338,11 @@ function parseSocket({ text, name }: Given): string {
     throw refusal(name, `${name} has a path longer than ${limit} bytes; give a shorter one`);
   }
   return resolve(path);
+}
+
+function parseProgram({ text, name }: Given): string | undefined {
+  if (text === '' || isAbsolute(text)) return text || undefined;
+  throw refusal(name, `${name} "${text}" is not an absolute path; give one, without arguments`);
 }
 
 function parseGroup({ text, name, isDefault }: Given): string | undefined {

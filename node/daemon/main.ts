@@ -2,7 +2,6 @@ import { ActivationGuard } from '../../common/platform/engine/activation-guard.t
 import type { StreamHandler } from '../../common/ports/streams.ts';
 import { taskPortHandler } from '../httpapi/adapter/task-port-handler.ts';
 import { writeFileSync } from 'node:fs';
-import { networkInterfaces } from 'node:os';
 
 import { NodeClock } from '../../common/platform/clock.ts';
 import { NodeDisk } from '../../common/platform/disk.ts';
@@ -15,6 +14,7 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { seededRandom, type Random } from '../../common/pure/random.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { EventBroker } from '../../manager/reports/events/port.ts';
+import { ownInterfaces } from '../../worker/floating/host/node-floating-host.ts';
 import { ProxyClient, type ClientDependencies } from '../../worker/proxy/client.ts';
 import { proxyConnections } from '../../worker/proxy/connection-metrics.ts';
 import { dnsMetrics } from '../../worker/proxy/metrics.ts';
@@ -165,7 +165,7 @@ async function serve(
   await using node: Node = new Node({
     ...shared,
     version,
-    interfaces: networkInterfaces,
+    interfaces: ownInterfaces,
     paths: root.paths,
     room,
     serviceNames: proxy,

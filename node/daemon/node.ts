@@ -41,6 +41,7 @@ import { sweepNode } from './sweep.ts';
 import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import type { RestoreLocation } from './restore-location.ts';
+import { packageVersion } from '../../common/platform/package-version.ts';
 
 const noManagerWarning =
   'this node has no manager, so it gets no changes and its routes may be out of date: check that a majority of the managers runs, and that this node reaches their cluster port. If the managers have new addresses, restart this daemon with --managers NEW_ADDRESS:2377 (SHOAL_MANAGERS in /etc/default/shoal)';
@@ -347,6 +348,7 @@ export class Node implements NodeControl, AsyncDisposable {
     await this.#requireEngine(context.signal);
     this.#step({ kind: 'leaveRequested' });
     try {
+      await this.#roles?.agent?.handOverAddresses();
       await this.#roles?.agent?.announce('leaving');
       await this.#end();
       this.#step({ kind: 'left' });
@@ -376,8 +378,12 @@ export class Node implements NodeControl, AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     if (this.#isDisposed) return;
     this.#isDisposed = true;
+    const isShuttingDown = await isHostShuttingDown();
+    // The proxy serves through a plain restart, but the daemon of another version replaces it.
+    if (isShuttingDown || packageVersion() !== this.#parts.version)
+      await this.#roles?.agent?.handOverAddresses();
     // The managers wait longer for a returning node, which is in vain if its containers end too.
-    if (!(await isHostShuttingDown())) await this.#roles?.agent?.announce('returning');
+    if (!isShuttingDown) await this.#roles?.agent?.announce('returning');
     await this.#endRoles();
   }
 

@@ -23,6 +23,7 @@ import type { EventBroker } from '../../manager/reports/events/port.ts';
 import { newestLevel, oldestLevel } from '../../manager/store/levels.ts';
 import type { NodeDescription } from '../../proto/gen/objects.ts';
 import type { Agent } from '../../worker/agent/agent.ts';
+import { NodeFloatingHost } from '../../worker/floating/host/node-floating-host.ts';
 import { NodeHostFiles } from '../../worker/network/kernel/node-host-files.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { bindUdp } from '../../worker/network/kernel/node-datagrams.ts';
@@ -62,6 +63,8 @@ export interface RoleHostParts {
   readonly advertise: string;
   /** `--managers`: manager addresses (host:port) to try besides the address book. */
   readonly managersAt: readonly string[];
+  /** `--address-program` */
+  readonly addressProgram?: string | undefined;
   readonly interfaces: () => Interfaces;
   readonly paths: DataRootPaths;
   readonly disk: Disk;
@@ -141,6 +144,7 @@ export async function startHostWorker(
     gauges: new KernelGauges(),
     commands: parts.commands,
     taskSockets,
+    floatingHost: new NodeFloatingHost(nodeId, parts.addressProgram),
     hostFiles: new NodeHostFiles(),
     bindUdp,
     peerSockets: new NodePeerSockets(),

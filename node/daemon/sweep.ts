@@ -5,6 +5,8 @@ import type { ContainerSummary, EngineApi } from '../../common/ports/engine-api.
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { NodeId } from '../../common/pure/ids.ts';
+import { removeAddresses } from '../../worker/floating/address-tools.ts';
+import { NodeFloatingHost } from '../../worker/floating/host/node-floating-host.ts';
 import { Bridges } from '../../worker/network/bridges.ts';
 import { WireGuardDevices } from '../../worker/network/encryption/wireguard-devices.ts';
 import { FirewallTools } from '../../worker/network/firewall/firewall-tools.ts';
@@ -35,6 +37,7 @@ export async function sweepNode(
   signal: AbortSignal,
 ): Promise<void> {
   const { engine, commands, log } = parts;
+  await removeAddresses({ ...parts, host: new NodeFloatingHost(nodeId) }, [], signal);
   const containers = await engine.listContainers(
     { label: [`com.docker.swarm.node.id=${nodeId}`] },
     signal,

@@ -104,6 +104,7 @@ const managerEdge = [
 const workerPure = ['worker/task', 'worker/dataplane'];
 const workerRow = [
   'worker/attachments',
+  'worker/floating',
   'worker/journal',
   'worker/logs',
   'worker/executor',
@@ -115,6 +116,7 @@ const workerRow = [
 ];
 const workerAll = [...workerPure, ...workerRow, 'worker/agent', 'worker'];
 const workerEdge = [
+  'worker/floating/host',
   'worker/network/kernel',
   'worker/probes/sockets',
   'worker/proxy/process',

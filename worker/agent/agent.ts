@@ -24,6 +24,7 @@ import type { Executor } from '../executor/contract.ts';
 import type { ImageCollector } from '../executor/pulled/image-collector.ts';
 import type { ImageKeeper } from '../executor/pushed/image-keeper.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
+import type { FloatingAddresses } from '../floating/floating-addresses.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { TrialNetwork } from '../network/trial-network.ts';
 import type { PortWatch } from './port-watch.ts';
@@ -87,6 +88,7 @@ export interface AgentParts extends ManagerWatchParts {
   /** Removes dead containers and the tasks of unresponsive nodes from load balancing. */
   readonly deadBackends?: DeadBackends;
   readonly portWatch?: Pick<PortWatch, 'warnings' | 'run'> | undefined;
+  readonly floating?: FloatingAddresses | undefined;
   readonly volumes?: NodeVolumes | undefined;
   readonly journal: Journal;
   readonly clock: Clock;
@@ -201,6 +203,7 @@ export class Agent implements AsyncDisposable {
     this.#applier.start(this.#group);
     this.#group.spawn('data plane', async (signal) => await this.#parts.dataPlane?.run(signal));
     this.#group.spawn('ports', async (signal) => await this.#parts.ingressPorts?.run(signal));
+    this.#group.spawn('floating', async (signal) => await this.#parts.floating?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
     const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } =
       this.#parts;
@@ -318,6 +321,11 @@ export class Agent implements AsyncDisposable {
     }
   }
 
+  /** See `FloatingAddresses.handOver`. */
+  async handOverAddresses(): Promise<void> {
+    await this.#parts.floating?.handOver();
+  }
+
   /** Resolves when the agent is disposed of. @throws the unexpected error that stopped the agent */
   async settled(): Promise<void> {
     await this.#group.settle();
@@ -403,7 +411,7 @@ export class Agent implements AsyncDisposable {
       return described;
     });
     this.#parts.deadBackends?.noteEngine(description.engineAvailable);
-    return describe(description);
+    return describe({ ...description, floating: this.#parts.floating?.reports ?? [] });
   }
 
   async #keepSession(signal: AbortSignal): Promise<void> {
@@ -417,6 +425,7 @@ export class Agent implements AsyncDisposable {
         if (!isShoalError(error)) throw error;
         this.#parts.log.at('info', 'session ended', { error });
         this.#parts.sessionEnded?.(error);
+        if (error.code === 'notFound') this.#parts.floating?.setExpelled(true);
       } finally {
         const lastedMs = this.#parts.clock.nowMs() - startedMs;
         if (this.hasSession && lastedMs > goodSessionMs) retries = 0;
@@ -457,6 +466,7 @@ export class Agent implements AsyncDisposable {
       heldImages: this.#parts.heldImages,
       opened: (open) => {
         this.#session = session;
+        this.#parts.floating?.setExpelled(false);
         this.attachments?.sessionOpened(channel, open);
         if (this.#description !== undefined) session.describe(this.#description);
         for (const report of this.#tasks.reports())
@@ -482,6 +492,7 @@ export class Agent implements AsyncDisposable {
       },
       endpoints: (update, version) => {
         this.#applier.receive(update, version);
+        if (update.topology) this.#parts.floating?.topologyChanged();
         this.#parts.deadBackends?.stateChanged();
       },
       heard: (message) => {

@@ -9,7 +9,7 @@ import type { RouteSettings } from '../../proto/gen/specs.ts';
 import type { NodeNetworks } from '../network/node-networks.ts';
 import { Serial } from '../network/serial.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
-import { openPorts } from '../dataplane/firewall/openings.ts';
+import { openPorts, type OpenPort } from '../dataplane/firewall/openings.ts';
 import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
 import { isCutOff, proxyHealth } from '../dataplane/node-health.ts';
 import { boundPorts, proxyShare, type ReservedPort } from '../dataplane/proxy-share.ts';
@@ -54,6 +54,7 @@ export class IngressPorts implements EndpointServer {
    */
   #sent = { unreachable: '', failures: '' };
   #hasApplied = false;
+  #openPorts: readonly OpenPort[] = [];
   #haveRoutesChanged = false;
   #failures: readonly PortFailure[] = [];
 
@@ -64,6 +65,11 @@ export class IngressPorts implements EndpointServer {
   /** The published ports that this node does not serve, and why. */
   get failures(): readonly PortFailure[] {
     return this.#failures;
+  }
+
+  /** The ports that only the proxy serves. */
+  get openPorts(): readonly OpenPort[] {
+    return this.#openPorts;
   }
 
   /** One warning for each published port that this node does not serve, shown by `docker info`. */
@@ -173,7 +179,8 @@ export class IngressPorts implements EndpointServer {
     this.#confirmedHttp = http;
     this.#sent = { unreachable: unreachable.join(), failures: JSON.stringify(failures) };
     this.#noteFailures([...refused, ...failures]);
-    kernel.setOpenPorts(openPorts(sets, http, failures));
+    this.#openPorts = openPorts(sets, http, failures);
+    kernel.setOpenPorts(this.#openPorts);
     await kernel.setBoundPorts(boundPorts(sets, failures), signal);
     this.#hasApplied = true;
   }

@@ -22,6 +22,7 @@ import type {
 } from '../../proto/gen/dispatcher.ts';
 import type { MeshReport } from '../../proto/gen/objects.ts';
 import type { OpenPort } from '../dataplane/firewall/openings.ts';
+import { vrrpPeers } from '../dataplane/floating/election.ts';
 import {
   hasMesh,
   overlayMtu,
@@ -286,6 +287,7 @@ export class NodeNetworks implements NetworkSink {
     const isWhole = update.complete || update.topology !== undefined;
     if (update.complete) this.#sets.clear();
     if (isWhole) this.#topology = update.topology;
+    if (update.topology?.floating.length) this.#firewall.openingsChanged();
     for (const serviceId of update.remove) this.#sets.delete(serviceId);
     for (const set of update.put) this.#sets.set(set.serviceId, set);
     this.#hasUpdate = true;
@@ -452,7 +454,8 @@ export class NodeNetworks implements NetworkSink {
       warningsChanged: this.#parts.statusChanged,
       openings: () => {
         const dataPathPort = this.#topology?.dataPathPort || defaultDataPathPort;
-        return this.#openPorts && { dataPathPort, ports: this.#openPorts };
+        const peers = vrrpPeers(this.#topology, this.#parts.nodeId);
+        return this.#openPorts && { dataPathPort, ports: this.#openPorts, vrrpPeers: peers };
       },
     });
   }

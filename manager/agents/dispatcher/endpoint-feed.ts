@@ -7,6 +7,7 @@ import { Feed } from './feed.ts';
 import { isMember, isReachableEarly, namesNetworks } from './overlay-set.ts';
 import { isSamePeer, isSameRouteSettings } from './topology.ts';
 import { servesTraffic } from '../../specs/serving.ts';
+import { isSameMember } from '../../specs/floating.ts';
 
 /**
  * The key for the topology in an endpoint feed. Every other key is a service id or an attachment
@@ -22,7 +23,8 @@ export function endpointFeed(): Feed<string> {
 function keyOf({ table, key, before, after }: StoreEvent): string | undefined {
   if (table === Table.tasks) return changedService(before, after);
   if (table === Table.services) return isSameService(before, after) ? undefined : key;
-  if (table === Table.nodes) return isSamePeer(before, after) ? undefined : topologyKey;
+  if (table === Table.nodes)
+    return isSamePeer(before, after) && isSameMember(before, after) ? undefined : topologyKey;
   if (table === Table.networks) return topologyKey;
   if (table === Table.clusters) return isSameCluster(before, after) ? undefined : topologyKey;
   return table === Table.attachments ? key : undefined;
@@ -32,6 +34,8 @@ function isSameCluster(before: ClusterRow | undefined, after: ClusterRow | undef
   return (
     before?.lifecycle.level === after?.lifecycle.level &&
     before?.lifecycle.mesh?.round === after?.lifecycle.mesh?.round &&
+    JSON.stringify(before?.spec.floatingAddresses) ===
+      JSON.stringify(after?.spec.floatingAddresses) &&
     isSameRouteSettings(before?.spec.routes, after?.spec.routes)
   );
 }

@@ -11,6 +11,7 @@ import {
   type RouteSettings,
 } from '../../../proto/gen/specs.ts';
 import { dataPathPortOf, knowsMesh, meshOf, sendsEncrypted } from '../../specs/mesh.ts';
+import { floatingGroups } from '../../specs/floating.ts';
 import { routeSettingsOf } from '../../specs/routes.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -39,6 +40,7 @@ export function topologyOf(view: StoreView): Topology {
     dataPathPort: dataPathPortOf(view),
     routes: nodeRouteSettings(routeSettingsOf(view)),
     drainedNodes: nodes.filter(isDrained).map(({ id }) => id),
+    floating: floatingGroups(view),
     hostNames: hasFeature(view, 'hostNames'),
     meshStage: meshOf(view).stage,
     meshRound: meshOf(view).round,

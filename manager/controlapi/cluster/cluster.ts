@@ -22,8 +22,9 @@ export function updateClusterChange(
   const facet = { table: Table.clusters, key: row.id, facet: Facet.spec };
   // A client that omits `ForceRotate` must not reset the counter.
   const { forceRotate, forceRotateDigits } = spec.forceRotate === 0 ? row.spec : spec;
-  // Docker's API has no field for the route settings.
-  const value = { ...spec, forceRotate, forceRotateDigits, routes: row.spec.routes };
+  // Docker's API has no field for the route settings or the floating addresses.
+  const { routes, floatingAddresses } = row.spec;
+  const value = { ...spec, forceRotate, forceRotateDigits, routes, floatingAddresses };
   return {
     reason: 'cluster update',
     reads: [readOf(facet, version)],

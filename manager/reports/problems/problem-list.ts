@@ -2,6 +2,7 @@ import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { problemId, problemKinds, type Problem } from '../../../proto/http/problems.ts';
 import { compareText } from '../../store/order.ts';
+import { addressFindings } from './addresses.ts';
 import { anonymousVolumeFindings } from './anonymous-volumes.ts';
 import { certificateFindings } from './certificates.ts';
 import { isLeftToRestore, restoreFindings } from './cluster-restore.ts';
@@ -26,6 +27,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   restoreFindings,
   encryptionFindings,
   nodeFindings,
+  addressFindings,
   routeFindings,
   refusalFindings,
   releaseFindings,

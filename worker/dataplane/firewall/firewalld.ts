@@ -71,7 +71,10 @@ export function firewalldCalls(
 ): string[][] {
   const filtering = new Set(running.filter((one) => one.filtersClients).map(({ name }) => name));
   const named = zones.flatMap(({ name, namedPorts }) => (filtering.has(name) ? namedPorts : []));
-  const rules = (openings?.ports ?? []).filter((one) => !isNamed(named, one)).map(richRule);
+  const rules = [
+    ...(openings?.ports ?? []).filter((one) => !isNamed(named, one)).map(richRule),
+    ...(openings?.vrrpPeers ?? []).map(vrrpRule),
+  ];
   const bound = new Set(zones.flatMap(({ interfaces }) => interfaces));
   const trusted = zones.find(({ name }) => name === deviceZone)?.interfaces ?? [];
   const deviceOptions =
@@ -92,6 +95,10 @@ export function firewalldCalls(
 
 function isNamed(named: readonly string[], { port, protocol }: OpenPort): boolean {
   return named.some((one) => one.endsWith(`/${protocol}`) && listsPort(one.slice(0, -4), port));
+}
+
+function vrrpRule(peer: string): string {
+  return `${ownRule}family="ipv4" source address="${peer}" protocol value="112" accept`;
 }
 
 function richRule({ port, protocol, address }: OpenPort): string {

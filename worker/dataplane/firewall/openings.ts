@@ -15,6 +15,8 @@ export interface OpenPort {
 export interface Openings {
   readonly dataPathPort: number;
   readonly ports: readonly OpenPort[];
+  /** The IPv4 addresses of the nodes that share a floating address with this one. */
+  readonly vrrpPeers?: readonly string[];
 }
 
 /**

@@ -48,10 +48,14 @@ export function ufwCalls(
   const ports = openings.ports.filter(
     (one) => (one.address === '' || one.address.includes(':') === isIpv6) && !hasRule(both, one),
   );
-  const rules = [...(isIpv6 ? [] : deviceRules(openings)), ...ports.map(portRule)];
+  const rules = [
+    ...(isIpv6 ? [] : [...deviceRules(openings), ...vrrpRules(openings)]),
+    ...ports.map(portRule),
+  ];
   const wanted = new Set(rules.map((rule) => `${chain} ${rule} -j ACCEPT`));
   const own = lines.filter((line) => line.startsWith(`-A ${chain} `));
-  const actual = new Set(own.map((line) => line.slice('-A '.length)));
+  // iptables prints the protocol's name where /etc/protocols has it.
+  const actual = new Set(own.map((line) => line.slice('-A '.length).replace('-p vrrp', '-p 112')));
   const position = input.filter((line) => line !== jump).indexOf(input[ufwIndex] ?? '') + 2;
   return [
     ...(hasChain ? [] : [`-N ${chain}`]),
@@ -72,6 +76,10 @@ function deviceRules({ dataPathPort }: Openings): string[] {
     `-i ${tunnelDevice}+ ${match('udp', tunnelTestPort)}`,
     `-i ${wireGuardPrefix}+ ${match('udp', dataPathPort)}`,
   ];
+}
+
+function vrrpRules({ vrrpPeers = [] }: Openings): string[] {
+  return vrrpPeers.map((peer) => `-s ${peer}/32 -p 112`);
 }
 
 function portRule({ port, protocol, address }: OpenPort): string {

@@ -38,7 +38,7 @@ export interface NodePlan {
   readonly networks: ReadonlyMap<string, LocalNetwork>;
   /** The ingress network, by id, if its bridge here is not a routed one. The proxy reaches remote tasks on it, and no other traffic does. */
   readonly unrouted: ReadonlyMap<string, LocalNetwork>;
-  /** The host's IPv4 addresses. */
+  /** The host's IPv4 addresses, and the floating ones, which it may get at any time. */
   readonly addresses: ReadonlySet<string>;
   /** True while the VXLAN device inside WireGuard is up. Without it, encrypted networks have no routes to other nodes. */
   readonly canEncrypt: boolean;
@@ -97,6 +97,7 @@ export function planKernelState({ nodeId, topology, bridged, links }: NodePlanIn
     if (local !== undefined) unrouted.set(network.id, { ...local, bridge });
   }
   const addresses = new Set(links.flatMap((link) => link.addresses));
+  for (const { address } of topology?.floating ?? []) addresses.add(address);
   const canEncrypt = links.some(({ name, isUp }) => name === encryptedTunnelDevice && isUp);
   const { meshStage = MeshStage.meshClear, meshRound = 0 } = topology ?? {};
   const encryption = { canEncrypt, meshStage, meshRound };

@@ -1,0 +1,147 @@
+// The state of each floating address, from the nodes' reports.
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { newFloatingReport, NodeState, type FloatingReport } from '../../../proto/gen/objects.ts';
+import { NodeAvailability, type FloatingAddress } from '../../../proto/gen/specs.ts';
+import type { AddressNode, FloatingAddressInfo } from '../../../proto/http/addresses.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import { floatingAddresses, floatingReport, mayHold } from '../../specs/floating.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
+import { compareText } from '../../store/order.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { clusterSubject, type Finding, type ProblemSources } from './finding.ts';
+
+/** The last report of a dead holder stands until the node is marked down, so for this long a newer claim replaces it. */
+const takeoverMs = 45_000;
+
+interface Candidate extends AddressNode {
+  readonly report: FloatingReport;
+  /** 2 for a healthy node, 1 for a drained one, 0 for one that cannot serve. */
+  readonly fitness: number;
+}
+
+export function addressFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
+  return floatingAddresses(view).flatMap((spec) => {
+    const isRestored = spec.onlyNodeIds.length > 0;
+    if (isRestored && isRehearsal(view)) return [];
+    const { Errors, Warnings } = addressInfo(view, spec, nowMs);
+    const remedy = isRestored
+      ? `once the original cluster is off, run "shoal address add ${spec.provider ? '--provider ' : ''}${spec.address}"`
+      : '"shoal address ls" shows the state of each node';
+    const common = { subject: clusterSubject, remedy };
+    return [
+      ...Errors.map((cause): Finding => ({ ...common, kind: 'address-failing', cause })),
+      ...Warnings.map((cause): Finding => ({ ...common, kind: 'address-at-risk', cause })),
+    ];
+  });
+}
+
+export function addressInfo(
+  view: StoreView,
+  spec: FloatingAddress,
+  nowMs: number,
+): FloatingAddressInfo {
+  const reported = view.nodes().map((node) => candidateOf(node, spec));
+  const nodes = withoutFormerHolders(reported, nowMs).toSorted((left, right) =>
+    compareText(left.Name, right.Name),
+  );
+  const isLeaving = ({ report, fitness }: Candidate): boolean =>
+    report.programPending || inState(nodes, 'standby').some((one) => one.fitness > fitness);
+  const subject = `the floating address ${spec.address}`;
+  return {
+    Address: spec.address,
+    Provider: spec.provider,
+    RouterID: spec.routerId,
+    Moving: inState(nodes, 'holder').some(isLeaving),
+    Nodes: nodes.map(({ ID, Name, State, Reason }) => ({ ID, Name, State, Reason })),
+    Errors: errorsOf(nodes, subject),
+    Warnings: warningsOf(nodes, subject),
+  };
+}
+
+/** Why the managers cannot ask the node about an address, or empty. */
+export function whyAbsent({ status }: NodeRow): string {
+  if (status.state === NodeState.nodeDown) return 'it is down';
+  if (status.description === undefined) return 'it has not connected yet';
+  return status.description.capabilities.includes(Capability.floating)
+    ? ''
+    : 'it runs an older release of Shoal';
+}
+
+function candidateOf(node: NodeRow, spec: FloatingAddress): Candidate {
+  const report = floatingReport(node, spec.address) ?? newFloatingReport();
+  const { error, fault } = report;
+  const isDrained = node.spec.availability === NodeAvailability.drain;
+  const fitness = fault === '' ? 2 - Number(isDrained) : 0;
+  const as = (State: AddressNode['State'], Reason: string): Candidate => ({
+    ID: node.id,
+    Name: nodeName(node),
+    State,
+    Reason,
+    report,
+    fitness,
+  });
+  if (whyAbsent(node) !== '') return as('excluded', whyAbsent(node));
+  if (!mayHold(spec, node)) return as('excluded', 'it joined after a restore');
+  const note = error || fault || (isDrained ? 'the node is drained' : '');
+  if (report.heldSinceMs > 0) return as('holder', note);
+  if (error !== '') return as(report.source === '' ? 'excluded' : 'failed', error);
+  return as(report.running ? 'standby' : 'starting', note);
+}
+
+function withoutFormerHolders(nodes: readonly Candidate[], nowMs: number): readonly Candidate[] {
+  const [newest, ...older] = inState(nodes, 'holder').toSorted(
+    (left, right) => right.report.heldSinceMs - left.report.heldSinceMs,
+  );
+  if (newest?.report.rival !== '' || Math.abs(nowMs - newest.report.heldSinceMs) > takeoverMs)
+    return nodes;
+  const Reason = `it has not reported since ${newest.Name} took over`;
+  return nodes.map((one) => (older.includes(one) ? { ...one, State: 'starting', Reason } : one));
+}
+
+function errorsOf(nodes: readonly Candidate[], subject: string): string[] {
+  const holders = inState(nodes, 'holder');
+  const [holder] = holders;
+  if (holder === undefined) return [`no node holds ${subject}${reasonsOf(nodes)}`];
+  if (holders.length > 1)
+    return [
+      `${subject} has ${holders.length} holders (${shortList(holders.map(({ Name }) => Name))}): allow VRRP (IP protocol 112) between them`,
+    ];
+  const { rival, programError } = holder.report;
+  return [
+    rival && `${holder.Name} holds ${subject}, but another machine (${rival}) answers for it too`,
+    programError && `${holder.Name} cannot claim ${subject} from the provider: ${programError}`,
+  ].filter(Boolean);
+}
+
+function warningsOf(nodes: readonly Candidate[], subject: string): string[] {
+  const [holder, second] = inState(nodes, 'holder');
+  if (holder === undefined || second !== undefined) return [];
+  const others = nodes.filter((one) => one !== holder);
+  if (others.every(({ State }) => State === 'failed' || State === 'excluded'))
+    return [
+      `only ${holder.Name} can hold ${subject}, so it fails with that node${reasonsOf(others)}`,
+    ];
+  return others.flatMap(({ Name, State, report }) => {
+    const error = State === 'excluded' ? '' : report.error || report.programError;
+    return error === '' ? [] : `${Name} cannot take over ${subject}: ${error}`;
+  });
+}
+
+function inState(nodes: readonly Candidate[], state: AddressNode['State']): Candidate[] {
+  return nodes.filter(({ State }) => State === state);
+}
+
+/** The nodes' reasons in parentheses after a space, or empty. */
+export function reasonsOf(nodes: readonly Pick<AddressNode, 'Name' | 'Reason'>[]): string {
+  const groups = Map.groupBy(
+    nodes.filter(({ Reason }) => Reason !== ''),
+    ({ Reason }) => Reason,
+  );
+  const texts = Array.from(
+    groups,
+    ([reason, same]) => `${shortList(same.map(({ Name }) => Name))}: ${reason}`,
+  );
+  return texts.length === 0 ? '' : ` (${texts.join('; ')})`;
+}

@@ -1,0 +1,92 @@
+import { once } from 'node:events';
+import { existsSync, readdirSync } from 'node:fs';
+import { connect } from 'node:net';
+import { networkInterfaces } from 'node:os';
+import { parseIpv4 } from '../../../common/pure/ipv4.ts';
+import { isFloatingLabel, type HostAddress } from '../../dataplane/floating/placement.ts';
+import type { FloatingHost, VrrpInstance } from '../port.ts';
+import { runAddressProgram } from './address-program.ts';
+import { Keepalived, readText } from './keepalived.ts';
+
+const programMs = 30_000;
+const probeMs = 2000;
+const foreignConfig = '/etc/keepalived';
+
+/** The host's interfaces without floating addresses, which must never count as the node's own. */
+export function ownInterfaces(): ReturnType<typeof networkInterfaces> {
+  return Object.fromEntries(
+    Object.entries(networkInterfaces()).filter(([label]) => !isFloatingLabel(label)),
+  );
+}
+
+export class NodeFloatingHost implements FloatingHost {
+  readonly #directory: string;
+  readonly #program: string;
+  readonly #path = `${process.env['PATH'] ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`;
+  #addresses: readonly HostAddress[] = [];
+
+  /** @param program `--address-program` */
+  constructor(nodeId: string, program = '') {
+    // Containers mount /run/shoal, and keepalived runs the scripts in this directory as root.
+    this.#directory = `/run/shoal-floating/${nodeId}`;
+    this.#program = program;
+  }
+
+  addresses(): readonly HostAddress[] {
+    try {
+      this.#addresses = Object.entries(networkInterfaces()).flatMap(([label, entries = []]) =>
+        entries.flatMap(({ family, address, cidr }) =>
+          family === 'IPv4' && cidr !== null ? { label, address, cidr } : [],
+        ),
+      );
+    } catch {
+      // The process is short of file descriptors. The last list stands.
+    }
+    return this.#addresses;
+  }
+
+  lacks(isProvider: boolean): string {
+    const has = (name: string): boolean =>
+      this.#path.split(':').some((folder) => existsSync(`${folder}/${name}`));
+    if (process.getuid?.() !== 0) return 'its daemon does not run as root';
+    if (!has('keepalived')) return 'keepalived is not installed';
+    if (isProvider) return this.#program ? '' : 'its daemon has no --address-program';
+    return has('arping') ? '' : 'arping is not installed (package iputils-arping)';
+  }
+
+  instance(address: string): VrrpInstance {
+    return new Keepalived(`${this.#directory}/${address}`, this.#path);
+  }
+
+  instanceAddresses(): readonly string[] {
+    return pathsIn(this.#directory).filter((name) => parseIpv4(name) !== undefined);
+  }
+
+  foreignRouterIds(): readonly number[] {
+    const text = pathsIn(foreignConfig)
+      .map((path) => readText(`${foreignConfig}/${path}`))
+      .join('\n');
+    return Array.from(text.matchAll(/virtual_router_id\s+(\d+)/g), ([, id]) => Number(id));
+  }
+
+  async servesWeb(host: string, signal: AbortSignal): Promise<boolean> {
+    const attempts = [80, 443].map(async (port) => {
+      const socket = connect({ host, port, timeout: probeMs });
+      socket.once('timeout', () => socket.destroy(new Error('no answer')));
+      await once(socket, 'connect', { signal }).finally(() => socket.destroy());
+    });
+    return (await Promise.allSettled(attempts)).some(({ status }) => status === 'fulfilled');
+  }
+
+  runAddressProgram(address: string, signal: AbortSignal): Promise<string> {
+    return runAddressProgram(this.#program, address, { limitMs: programMs, signal });
+  }
+}
+
+function pathsIn(directory: string): readonly string[] {
+  try {
+    return readdirSync(directory, { recursive: true, encoding: 'utf8' });
+  } catch {
+    return [];
+  }
+}

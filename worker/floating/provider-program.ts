@@ -1,0 +1,62 @@
+import type { Clock } from '../../common/ports/clock.ts';
+import { backoffMs } from '../../common/pure/backoff.ts';
+import type { FloatingHost, VrrpInstance } from './port.ts';
+
+const retryBackoff = { firstMs: 1000, maxMs: 30_000 };
+/** After this many failures in a row, the node lets another try. It counts as faulty for `faultMs` after the last. */
+const failuresBeforeFault = 3;
+const faultMs = 300_000;
+
+interface ProgramParts {
+  readonly host: FloatingHost;
+  readonly clock: Clock;
+}
+
+/** Runs `--address-program` after each election that this node wins, until it succeeds. */
+export class ProviderProgram {
+  readonly #parts: ProgramParts;
+  readonly #address: string;
+  readonly #instance: VrrpInstance;
+  /** Aborts when the node loses the address, because a late call would take it from the new holder. */
+  #tenure: AbortController | undefined;
+  #failed: { readonly count: number; readonly atMs: number; readonly error: string } | undefined;
+
+  constructor(parts: ProgramParts, address: string, instance: VrrpInstance) {
+    this.#parts = parts;
+    this.#address = address;
+    this.#instance = instance;
+  }
+
+  get isPending(): boolean {
+    return this.#tenure !== undefined && this.#instance.unconfirmedElection() !== '';
+  }
+
+  get error(): string {
+    const { atMs = 0, error = '' } = this.#failed ?? {};
+    return this.#parts.clock.nowMs() - atMs < faultMs ? error : '';
+  }
+
+  get fault(): string {
+    const isFaulty = this.error !== '' && (this.#failed?.count ?? 0) >= failuresBeforeFault;
+    return isFaulty ? 'its --address-program fails' : '';
+  }
+
+  setHolding(holds: boolean): void {
+    if (!holds) this.#tenure?.abort();
+    this.#tenure = holds ? (this.#tenure ?? new AbortController()) : undefined;
+  }
+
+  async runIfDue(signal: AbortSignal): Promise<void> {
+    const { host, clock } = this.#parts;
+    const failed = this.#failed;
+    if (this.#tenure === undefined || !this.isPending) return;
+    if (failed && clock.nowMs() < failed.atMs + backoffMs(retryBackoff, failed.count - 1)) return;
+    const election = this.#instance.unconfirmedElection();
+    const ended = AbortSignal.any([signal, this.#tenure.signal]);
+    const error = await host.runAddressProgram(this.#address, ended);
+    if (ended.aborted) return;
+    const count = (failed?.count ?? 0) + 1;
+    this.#failed = error === '' ? undefined : { count, atMs: clock.nowMs(), error };
+    if (error === '') this.#instance.confirmElection(election);
+  }
+}
