@@ -317,6 +317,10 @@ export class Components {
     });
   }
 
+  get lego(): RouteCertificates['lego'] | undefined {
+    return this.#certificates?.lego;
+  }
+
   #newRouteCertificates(calls: CallBroker): RouteCertificates | undefined {
     const { https: platform } = this.#parts;
     if (platform === undefined) return undefined;

@@ -82,7 +82,8 @@ export class Manager implements AsyncDisposable {
 
   /** A problem that the operator should fix, if any. */
   get warning(): string | undefined {
-    return this.#publisher?.warning;
+    const warnings = [this.#publisher?.warning, this.#components.lego?.warning];
+    return warnings.filter((warning) => warning !== undefined).join('; ') || undefined;
   }
 
   get view(): StoreView {
@@ -159,6 +160,7 @@ export class Manager implements AsyncDisposable {
     });
     this.#spawn('unlock key', async (inner) => await this.#components.unlockKey?.run(inner));
     this.#spawn('file trees', async (inner) => await this.#components.trees?.run(inner));
+    this.#spawn('lego', async (inner) => await this.#components.lego?.run(inner));
     this.#spawn('event publisher', async (inner) => await this.#publisher?.run(inner));
     this.#spawn('dispatcher', (inner) => this.#components.dispatcher.run(inner));
     // Consensus emits no leadership event if it never reaches a peer (all may have been replaced),

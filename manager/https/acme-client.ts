@@ -43,10 +43,9 @@ export class AcmeClient {
   /** Reads the directory and finds the account of the key. The server creates the account if it has none. */
   async logIn(): Promise<void> {
     const { settings } = this.#parts;
-    const url = directoryOf(settings);
-    this.#directory = bodyOf(this.#accepted(url, await this.#send({ method: 'GET', url })));
+    await this.#readDirectory();
     const contact = settings.contact === '' ? [] : [`mailto:${settings.contact}`];
-    const account = await this.post(this.endpoint('newAccount'), {
+    const account = await this.post(this.#endpoint('newAccount'), {
       termsOfServiceAgreed: true,
       contact,
     });
@@ -58,7 +57,39 @@ export class AcmeClient {
       await this.post(this.#accountUrl, { contact });
   }
 
-  endpoint(name: 'newNonce' | 'newAccount' | 'newOrder'): string {
+  /** Reads the CA's renewal hint for a certificate, which needs no login. Undefined if the CA gives no hints. */
+  async renewalInfo(renewalId: string): Promise<HttpsResponse | undefined> {
+    await this.#readDirectory();
+    if (this.#directory['renewalInfo'] === undefined) return undefined;
+    return await this.#get(`${this.#endpoint('renewalInfo').replace(/\/$/, '')}/${renewalId}`);
+  }
+
+  /** Creates an order, and returns its URL. `replaces` is the renewal id of the host's certificate from this CA. */
+  async newOrder(host: string, replaces: string | undefined): Promise<string> {
+    const isReplacing = replaces !== undefined && this.#directory['renewalInfo'] !== undefined;
+    try {
+      const { headers } = await this.post(this.#endpoint('newOrder'), {
+        identifiers: [{ type: 'dns', value: host }],
+        ...(isReplacing && { replaces }),
+      });
+      return urlOf(headers['location'], 'the order');
+    } catch (error) {
+      // CAs refuse `replaces` with many statuses, and none of them may block the renewal.
+      if (!isReplacing || !(error instanceof AcmeError)) throw error;
+      if (error.isTransient && error.retryAfterMs > 0) throw error;
+      return await this.newOrder(host, undefined);
+    }
+  }
+
+  async #readDirectory(): Promise<void> {
+    this.#directory = bodyOf(await this.#get(directoryOf(this.#parts.settings)));
+  }
+
+  async #get(url: string): Promise<HttpsResponse> {
+    return this.#accepted(url, await this.#send({ method: 'GET', url }));
+  }
+
+  #endpoint(name: 'renewalInfo' | 'newNonce' | 'newAccount' | 'newOrder'): string {
     return urlOf(this.#directory[name], `${name}: check the URL of the ACME directory`);
   }
 
@@ -73,7 +104,7 @@ export class AcmeClient {
   async post(url: string, payload?: object): Promise<HttpsResponse> {
     for (let attempt = 1; ; attempt += 1) {
       if (this.#nonce === undefined) {
-        const nonceUrl = this.endpoint('newNonce');
+        const nonceUrl = this.#endpoint('newNonce');
         this.#accepted(nonceUrl, await this.#send({ method: 'HEAD', url: nonceUrl }));
       }
       const response = await this.#send({ method: 'POST', url, body: this.#jws(url, payload) });

@@ -1,6 +1,7 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { backoffMs } from '../../common/pure/backoff.ts';
-import { newAcmeOrder, type AcmeOrder } from '../../proto/gen/objects.ts';
+import { withDeadline } from '../../common/run/deadline.ts';
+import { newAcmeOrder, type AcmeOrder, type DnsProvider } from '../../proto/gen/objects.ts';
 import type { AcmeSettings } from '../../proto/gen/specs.ts';
 import { AcmeClient, base64Url } from './acme-client.ts';
 import {
@@ -16,13 +17,15 @@ import {
 import { directoryOf } from './acme-settings.ts';
 import type { IssuedCertificate } from './internal-ca.ts';
 import { certificatePems } from './pem-blocks.ts';
-import type { HttpsPlatform } from './port.ts';
+import type { DnsChallenge, HttpsPlatform, HttpsResponse } from './port.ts';
 import { accountId, hostId, type CertificateRecords } from './records.ts';
 
 /** The delays between looks at an order on which the CA is working. */
 const polling = { firstMs: 250, maxMs: 5000 };
 /** The longest `Retry-After` that is honoured between those looks. */
 const pollingAskedMaxMs = 60_000;
+/** How long the CA may take to read a published TXT record. */
+const dnsValidationMs = 300_000;
 
 /** Waits until every node answers a challenge. Returns the names of the nodes that did not confirm it in time. */
 export type AwaitChallenge = (
@@ -36,10 +39,12 @@ interface OrderParts {
   readonly clock: Clock;
   readonly settings: AcmeSettings;
   readonly awaitChallenge: AwaitChallenge;
+  /** With a provider, the challenge is DNS-01 instead of HTTP-01. */
+  readonly provider: DnsProvider | undefined;
 }
 
 /**
- * Gets a certificate for one host with an HTTP-01 challenge. The order and its key are stored before they are used, and each step follows
+ * Gets a certificate for one host. The order and its key are stored before they are used, and each step follows
  * from the status that the CA reports, so another leader can continue at any point.
  *
  * @throws AcmeError
@@ -57,11 +62,11 @@ export async function issueAcme(
   const client = new AcmeClient({ ...parts, accountKeyPkcs8: account.keyPkcs8, signal });
   await client.logIn();
   const directory = directoryOf(parts.settings);
-  let { order } = records.get(hostId(host));
+  const state = records.get(hostId(host));
+  let { order } = state;
   if (order?.directory !== directory) {
-    const identifiers = [{ type: 'dns', value: host }];
-    const { headers } = await client.post(client.endpoint('newOrder'), { identifiers });
-    order = newAcmeOrder({ directory, url: urlOf(headers['location'], 'the order'), ...newKey() });
+    const replaces = state.issuer === directory ? platform.renewalId(state.chainPem) : undefined;
+    order = newAcmeOrder({ directory, url: await client.newOrder(host, replaces), ...newKey() });
     await records.update(hostId(host), { order }, 'certificate ordered', signal);
   }
   return await new OrderRun({ ...parts, client, host, signal }, order).complete();
@@ -71,6 +76,10 @@ interface RunParts extends OrderParts {
   readonly client: AcmeClient;
   readonly host: string;
   readonly signal: AbortSignal;
+}
+
+function authorizationUrl(order: AcmeObject): string {
+  return urlOf(listOf(order['authorizations'])[0], 'the authorization');
 }
 
 /** Takes a stored order to its end. */
@@ -86,7 +95,7 @@ class OrderRun {
   }
 
   async complete(): Promise<IssuedCertificate> {
-    const { client, clock, signal } = this.#parts;
+    const { client, signal } = this.#parts;
     for (let looks = 0; ; looks += 1) {
       const response = await client.post(this.#order.url);
       const order = bodyOf(response);
@@ -95,19 +104,66 @@ class OrderRun {
       if (status === 'ready') await this.#finalize(order);
       else if (status === 'pending') await this.#answerChallenge(order);
       else if (status !== 'processing') throw await this.#failure(order);
-      const askedMs = Math.min(retryAfterMs(response, clock.wallMs()), pollingAskedMaxMs);
-      await clock.sleep(Math.max(backoffMs(polling, looks), askedMs), signal);
+      await this.#pause(response, looks, signal);
     }
+  }
+
+  #pause(response: HttpsResponse, looks: number, signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    const askedMs = Math.min(retryAfterMs(response, clock.wallMs()), pollingAskedMaxMs);
+    return clock.sleep(Math.max(backoffMs(polling, looks), askedMs), signal);
   }
 
   async #answerChallenge(order: AcmeObject): Promise<void> {
     if (this.#hasAnswered) return;
-    const { client, records, host, awaitChallenge, signal } = this.#parts;
+    const { records, host, provider } = this.#parts;
     const { status, challenge } = await this.#authorization(order);
     if (status !== 'pending') return;
     const { token } = challenge;
     if (typeof token !== 'string' || !/^[\w-]{1,256}$/.test(token))
-      throw new AcmeError('the ACME server offers no HTTP-01 challenge');
+      throw new AcmeError(`the ACME server offers no ${this.#type.toUpperCase()} challenge`);
+    const accountKeyPkcs8 = records.get(accountId).keyPkcs8;
+    if (provider === undefined) await this.#answerByHttp(challenge, token);
+    else if (challenge['status'] === 'pending')
+      await this.#answerByDns(order, challenge, { provider, host, token, accountKeyPkcs8 });
+    this.#hasAnswered = true;
+  }
+
+  get #type(): string {
+    return this.#parts.provider === undefined ? 'http-01' : 'dns-01';
+  }
+
+  async #answerByDns(order: AcmeObject, challenge: AcmeObject, dns: DnsChallenge): Promise<void> {
+    const { client, platform, clock, signal } = this.#parts;
+    const url = authorizationUrl(order);
+    const late = (): Error => new AcmeError('the CA did not check the TXT record in time');
+    const validate = async (): Promise<void> => {
+      await clock.sleep(dns.provider.waitSeconds * 1000, signal);
+      await client.post(urlOf(challenge['url'], 'the challenge'), {});
+      await withDeadline(
+        { clock, durationMs: dnsValidationMs, error: late, signal },
+        async (inner) => {
+          for (let looks = 0; ; looks += 1) {
+            const response = await client.post(url);
+            if (bodyOf(response)['status'] !== 'pending') return;
+            await this.#pause(response, looks, inner);
+          }
+        },
+      );
+    };
+    try {
+      await platform.lego.withRecord(dns, validate, signal);
+    } catch (error) {
+      signal.throwIfAborted();
+      if (error instanceof AcmeError) throw error;
+      // Some providers refuse a record that a former leader has left behind. The next order gets another token only if this authorization ends.
+      await client.post(url, { status: 'deactivated' }).catch(() => undefined);
+      throw new AcmeError(error instanceof Error ? error.message : String(error));
+    }
+  }
+
+  async #answerByHttp(challenge: AcmeObject, token: string): Promise<void> {
+    const { client, records, host, awaitChallenge, signal } = this.#parts;
     if (token !== this.#order.token) {
       const answered = { ...this.#order, token, keyAuthorization: client.keyAuthorization(token) };
       await records.update(hostId(host), { order: answered }, 'ACME challenge published', signal);
@@ -116,14 +172,13 @@ class OrderRun {
       this.#silentNodes = await awaitChallenge({ host, token }, signal);
       await client.post(urlOf(challenge['url'], 'the challenge'), {});
     }
-    this.#hasAnswered = true;
   }
 
   async #authorization(order: AcmeObject): Promise<{ status: unknown; challenge: AcmeObject }> {
-    const url = urlOf(listOf(order['authorizations'])[0], 'the authorization');
+    const url = authorizationUrl(order);
     const { status, challenges } = bodyOf(await this.#parts.client.post(url));
     const offered = listOf(challenges).map(objectOf);
-    return { status, challenge: offered.find(({ type }) => type === 'http-01') ?? {} };
+    return { status, challenge: offered.find(({ type }) => type === this.#type) ?? {} };
   }
 
   async #finalize(order: AcmeObject): Promise<void> {

@@ -11,6 +11,9 @@ const directoryUrl =
   /^https:\/\/(?:[\w.-]{1,253}|\[[\da-f:.]+\])(?::\d{1,5})?(?:\/[!-~]{0,1000})?$/i;
 const mailAddress = /^[\w.+'=-]{1,64}@[a-z\d.-]{1,253}$/i;
 
+export const noDirectory =
+  'no ACME CA is chosen, so nothing is ordered: run "shoal route config" with --acme-directory URL, or with --acme-accept-terms on for Let\'s Encrypt';
+
 export function acmeSettingsOf(view: StoreView): AcmeSettings {
   return view.cluster()?.spec.routes?.acme ?? newAcmeSettings();
 }

@@ -9,10 +9,12 @@ import { issueInternal, type IssuedCertificate } from './internal-ca.ts';
 import { keyPemOf } from './pem-blocks.ts';
 import type { HttpsPlatform } from './port.ts';
 import { hostId, internalIssuer, type CertificateRecords } from './records.ts';
-import { nextFailure, renewalMs, type Goal } from './schedule.ts';
+import { earlyRenewalsAfter, nextFailure, renewalMs, type Goal } from './schedule.ts';
 
 /** Deadline of one attempt to complete an ACME order. */
 const acmeAttemptMs = 300_000;
+/** The same with DNS-01. lego waits up to an hour for the slowest providers. */
+const dnsAttemptMs = 4_200_000;
 
 export interface AttemptParts {
   readonly platform: HttpsPlatform;
@@ -40,7 +42,8 @@ export async function attemptCertificate(
   const { records, clock, log } = parts;
   const { host, scope } = attempt;
   const late = (): Error => new AcmeError('the CA did not complete the order in time');
-  const deadline = { clock, durationMs: acmeAttemptMs, error: late, signal };
+  const durationMs = attempt.zone === undefined ? acmeAttemptMs : dnsAttemptMs;
+  const deadline = { clock, durationMs, error: late, signal };
   try {
     const issued = await withDeadline(deadline, (inner) => issue(parts, attempt, inner));
     await store(parts, attempt, issued, signal);
@@ -62,12 +65,16 @@ export async function attemptCertificate(
 
 function issue(
   parts: AttemptParts,
-  { host, issuer }: Attempt,
+  { host, issuer, zone }: Attempt,
   signal: AbortSignal,
 ): Promise<IssuedCertificate> {
   const view = parts.view();
   if (issuer !== internalIssuer)
-    return issueAcme({ ...parts, settings: acmeSettingsOf(view) }, host, signal);
+    return issueAcme(
+      { ...parts, settings: acmeSettingsOf(view), provider: zone?.provider },
+      host,
+      signal,
+    );
   const clusterId = view.clusterId() ?? '';
   return issueInternal({ ...parts, clusterId, wallMs: parts.clock.wallMs() }, host, signal);
 }
@@ -85,11 +92,13 @@ async function store(
   const atMs = Math.floor(clock.wallMs());
   // Without a backoff, a leader whose clock is ahead would order one certificate after another.
   const message = 'the new certificate is already due for renewal: check the clock of the leader';
+  const before = records.get(hostId(host));
   const failure =
     renewalMs(facts) > atMs
       ? undefined
-      : nextFailure(records.get(hostId(host)).failure, { scope, message, atMs, retryAfterMs: 0 });
-  const state = { ...issued, issuer, notBeforeMs, notAfterMs, failure, order: undefined };
+      : nextFailure(before.failure, { scope, message, atMs, retryAfterMs: 0 });
+  const hint = { renewalHintMs: 0, earlyRenewals: earlyRenewalsAfter(before) };
+  const state = { ...issued, ...hint, issuer, notBeforeMs, notAfterMs, failure, order: undefined };
   await records.update(hostId(host), state, 'certificate issued', signal);
   log.at('info', 'certificate issued', { host, issuer });
 }

@@ -3,9 +3,10 @@ import { withDeadline } from '../../common/run/deadline.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { isRehearsal } from '../store/cluster-restore.ts';
-import { acmeSettingsOf } from './acme-settings.ts';
+import { hasFeature } from '../store/levels.ts';
 import { attemptCertificate, type AttemptParts } from './attempt.ts';
 import { hostId, internalIssuer, storedHosts } from './records.ts';
+import { followHint } from './renewal-hint.ts';
 import {
   deletionMs,
   goalOf,
@@ -29,14 +30,16 @@ interface IssuerParts extends AttemptParts {
 /** The next piece of work for a host. */
 interface Step {
   readonly dueMs: number;
-  /** True if it talks to an ACME server, which can take minutes. */
-  readonly isOrder: boolean;
+  /** Each kind has its own share of the running steps, so that a slow CA or DNS provider delays nothing else. */
+  readonly kind: 'local' | 'hint' | 'http-01' | 'dns-01';
+  /** The zone whose records it changes. */
+  readonly zone?: string | undefined;
   readonly run: (signal: AbortSignal) => Promise<void>;
 }
 
 interface Running {
   readonly scope: string | undefined;
-  readonly isOrder: boolean;
+  readonly step: Step;
   readonly cancel: AbortController;
 }
 
@@ -44,6 +47,8 @@ interface Running {
 export class CertificateIssuer {
   readonly #parts: IssuerParts;
   readonly #running = new Map<string, Running>();
+  /** The wall time of the next request for each host's renewal hint. A new leader asks at once. */
+  readonly #hintsDueMs = new Map<string, number>();
   readonly #wakeup = new Wakeup();
 
   constructor(parts: IssuerParts) {
@@ -72,14 +77,13 @@ export class CertificateIssuer {
     const view = this.#parts.view();
     const wallMs = this.#parts.clock.wallMs();
     const sources = certificateSources(view);
-    const settings = acmeSettingsOf(view);
     let delayMs = passMs;
     for (const host of new Set([
       ...sources.keys(),
       ...storedHosts(view),
       ...this.#running.keys(),
     ])) {
-      const goal = goalOf(sources.get(host), settings);
+      const goal = goalOf(view, host, sources.get(host));
       const running = this.#running.get(host);
       if (running !== undefined) {
         if (running.scope !== goal?.scope) running.cancel.abort();
@@ -93,31 +97,48 @@ export class CertificateIssuer {
     return delayMs;
   }
 
-  /** Orders have their own share, so that a slow CA delays nothing else. */
-  #hasRoomFor({ isOrder }: Step): boolean {
-    const alike = [...this.#running.values()].filter((running) => running.isOrder === isOrder);
-    return alike.length < maxCertificateOrders;
+  /** A zone takes one order at a time: a wildcard and its apex share a TXT name, and some providers rewrite the whole zone. */
+  #hasRoomFor({ kind, zone }: Step): boolean {
+    const alike = [...this.#running.values()].filter(({ step }) => step.kind === kind);
+    const isZoneBusy = zone !== undefined && alike.some(({ step }) => step.zone === zone);
+    return !isZoneBusy && alike.length < maxCertificateOrders;
   }
 
-  #issueStep(host: string, goal: Goal): Step {
-    const { records } = this.#parts;
+  #issueStep(host: string, goal: Goal): Step | undefined {
+    const { records, view, clock } = this.#parts;
     const state = records.get(hostId(host));
     if (state.unusedSinceMs !== 0) {
       return quickStep(0, (signal) =>
         records.update(hostId(host), { unusedSinceMs: 0 }, 'certificate in use again', signal),
       );
     }
-    const isOrder = goal.issuer !== internalIssuer;
-    return {
-      dueMs: isOrder && isRehearsal(this.#parts.view()) ? Infinity : nextAttemptMs(state, goal),
-      isOrder,
-      run: (signal) => attemptCertificate(this.#parts, { host, ...goal }, signal),
+    const dueMs = nextAttemptMs(state, goal);
+    const run: Step['run'] = (signal) => {
+      this.#hintsDueMs.delete(host);
+      return attemptCertificate(this.#parts, { host, ...goal }, signal);
     };
+    if (goal.issuer === internalIssuer) return quickStep(dueMs, run);
+    if (isRehearsal(view()) || goal.obstacle !== undefined) return undefined;
+    // A renewal that has begun is completed, whatever the CA suggests meanwhile.
+    const isSettled =
+      state.issuer === goal.issuer && state.failure?.scope !== goal.scope && dueMs > clock.wallMs();
+    const hint = this.#hintStep(host);
+    if (isSettled && hint.dueMs < dueMs && hasFeature(view(), 'dnsChallenges')) return hint;
+    return { dueMs, kind: goal.zone ? 'dns-01' : 'http-01', zone: goal.zone?.name, run };
+  }
+
+  #hintStep(host: string): Step {
+    const run: Step['run'] = async (signal) => {
+      const delayMs = await followHint(this.#parts, host, signal);
+      this.#hintsDueMs.set(host, this.#parts.clock.wallMs() + delayMs);
+    };
+    return { dueMs: this.#hintsDueMs.get(host) ?? 0, kind: 'hint', run };
   }
 
   #cleanUpStep(host: string): Step | undefined {
     const { records, clock } = this.#parts;
     const id = hostId(host);
+    this.#hintsDueMs.delete(host);
     if (!records.has(id)) return undefined;
     const dueMs = deletionMs(records.get(id));
     if (dueMs !== Infinity) return quickStep(dueMs, (signal) => records.delete(id, signal));
@@ -127,7 +148,7 @@ export class CertificateIssuer {
 
   #start(group: TaskGroup, host: string, scope: string | undefined, step: Step): void {
     const cancel = new AbortController();
-    this.#running.set(host, { scope, isOrder: step.isOrder, cancel });
+    this.#running.set(host, { scope, step, cancel });
     group.spawn(host, async (outer) => {
       const signal = AbortSignal.any([outer, cancel.signal]);
       try {
@@ -154,5 +175,5 @@ export class CertificateIssuer {
 }
 
 function quickStep(dueMs: number, run: Step['run']): Step {
-  return { dueMs, isOrder: false, run };
+  return { dueMs, kind: 'local', run };
 }

@@ -8,6 +8,12 @@ const expiry: CollectedSpec = {
   type: 'gauge',
   labels: ['domain', 'source'],
 };
+const start: CollectedSpec = {
+  name: 'shoal_http_certificate_start_timestamp_seconds',
+  help: 'When the certificate of a host became valid, if it comes from a secret.',
+  type: 'gauge',
+  labels: ['domain', 'source'],
+};
 const problem: CollectedSpec = {
   name: 'shoal_http_certificate_problem',
   help: '1 while the certificate of a host is missing or expired, or has an error; 0 otherwise.',
@@ -16,10 +22,12 @@ const problem: CollectedSpec = {
 };
 
 export function* certificateSamples(all: Iterable<RouteCertificate>): Iterable<Sample> {
-  for (const { Host, Source, State, ExpiresAt, Error } of all) {
+  for (const { Host, Source, State, ValidFrom, ExpiresAt, Error } of all) {
     const labels = { domain: Host, source: Source.startsWith('secret:') ? 'secret' : Source };
     yield { spec: problem, labels, value: Number(State !== 'valid' || Error !== undefined) };
     const expiresMs = parseRfc3339(ExpiresAt ?? '');
     if (expiresMs !== undefined) yield { spec: expiry, labels, value: expiresMs / 1000 };
+    const startMs = parseRfc3339(ValidFrom ?? '');
+    if (startMs !== undefined) yield { spec: start, labels, value: startMs / 1000 };
   }
 }

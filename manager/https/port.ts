@@ -1,3 +1,4 @@
+import type { DnsProvider } from '../../proto/gen/objects.ts';
 import type { KeyPair, NodeSigner } from '../ca/port.ts';
 
 export interface HttpsRequest {
@@ -43,9 +44,33 @@ export interface CertificateReader {
   isCertificate(pem: string): boolean;
 }
 
+export interface DnsChallenge {
+  readonly provider: DnsProvider;
+  readonly host: string;
+  readonly token: string;
+  readonly accountKeyPkcs8: Uint8Array;
+}
+
+/** The program lego on this manager. Its methods throw an Error whose message holds no credential. */
+export interface Lego {
+  /** Returns a text that changes when the program is installed, replaced or removed. */
+  installation(): Promise<string>;
+  /** Has lego set up a provider, which fails if it lacks the provider or a variable. Changes no record. */
+  check(provider: DnsProvider, signal: AbortSignal): Promise<void>;
+  /** Publishes the TXT record of a challenge, calls `validate`, and removes the record. */
+  withRecord(
+    challenge: DnsChallenge,
+    validate: () => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<void>;
+}
+
 /** The cryptography and the network access that the certificates of HTTP routes need. */
 export interface HttpsPlatform extends CertificateReader {
   readonly signer: RouteSigner;
+  readonly lego: Lego;
+  /** Returns the id of a chain's first certificate (RFC 9773, section 4.1). Undefined if it names no key of its issuer. */
+  renewalId(chainPem: string): string | undefined;
   newKeyPair(): KeyPair;
   publicJwk(keyPkcs8: Uint8Array): PublicJwk;
   /** Returns the ES256 signature of a JWS. */

@@ -1,5 +1,5 @@
 import { ShoalError } from '../../common/pure/errors.ts';
-import type { Op } from '../../proto/gen/changeset.ts';
+import type { Op, Read } from '../../proto/gen/changeset.ts';
 import {
   Facet,
   newCertificate,
@@ -34,6 +34,20 @@ export function stateOf(view: StoreView, id: string): CertificateState {
   return view.row(Table.certificates, id)?.state ?? newCertificateState();
 }
 
+/** Replaces a row's state, or creates the row. */
+export function stateOp(view: StoreView, id: string, state: CertificateState): Op {
+  const facet = { table: Table.certificates, key: id, facet: Facet.lifecycle };
+  return view.row(Table.certificates, id) === undefined
+    ? createOp({ kind: 'certificate', value: newCertificate({ id, state }) })
+    : putOp(facet, { kind: 'certificateState', value: state });
+}
+
+/** The precondition that a row is unchanged, or still absent. */
+export function rowRead(view: StoreView, id: string): Read {
+  const version = view.row(Table.certificates, id)?.rowVersion ?? 0;
+  return readOf({ table: Table.certificates, key: id, facet: Facet.row }, version);
+}
+
 /** Reads and writes the certificates table for the leader of one term. Writes throw ShoalError `unavailable` unless they were applied. */
 export class CertificateRecords {
   readonly #proposer: ProposerPort;
@@ -59,11 +73,7 @@ export class CertificateRecords {
     reason: string,
     signal: AbortSignal,
   ): Promise<void> {
-    const state = { ...this.get(id), ...fields };
-    const facet = { table: Table.certificates, key: id, facet: Facet.lifecycle };
-    const op = this.has(id)
-      ? putOp(facet, { kind: 'certificateState', value: state })
-      : createOp({ kind: 'certificate', value: newCertificate({ id, state }) });
+    const op = stateOp(this.#proposer.view, id, { ...this.get(id), ...fields });
     await this.#submit(id, op, reason, signal);
   }
 
@@ -88,8 +98,7 @@ export class CertificateRecords {
   }
 
   async #submit(id: string, op: Op, reason: string, signal: AbortSignal): Promise<void> {
-    const version = this.#proposer.view.row(Table.certificates, id)?.rowVersion ?? 0;
-    const reads = [readOf({ table: Table.certificates, key: id, facet: Facet.row }, version)];
+    const reads = [rowRead(this.#proposer.view, id)];
     const write = { reason: reasonWith(reason, id.replace(hostPrefix, '')), reads, ops: [op] };
     const outcome = await this.#writer.submit(write, signal);
     if (outcome.kind !== 'done')

@@ -14,6 +14,7 @@ import { changeAcmeSettings } from './acme-settings.ts';
 import { challengeBarrier } from './challenge-barrier.ts';
 import { CertificateFeed } from './feed.ts';
 import { CertificateIssuer } from './issuer.ts';
+import { LegoWatch } from './lego-watch.ts';
 import { certificateSamples } from './metrics.ts';
 import type { HttpsPlatform } from './port.ts';
 import { CertificateRecords } from './records.ts';
@@ -37,10 +38,12 @@ export interface RouteCertificatesParts {
 export class RouteCertificates {
   readonly handlers: readonly RpcHandler[];
   readonly secrets: SecretCertificates;
+  readonly lego: LegoWatch;
   readonly #parts: RouteCertificatesParts;
 
   constructor(parts: RouteCertificatesParts) {
     this.#parts = parts;
+    this.lego = new LegoWatch({ ...parts, ...parts.platform, view: () => parts.proposer.view });
     this.secrets = new SecretCertificates(parts.platform);
     this.handlers = certificateFeedHandlers(
       new CertificateFeed({ ...parts, secrets: this.secrets, watch: (wake) => this.#watch(wake) }),

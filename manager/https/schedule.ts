@@ -5,8 +5,10 @@ import {
   type CertificateFailure,
   type CertificateState,
 } from '../../proto/gen/objects.ts';
-import { RouteTls, type AcmeSettings } from '../../proto/gen/specs.ts';
-import { directoryOf } from './acme-settings.ts';
+import { RouteTls } from '../../proto/gen/specs.ts';
+import type { StoreView } from '../store/view.ts';
+import { acmeSettingsOf, directoryOf, noDirectory } from './acme-settings.ts';
+import { missingProvider, zoneOf, type DnsZone } from './dns-zones.ts';
 import { internalIssuer } from './records.ts';
 import type { CertificateSource } from './sources.ts';
 
@@ -22,6 +24,11 @@ export const certificateUnusedMs = 86_400_000;
 
 const retries = { firstMs: certificateRetryFirstMs, maxMs: certificateRetryMaxMs };
 const messageChars = 1000;
+const dayMs = 86_400_000;
+/** A certificate with a shorter lifetime is renewed at half of it. */
+const shortLifeMs = 10 * dayMs;
+
+type Life = Pick<CertificateState, 'notBeforeMs' | 'notAfterMs'>;
 
 /** The CA from which a host should have its certificate. */
 export interface Goal {
@@ -29,28 +36,67 @@ export interface Goal {
   readonly issuer: string;
   /** As `CertificateFailure.scope`. */
   readonly scope: string;
+  /** Set if the challenge is DNS-01. */
+  readonly zone?: DnsZone | undefined;
+  /** Why nothing can be ordered, with the remedy. */
+  readonly obstacle?: string | undefined;
 }
 
 /** Returns undefined if the leader does not issue the host's certificate. */
 export function goalOf(
+  view: StoreView,
+  host: string,
   source: CertificateSource | undefined,
-  settings: AcmeSettings,
 ): Goal | undefined {
   if (source?.tls === RouteTls.internal) return { issuer: internalIssuer, scope: internalIssuer };
   if (source?.tls !== RouteTls.auto) return undefined;
-  const issuer = directoryOf(settings);
-  return { issuer, scope: `${issuer} ${settings.generation}` };
+  const settings = acmeSettingsOf(view);
+  const [issuer, zone] = [directoryOf(settings), zoneOf(view, host)];
+  const scope = `${issuer} ${settings.generation}${zone ? ` dns ${zone.version}` : ''}`;
+  return {
+    issuer,
+    scope,
+    zone,
+    obstacle: issuer === '' ? noDirectory : missingProvider(view, host),
+  };
 }
 
-/** A certificate is renewed after two thirds of its lifetime. */
-export function renewalMs(life: Pick<CertificateState, 'notBeforeMs' | 'notAfterMs'>): number {
-  return life.notAfterMs - 1000 * Math.floor((life.notAfterMs - life.notBeforeMs) / 3000);
+/** Without a hint, a certificate is renewed after two thirds of its lifetime, and a short-lived one after half. */
+export function renewalMs(life: Life): number {
+  return lastPartMs(life, isShortLived(life) ? 2 : 3);
 }
 
-/** Returns the wall time of the next attempt, which may be in the past, or infinity if there is no CA to ask. */
-export function nextAttemptMs(state: CertificateState, { issuer, scope }: Goal): number {
-  if (issuer === '') return Infinity;
-  const neededMs = state.issuer === issuer ? renewalMs(state) : 0;
+/** Returns `earlyRenewals` for the certificate that replaces `before`. */
+export function earlyRenewalsAfter(before: CertificateState): number {
+  // An ordinary window begins a little before the usual time.
+  const marginMs = (before.notAfterMs - before.notBeforeMs) / 10;
+  const isEarly = before.renewalHintMs !== 0 && before.renewalHintMs < renewalMs(before) - marginMs;
+  return isEarly ? before.earlyRenewals + 1 : 0;
+}
+
+/** Follows the CA's hint within bounds: a late one leaves time for failed attempts, and repeated early ones back off. */
+function hintedRenewalMs(state: CertificateState): number {
+  const { renewalHintMs, earlyRenewals, notBeforeMs } = state;
+  if (renewalHintMs === 0) return renewalMs(state);
+  const minAgeMs = earlyRenewals === 0 ? 0 : dayMs * 2 ** (earlyRenewals - 1);
+  const earliestMs = Math.min(notBeforeMs + minAgeMs, renewalMs(state));
+  const latestMs = lastPartMs(state, isShortLived(state) ? 2 : 6);
+  return Math.min(Math.max(renewalHintMs, earliestMs), latestMs);
+}
+
+function isShortLived({ notBeforeMs, notAfterMs }: Life): boolean {
+  return notAfterMs - notBeforeMs < shortLifeMs;
+}
+
+/** When the last of so many equal parts of the lifetime begins. */
+function lastPartMs({ notBeforeMs, notAfterMs }: Life, parts: number): number {
+  return notAfterMs - 1000 * Math.floor((notAfterMs - notBeforeMs) / parts / 1000);
+}
+
+/** Returns the wall time of the next attempt, which may be in the past, or infinity if nothing can be ordered. */
+export function nextAttemptMs(state: CertificateState, { issuer, scope, obstacle }: Goal): number {
+  if (obstacle !== undefined) return Infinity;
+  const neededMs = state.issuer === issuer ? hintedRenewalMs(state) : 0;
   return Math.max(neededMs, state.failure?.scope === scope ? state.failure.nextAttemptMs : 0);
 }
 

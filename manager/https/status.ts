@@ -4,15 +4,11 @@ import type { CertificateState } from '../../proto/gen/objects.ts';
 import { RouteTls } from '../../proto/gen/specs.ts';
 import type { RouteCertificate } from '../../proto/http/routes.ts';
 import type { StoreView } from '../store/view.ts';
-import { acmeSettingsOf } from './acme-settings.ts';
 import { formerSecret } from './former-secret.ts';
 import { hostId, stateOf } from './records.ts';
 import { goalOf, nextAttemptMs, type Goal } from './schedule.ts';
 import type { SecretCertificates } from './secret-certificate.ts';
 import { certificateSources } from './sources.ts';
-
-const noDirectory =
-  'no ACME CA is chosen, so nothing is ordered: run "shoal route config" with --acme-directory URL, or with --acme-accept-terms on for Let\'s Encrypt';
 
 /** Describes the certificate of every host that is served over TLS. It holds no key. */
 export function certificateStatuses(
@@ -21,9 +17,8 @@ export function certificateStatuses(
   wallMs: number,
 ): ReadonlyMap<string, RouteCertificate> {
   const statuses = new Map<string, RouteCertificate>();
-  const settings = acmeSettingsOf(view);
   for (const [host, source] of certificateSources(view)) {
-    const goal = goalOf(source, settings);
+    const goal = goalOf(view, host, source);
     const details =
       goal === undefined
         ? secretDetails(host, secrets.read(view, source.tlsSecret), wallMs)
@@ -58,6 +53,7 @@ function secretDetails(
   const { facts } = read;
   return {
     State: facts.notAfterMs > wallMs ? 'valid' : 'expired',
+    ValidFrom: formatRfc3339(facts.notBeforeMs),
     ExpiresAt: formatRfc3339(facts.notAfterMs),
     ...(host !== defaultHost &&
       !facts.covers(host) && { Error: 'the certificate in the secret does not name this host' }),
@@ -68,7 +64,7 @@ function issuedDetails(state: CertificateState, goal: Goal, wallMs: number): Det
   const { issuer, notAfterMs } = state;
   const dueMs = nextAttemptMs(state, goal);
   const failure = state.failure?.scope === goal.scope ? state.failure : undefined;
-  const Error = goal.issuer === '' ? noDirectory : failure?.message;
+  const Error = goal.obstacle ?? failure?.message;
   const held = notAfterMs > wallMs ? 'valid' : 'expired';
   const missing = failure === undefined ? 'pending' : 'failed';
   return {

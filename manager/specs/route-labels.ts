@@ -43,12 +43,6 @@ export function parseRouteLabels(labels: Labels): HttpRoute | undefined {
     sticky: choice(labels, RouteLabel.sticky) === 'cookie',
     ...parseTls(labels),
   });
-  const wildcard = route.hosts.find((host) => host.startsWith('*.'));
-  if (wildcard !== undefined && route.tls === RouteTls.auto) {
-    throw labelError(
-      `label ${RouteLabel.tls}=auto cannot be used with the wildcard ${wildcard} in ${RouteLabel.host}: an HTTP-01 challenge cannot prove a wildcard; use internal or secret:NAME`,
-    );
-  }
   if (route.hosts.includes(defaultHost)) checkDefaultRoute(route);
   return route;
 }

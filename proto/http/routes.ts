@@ -32,6 +32,8 @@ export interface RouteCertificate {
   readonly State: 'pending' | 'failed' | 'valid' | 'expired';
   /** `internal`, or the URL of the ACME directory. */
   readonly Issuer?: string;
+  /** Only for a certificate from a secret. */
+  readonly ValidFrom?: string;
   readonly ExpiresAt?: string;
   /** When the leader renews the certificate, or tries again after a failure. */
   readonly NextAttemptAt?: string;

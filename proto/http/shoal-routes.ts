@@ -17,6 +17,7 @@ import type { OneOffCreated, OneOffStatus } from './one-offs.ts';
 import type { EncryptionOffRequest, EncryptionStatus } from './encryption.ts';
 import type { Problem } from './problems.ts';
 import type { Risk, RiskIds } from './risks.ts';
+import type * as dns from './dns-providers.ts';
 import type * as routes from './routes.ts';
 import type { SecretUsage } from './secret-usage.ts';
 import type { ServiceChanges } from './service-changes.ts';
@@ -197,6 +198,12 @@ export const shoalRoutes = {
   'GET /shoal/routes/:id': reader as Route<routes.RouteDetails>,
   /** The root certificate of the internal CA, in PEM. */
   'GET /shoal/route-ca': reader as Route<{ Root: string }>,
+  /** Lists the DNS providers of zones, without their credentials. */
+  'GET /shoal/dns-providers': admin as Route<readonly dns.StoredDnsProvider[]>,
+  /** Stores or replaces the DNS provider of a zone. */
+  'POST /shoal/dns-providers': admin as Post<dns.DnsProviderRequest, dns.DnsProviderChange>,
+  /** Removes the DNS provider of a zone. */
+  'DELETE /shoal/dns-providers/:name': admin as Route<dns.DnsProviderChange>,
   /** The settings of all HTTP routes. */
   'GET /shoal/route-settings': reader as Route<routes.RouteConfig>,
   /** Changes the settings that the body names, and returns all. */

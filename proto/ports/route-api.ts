@@ -1,3 +1,5 @@
+import type { DnsProvider } from '../gen/objects.ts';
+import type { DnsProviderChange, StoredDnsProvider } from '../http/dns-providers.ts';
 import type { AcmeSettings, RouteSettings } from '../gen/specs.ts';
 import type { RouteDetails, RouteSummary } from '../http/routes.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
@@ -9,8 +11,17 @@ export type RouteSettingsChange = Partial<Omit<RouteSettings, 'acme'>> & {
   readonly acme?: AcmeChange;
 };
 
+/** The DNS providers of zones. No result or error holds a credential. */
+export interface DnsProviderApi {
+  list(context: RequestContext): Promise<readonly StoredDnsProvider[]>;
+  /** Fails with `invalidArgument` for a bad value, or if this manager's lego cannot set up the provider. */
+  put(context: RequestContext, zone: string, provider: DnsProvider): Promise<DnsProviderChange>;
+  remove(context: RequestContext, zone: string): Promise<DnsProviderChange>;
+}
+
 /** HTTP routes and their settings. Lookups and errors are as `ClusterApi` describes them. */
 export interface RouteApi {
+  readonly dns: DnsProviderApi;
   list(context: RequestContext): Promise<readonly RouteSummary[]>;
   /** Describes a service's route, with what every node reports about it. Fails with `notFound` if the service has no route. */
   inspect(context: RequestContext, serviceRef: string): Promise<RouteDetails>;

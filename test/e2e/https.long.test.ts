@@ -8,6 +8,7 @@ import { outsideAddress } from '../integration/testbed/network.ts';
 import { Pebble } from '../lib/peers/pebble.ts';
 import { selfSignedPem } from '../lib/worker/route-certificates.ts';
 import { cdnSteps } from './https/cdn-steps.ts';
+import { dnsSteps } from './https/dns-steps.ts';
 import { runCommand } from './lib/clients.ts';
 import { sharedCluster } from './smoke/cluster.ts';
 import { until } from './smoke/mesh-service.ts';
@@ -161,6 +162,10 @@ describe('a route to gunicorn', () => {
 
 describe('behind a CDN', () => {
   cdnSteps(cluster);
+});
+
+describe('with a DNS provider', () => {
+  dnsSteps(cluster);
 });
 
 test("a secret's key is on no disk, and outlives the daemon or the proxy", async () => {

@@ -2,6 +2,7 @@ import type { Command } from 'commander';
 
 import type { OutputFlags } from '../context.ts';
 import type { InspectFlags } from '../inspect.ts';
+import { addDnsVerbs } from './dns-options.ts';
 import type { RouteConfigFlags } from './routes.ts';
 import {
   choiceOption,
@@ -19,6 +20,7 @@ export function addRouteVerbs(program: Command, { run, lazy }: VerbPorts): void 
   lazy.add(program, route, () => {
     addVerbs(route, run);
     addSettingsVerbs(route, run);
+    addDnsVerbs(route, run);
   });
 }
 

@@ -19,6 +19,7 @@ import type { StoreView } from '../../store/view.ts';
 import { requireCluster } from '../cluster/cluster.ts';
 import { checkFeatureLevel } from '../validate/labels.ts';
 import type { TrafficView } from '../../traffic/traffic-view.ts';
+import { DnsControl } from './dns-control.ts';
 import { recentTraffic } from './recent-traffic.ts';
 import { guardRouteSettings } from './route-ports.ts';
 import { routeSummary, routeUrls, sumTraffic } from './route-views.ts';
@@ -46,10 +47,12 @@ interface RouteParts extends SubmitParts, TrafficParts {
 
 /** The use cases of HTTP routes on one manager. */
 export class RouteControl implements RouteApi {
+  readonly dns: DnsControl;
   readonly #parts: RouteParts;
   readonly #channelTo: (nodeId: string) => RpcChannel;
 
   constructor(parts: RouteParts, channelTo: (nodeId: string) => RpcChannel) {
+    this.dns = new DnsControl(parts);
     this.#parts = parts;
     this.#channelTo = channelTo;
   }

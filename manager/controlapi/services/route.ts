@@ -2,6 +2,7 @@ import { defaultHost } from '../../../common/pure/default-host.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { GuardLabel, labelError, RouteLabel } from '../../../common/pure/labels.ts';
 import type { HttpRoute, ServiceSpec } from '../../../proto/gen/specs.ts';
+import { checkWildcards } from '../../https/dns-zones.ts';
 import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { isJobSpec } from '../../store/job.ts';
 import { routeLabels, parseRouteLabels } from '../../specs/route-labels.ts';
@@ -30,6 +31,7 @@ export function withRoute(view: StoreView, spec: ServiceSpec, current?: ServiceS
   for (const name of [RouteLabel.host, ...guardLabelsOf(spec.labels)]) checkLabelLevel(view, name);
   if (route.hosts.includes(defaultHost))
     checkFeatureLevel(view, 'defaultRoute', `label ${RouteLabel.host}: a default route needs`);
+  checkWildcards(view, route, current?.route);
   checkDurationLevel(view, spec, GuardLabel.rateLimit);
   return { ...spec, route: withSecretId(view, route) };
 }

@@ -16,10 +16,13 @@ import type {
   HttpsResponse,
   RouteSigner,
 } from '../port.ts';
+import { LegoProgram } from './lego-program.ts';
 
 export function nodeHttpsPlatform(signer: RouteSigner): HttpsPlatform {
   return {
     signer,
+    lego: new LegoProgram(signer),
+    renewalId,
     readPair,
     request,
     isCertificate: (pem) => attempt(() => new X509Certificate(pem)) !== undefined,
@@ -65,6 +68,19 @@ function readPair(chainPem: string, keyPem: string): CertificateFacts | string {
     covers: (host) =>
       names.includes(`dns:${host}`) || names.includes(`dns:${host.replace(/^[^.]+/, '*')}`),
   };
+}
+
+/** The DER of the authority key identifier, up to the length of the key's id, in hexadecimal. Node.js has no accessor for it. */
+const authorityKeyStart = /^(?:..)*?0603551d2304(?:81|82..)?..30(?:81|82..)?..80([0-7].)/;
+
+function renewalId(chainPem: string): string | undefined {
+  const leaf = attempt(() => new X509Certificate(chainPem));
+  const [start, length = ''] = authorityKeyStart.exec(leaf?.raw.toString('hex') ?? '') ?? [];
+  if (leaf === undefined || start === undefined) return undefined;
+  const keyId = leaf.raw.subarray(start.length / 2).subarray(0, parseInt(length, 16));
+  // DER puts a zero byte before a positive number whose first bit is set.
+  const serial = Buffer.from(leaf.serialNumber.replace(/^(?=[89A-F])/, '00'), 'hex');
+  return `${keyId.toString('base64url')}.${serial.toString('base64url')}`;
 }
 
 function attempt<Value>(parse: () => Value): Value | undefined {

@@ -54,9 +54,14 @@ function ofRoute(
     return { ...about, cause: `${name} is still pending`, sinceMs };
   }
   const expiresMs = parseRfc3339(ExpiresAt) ?? Infinity;
-  const sinceMs = expiresMs - (isSecret ? secretNoticeMs : 0);
+  const sinceMs = expiresMs - (isSecret ? noticeMs(certificate, expiresMs) : 0);
   if (nowMs < sinceMs) return undefined;
   return { ...about, cause: `${name} ${expiryText(expiresMs, nowMs)}`, sinceMs };
+}
+
+/** A short-lived certificate is healthy until its last third. */
+function noticeMs({ ValidFrom = '' }: RouteCertificate, expiresMs: number): number {
+  return Math.min(secretNoticeMs, Math.round((expiresMs - (parseRfc3339(ValidFrom) ?? 0)) / 3));
 }
 
 /** A node that is not ready cannot renew, and is a problem already. */

@@ -25,6 +25,7 @@ const noise: ReadonlySet<string> = new Set([
   'attachment update',
   'backup schedule',
   'certificate in use again',
+  'certificate renewal hint',
   'certificate unused',
   'cron schedule set',
   'file tree copied',

@@ -64,6 +64,8 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'cron run skipped': 'job {services} skipped a run because {detail}',
 
     'image copy lost': 'a node lost its copy of image {pushedImages}',
+    'DNS provider set': 'the DNS provider for {detail} was stored',
+    'DNS provider removed': 'the DNS provider for {detail} was removed',
     'certificate ordered': 'a certificate for {detail} was ordered',
     'ACME challenge published': 'the ACME challenge for {detail} was published',
     'certificate issued': 'a certificate for {detail} was issued',

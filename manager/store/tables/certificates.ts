@@ -4,11 +4,11 @@ import {
   type Certificate,
   type CertificateState,
 } from '../../../proto/gen/objects.ts';
-import { featureLevel } from '../levels.ts';
+import { featureLevel, levelNeeded } from '../levels.ts';
 import { plainTable } from '../plain-table.ts';
 import type { TableDescription } from '../table-description.ts';
 
-/** The certificate of a host of the HTTP routes, the key of the ACME account, or the internal CA. Only the leader writes these rows. */
+/** The certificate of a host of the HTTP routes, the key of the ACME account, or the internal CA. The leader writes these rows, and the control API those of DNS providers. */
 export interface CertificateRow {
   readonly id: string;
   readonly createdAtMs: number;
@@ -30,6 +30,10 @@ export const certificates: TableDescription<CertificateRow, Certificate> = plain
       property: 'state',
       versionProperty: 'lifecycleVersion',
       empty: newCertificateState,
+      levelOf: ({ dnsProvider, renewalHintMs, earlyRenewals }: CertificateState) =>
+        levelNeeded({
+          dnsChallenges: dnsProvider !== undefined || renewalHintMs + earlyRenewals > 0,
+        }),
     },
   ],
 });

@@ -13,6 +13,19 @@ export function httpRouteRoutes({ control }: ApiParts): readonly Route[] {
     shoalRoute('GET /shoal/route-ca', async ({ context }) => ({
       Root: await api().internalRoot(context),
     })),
+    shoalRoute('GET /shoal/dns-providers', ({ context }) => api().dns.list(context)),
+    shoalRoute('POST /shoal/dns-providers', async ({ context, body }) => {
+      const fields = await body();
+      return await api().dns.put(context, fields.text('Zone'), {
+        name: fields.text('Provider'),
+        variables: fields.textMap('Variables'),
+        resolvers: fields.texts('Resolvers'),
+        waitSeconds: fields.count32('WaitSeconds'),
+      });
+    }),
+    shoalRoute('DELETE /shoal/dns-providers/:name', ({ context, params }) =>
+      api().dns.remove(context, params.name),
+    ),
     shoalRoute('GET /shoal/route-settings', async ({ context }) =>
       writeRouteSettings(await api().settings(context)),
     ),

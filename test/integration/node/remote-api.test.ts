@@ -113,7 +113,7 @@ describe('every route of the route table', () => {
     const isWithheld = (path) =>
       role === 'monitor' && /^(\/shoal)?\/(secrets|configs)|\/logs(\/search)?$/.test(path);
     const hidden =
-      /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|notifiers|port-forward|seeds|stacks\/:name\/paths|registries|tokens|volumes\/repository))/;
+      /^\/(containers|exec|distribution|swarm\/unlockkey|shoal\/(doctor|notifiers|port-forward|seeds|stacks\/:name\/paths|dns-providers|registries|tokens|volumes\/repository))/;
     for (const { method, path, target } of routes) {
       const status = await statusOf(method, target, { token: tokens[role] });
       const mayRead = ['GET', 'HEAD'].includes(method) && !hidden.test(path) && !isWithheld(path);
@@ -123,7 +123,7 @@ describe('every route of the route table', () => {
 
   test('keeps an operator from the engine, the keys and the settings', async () => {
     const adminOnly =
-      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
+      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|dns-providers|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
     // These return only a status, never the cluster's state.
     const exempt = /^(GET \/shoal\/restore|(GET|POST) \/shoal\/backup\/cluster)$/;
     const isExempt = ({ method, path }) => exempt.test(`${method} ${path}`);

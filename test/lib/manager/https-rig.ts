@@ -11,7 +11,7 @@ import { TaskGroup } from '../../../common/run/task-group.ts';
 import { X509Signer } from '../../../manager/ca/signer/x509-signer.ts';
 import { ControlApi } from '../../../manager/controlapi/control-api.ts';
 import { nodeHttpsPlatform } from '../../../manager/https/platform/node-https-platform.ts';
-import type { HttpsPlatform } from '../../../manager/https/port.ts';
+import type { HttpsPlatform, Lego } from '../../../manager/https/port.ts';
 import { RouteCertificates } from '../../../manager/https/route-certificates.ts';
 import { createOp } from '../../../manager/store/ops.ts';
 import { newProxyCertificates } from '../../../proto/gen/node.ts';
@@ -59,6 +59,12 @@ export class HttpsRig implements AsyncDisposable {
    */
   request: HttpsPlatform['request'] = () => Promise.reject(new Error('connection refused'));
   requests = 0;
+  /** A lego that has every provider and publishes nothing. Tests replace its methods. */
+  readonly lego: Lego = {
+    installation: async () => '',
+    check: async () => undefined,
+    withRecord: (_, validate) => validate(),
+  };
   #aheadMs = 0;
   /**
    * A real-time clock whose sleeps of up to 5 seconds run twenty times faster. `lead` and `skip`
@@ -74,6 +80,7 @@ export class HttpsRig implements AsyncDisposable {
   readonly #certificates = new RouteCertificates({
     platform: {
       ...platform,
+      lego: this.lego,
       request: (request, signal) => {
         this.requests += 1;
         return this.request(request, signal);
@@ -96,12 +103,12 @@ export class HttpsRig implements AsyncDisposable {
   });
   readonly api = new ControlApi({ ...this.#control.parts, certificates: this.#certificates });
 
-  constructor() {
+  constructor(level = 2) {
     this.#control.ids = Array.from({ length: 20 }, (_, index) => `id${index + 10}`);
     const cluster = objects.newCluster({
       id: 'c1',
       spec: specs.newClusterSpec({ name: 'default' }),
-      lifecycle: objects.newClusterLifecycle({ level: 2 }),
+      lifecycle: objects.newClusterLifecycle({ level }),
     });
     this.proposer.fixture.change({ ops: [createOp({ kind: 'cluster', value: cluster })] });
     this.#control.addIngress();
@@ -155,6 +162,20 @@ export class HttpsRig implements AsyncDisposable {
 
   async configure(acme: AcmeChange): Promise<specs.AcmeSettings | undefined> {
     return (await this.api.routes.updateSettings(context, { acme })).acme;
+  }
+
+  setProvider(zone: string, fields: Partial<objects.DnsProvider> = {}) {
+    return this.api.routes.dns.put(
+      context,
+      zone,
+      objects.newDnsProvider({ name: 'rfc2136', ...fields }),
+    );
+  }
+
+  /** Starts the manager's checks of lego, and returns a function that reads their warning. */
+  watchLego(): () => string | undefined {
+    this.#group.spawn('lego', (signal) => this.#certificates.lego.run(signal));
+    return () => this.#certificates.lego.warning;
   }
 
   async create(...args: Parameters<typeof tlsService>): Promise<void> {

@@ -21,6 +21,8 @@ interface PebbleOptions {
   readonly target: { readonly address: string; readonly port: number };
   /** The lifetime of the certificates; 90 days by default. */
   readonly validitySeconds?: number;
+  /** The `address:port` of a DNS server that Pebble asks instead of its own. */
+  readonly dnsServer?: string;
 }
 
 /** Pebble, the ACME server for tests, with a DNS server of its own. It rejects a fifth of all nonces, and validates every order. */
@@ -70,7 +72,12 @@ export class Pebble implements AsyncDisposable {
     if (this.#folder !== '') await rm(this.#folder, { recursive: true });
   }
 
-  async #start({ address = '127.0.0.1', target, validitySeconds }: PebbleOptions): Promise<void> {
+  async #start({
+    address = '127.0.0.1',
+    target,
+    validitySeconds,
+    dnsServer,
+  }: PebbleOptions): Promise<void> {
     this.#folder = await mkdtemp(join(tmpdir(), 'shoal-pebble-'));
     const ports = await Promise.all([freePort(), freePort(), freePort(), freePort()]);
     const [acme, management, dns = '', dnsControl = ''] = ports.map((port) => `${address}:${port}`);
@@ -89,7 +96,7 @@ export class Pebble implements AsyncDisposable {
     const onlyDns = ['-http01=', '-https01=', '-tlsalpn01=', '-defaultIPv6='];
     this.#spawn('pebble-challtestsrv', ...onlyDns, '-dns01', dns, '-management', dnsControl);
     const config = await this.#write('pebble.json', JSON.stringify({ pebble }));
-    this.#spawn('pebble', '-config', config, '-dnsserver', dns, '-strict');
+    this.#spawn('pebble', '-config', config, '-dnsserver', dnsServer ?? dns, '-strict');
     const patiently = { timeout: 30_000, interval: 100 };
     const ip = JSON.stringify({ ip: target.address });
     await vi.waitFor(

@@ -63,10 +63,4 @@ describe('the shoal.http.* labels', () => {
     for (const value of values)
       expect(() => parse({ [name]: value })).toThrow(`for label shoal.http.${name}: must`);
   });
-
-  it('refuse a wildcard with automatic certificates', () => {
-    expect(() => parse({ host: 'a.test,*.a.test', tls: 'auto' })).toThrow(
-      'label shoal.http.tls=auto cannot be used with the wildcard *.a.test in shoal.http.host',
-    );
-  });
 });

@@ -1,0 +1,64 @@
+import { encodeBase64 } from '../../common/pure/base64.ts';
+import { encodeUtf8 } from '../../common/pure/utf8.ts';
+import type { DnsProvider } from '../../proto/gen/objects.ts';
+import { objectOf } from './acme-messages.ts';
+
+const releases = 'https://github.com/go-acme/lego/releases';
+const errorCharsMax = 700;
+/** A shorter value is hidden only as a whole word, and a shorter part of a value is not hidden. */
+const distinctChars = 8;
+
+export const legoMissing: string = `lego is not installed: run "apt-get install lego", or get it from ${releases}`;
+
+/** Returns the error with which lego ended, as one line without credentials. */
+export function legoError(output: string, { name, variables }: DnsProvider): string {
+  if (/unrecognized DNS provider/i.test(output))
+    return `the installed lego has no provider ${name}: check the name, or install lego from ${releases}, because Debian's build lacks many providers`;
+  const line = withoutCredentials(lastEntry(output.trim()), variables)
+    .replaceAll(/[\s\p{Cc}]+/gu, ' ')
+    .replace(/^.*one or more domains had a problem: /, '')
+    .trim();
+  return `lego: ${line.slice(0, errorCharsMax).toWellFormed()}`;
+}
+
+/** lego 5 logs a line of JSON. An entry of lego 4 starts with the time, and may have several lines. */
+function lastEntry(output: string): string {
+  const entry = output.split(/^\d{4}\/\d\d\/\d\d [\d:]{8} |^(?=\{"time":)/m).at(-1) ?? '';
+  try {
+    const { error } = objectOf(JSON.parse(entry));
+    return typeof error === 'string' ? error : entry;
+  } catch {
+    return entry;
+  }
+}
+
+/** Providers quote their requests in errors. This puts each variable's name in the place of its value. */
+function withoutCredentials(text: string, variables: ReadonlyMap<string, string>): string {
+  const names = new Map(
+    [...variables]
+      .filter(([name]) => !/_(?:TTL|TIMEOUT|INTERVAL)$/.test(name))
+      .flatMap(([name, value]) => formsOf(value).map((form) => [form, name] as const)),
+  );
+  const patterns = [...names.keys()]
+    .toSorted((left, right) => right.length - left.length)
+    .map((form) => {
+      const literal = form.replaceAll(/\W/g, '\\$&');
+      return form.length < distinctChars ? `(?<!\\w)${literal}(?!\\w)` : literal;
+    });
+  return text
+    .replaceAll(new RegExp(patterns.join('|') || '(?!)', 'g'), (form) => `$${names.get(form)}`)
+    .replaceAll(/(?<=:\/\/)[^\s/]+(?=@)|(?<=\?)[\w-]+=[^\s"]+|(?<=Basic |Bearer )\S{12,}/g, '***');
+}
+
+/** A value may be a list, a URL or JSON, of which an error quotes one part. */
+function formsOf(value: string): string[] {
+  const parts = value.split(/\\n|[\s,:@"]/).filter((part) => part.length >= distinctChars);
+  return [value, ...parts]
+    .filter((part) => part !== '')
+    .flatMap((part) => [
+      part,
+      encodeURIComponent(part),
+      JSON.stringify(part).slice(1, -1),
+      encodeBase64(encodeUtf8(part)),
+    ]);
+}
