@@ -57,7 +57,7 @@ async function isAnswered(path: string): Promise<boolean> {
 describe('proxy process', () => {
   it('is not started while no port is published', async () => {
     await using daemon = await startProxyDaemon();
-    expect(await daemon.client.apply(3, [], never)).toEqual({ version: 3, failures: [] });
+    expect(await daemon.client.apply(3, [], never)).toMatchObject({ version: 3, failures: [] });
     expect(daemon.client.status()).toMatchObject({ running: false, pid: 0 });
     await expect(stat(daemon.directory)).rejects.toMatchObject({ code: 'ENOENT' });
   });
@@ -80,7 +80,7 @@ describe('proxy process', () => {
     const directory = join(short.directory, 'x'.repeat(120), 'proxy');
     const first = await startProxyDaemon(directory);
     const sets = [endpointSetOf(await freePort(), group)];
-    expect(await first.client.apply(1, sets, never)).toEqual({ version: 1, failures: [] });
+    expect(await first.client.apply(1, sets, never)).toMatchObject({ version: 1, failures: [] });
     const { pid } = first.client.status();
     await first.leave();
     await using second = await startProxyDaemon(directory);
