@@ -20,6 +20,7 @@ import { addNetworkVerbs } from './commands/network/options.ts';
 import { addNodeVerbs } from './commands/node/options.ts';
 import { addNotifyVerbs } from './commands/notify/options.ts';
 import { addEncryptionVerbs } from './commands/encryption/options.ts';
+import { addAddressVerbs } from './commands/address/options.ts';
 import { addRiskVerbs } from './commands/risk/options.ts';
 import type { CommandInfo } from './render/command-info.ts';
 import { addRouteVerbs } from './commands/route/options.ts';
@@ -69,7 +70,7 @@ const helpGroups: Readonly<Record<string, string>> = {
     'daemon init join join-token unlock unlock-key ca encryption leave backup restore import node cluster',
   'Diagnosis:': 'status risk doctor ps top explain timeline notify',
   'Services:': 'deploy stack service compose job exec port-forward rebalance',
-  'Resources:': 'network volume route secret config',
+  'Resources:': 'network volume route address secret config',
   'Images:': 'push image registry',
   'Remote access:': 'token context system',
   'Help:': 'completion',
@@ -122,6 +123,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addNetworkVerbs(program, { run, lazy });
   addVolumeVerbs(program, { run, lazy });
   addRouteVerbs(program, { run, lazy });
+  addAddressVerbs(program, { run, lazy });
   addDataVerbs(program, { run, lazy });
   addImageVerbs(program, { run, lazy });
   addImportVerbs(program, { run, lazy });

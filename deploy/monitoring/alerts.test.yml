@@ -365,6 +365,10 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="release-failed", stack="shop"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="address-failing"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="address-at-risk"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="route-failing", service="web"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="service-crashing", service="web"}
@@ -416,6 +420,18 @@ tests:
           - exp_labels: { severity: warning, kind: release-failed, stack: shop }
             exp_annotations:
               summary: The latest release of stack shop has failed or is stuck. Run shoal status.
+      - alertname: ShoalAddressFailing
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: address-failing }
+            exp_annotations:
+              summary: A floating address has no holder or two, or its program fails. Run shoal status.
+      - alertname: ShoalAddressAtRisk
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: address-at-risk }
+            exp_annotations:
+              summary: A floating address may not survive the loss of its holder. Run shoal status.
       - alertname: ShoalRouteFailing
         eval_time: 2m
         exp_alerts:

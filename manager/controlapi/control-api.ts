@@ -49,6 +49,7 @@ import { prepareRoot, withCaUpdate, type CaParts } from './cluster/ca-update.ts'
 import { NotifierControl } from './cluster/notifier-control.ts';
 import { ProblemControl, type DaemonFacts } from './cluster/problem-control.ts';
 import { EncryptionControl } from './cluster/encryption-control.ts';
+import { AddressControl } from './cluster/address-control.ts';
 import { RiskControl } from './cluster/risk-control.ts';
 import { requireCluster, updateClusterChange } from './cluster/cluster.ts';
 import {
@@ -150,6 +151,7 @@ export class ControlApi implements ClusterApi {
   readonly containers: TaskContainers;
   readonly problems: ProblemControl;
   readonly encryption: EncryptionControl;
+  readonly addresses: AddressControl;
   readonly risks: RiskControl;
   readonly routes: RouteControl;
   readonly stacks: StackControl;
@@ -177,6 +179,7 @@ export class ControlApi implements ClusterApi {
     this.moves = new MoveControl(parts);
     this.problems = new ProblemControl(parts);
     this.encryption = new EncryptionControl(parts);
+    this.addresses = new AddressControl(parts, (nodeId) => this.channelTo(nodeId));
     this.risks = new RiskControl(parts);
     this.routes = new RouteControl(parts, (nodeId) => this.channelTo(nodeId));
     this.history = new HistoryControl(parts, this);

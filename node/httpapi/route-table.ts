@@ -24,6 +24,7 @@ import { pingRoutes } from './routes/ping.ts';
 import { portForwardRoutes } from './routes/port-forward.ts';
 import { registryRoutes } from './routes/registries.ts';
 import { encryptionRoutes } from './routes/encryption.ts';
+import { addressRoutes } from './routes/addresses.ts';
 import { riskRoutes } from './routes/risks.ts';
 import { reportRoutes } from './routes/reports.ts';
 import { rolloutRoutes } from './routes/rollouts.ts';
@@ -83,6 +84,7 @@ export function allRoutes(
     ...tokenRoutes(parts),
     ...registryRoutes(parts),
     ...encryptionRoutes(parts),
+    ...addressRoutes(parts),
     ...riskRoutes(parts),
     ...notifierRoutes(parts),
     ...imageRoutes(parts),

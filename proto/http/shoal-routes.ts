@@ -1,6 +1,7 @@
 // Every `/shoal/*` route. The server takes roles and handler types from here, the CLI and the dashboard take their types, and
 // docs/reference/api.md and openapi.json are generated from it. Fields and values may be added, but none may change its meaning,
 // and a field that a released daemon lacks must be optional.
+import type { AddressRequest, FloatingAddressInfo } from './addresses.ts';
 import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type * as restores from './cluster-restore.ts';
 import type { RepairRequest } from './backup-checks.ts';
@@ -249,6 +250,12 @@ export const shoalRoutes = {
   'POST /shoal/registries': admin as Post<images.LoginRequest, { Registry: string }>,
   /** Removes the login for a registry. */
   'DELETE /shoal/registries/**:name': { ...admin, status: 204 } as Route<void>,
+  /** Lists the floating addresses, with the state of each node. */
+  'GET /shoal/addresses': reader as Route<readonly FloatingAddressInfo[]>,
+  /** Adds a floating address that no machine answers for. A node takes it some seconds later. */
+  'POST /shoal/addresses': { ...admin, status: 204 } as Post<AddressRequest, void>,
+  /** Removes a floating address. */
+  'DELETE /shoal/addresses/:name': { ...admin, status: 204 } as Route<void>,
   /** Lists the notifiers, with only the scheme and host of their URLs. */
   'GET /shoal/notifiers': admin as Route<readonly NotifierInfo[]>,
   /** Adds a notifier. */

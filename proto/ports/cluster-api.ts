@@ -25,6 +25,7 @@ import type { Filters, ObjectMeta, RequestContext, RowList } from '../../common/
 import type { NotifierApi } from './notifier-api.ts';
 import type { ProblemApi } from './problem-api.ts';
 import type { EncryptionApi } from './encryption-api.ts';
+import type { AddressApi } from './address-api.ts';
 import type { RiskApi } from './risk-api.ts';
 import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
@@ -249,6 +250,7 @@ export interface ClusterApi {
   readonly containers: TaskContainerApi;
   readonly problems: ProblemApi;
   readonly encryption: EncryptionApi;
+  readonly addresses: AddressApi;
   readonly risks: RiskApi;
   readonly routes: RouteApi;
   readonly stacks: StackApi;

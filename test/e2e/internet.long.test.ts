@@ -7,9 +7,14 @@ import { describe } from 'vitest';
 
 import { loadSiteImage } from './careless/site.ts';
 import { encryptionSteps } from './internet/encryption-steps.ts';
+import { floatingSteps } from './internet/floating-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
+
+describe('floating address', () => {
+  floatingSteps(cluster);
+});
 
 describe('encryption', () => {
   encryptionSteps(cluster);

@@ -203,7 +203,10 @@ export class AddressKeeper {
     if (plan === undefined || yields || !this.#instance.isRunning()) {
       if (!this.#isRemoved) await this.#tools.remove(signal);
       [this.#isRemoved, this.#redirected, this.#rival] = [true, undefined, ''];
-      if (plan === undefined || !(await this.#mayStart(plan, signal))) return;
+      if (plan === undefined) return;
+      // The instance's files also tell a later sweep about the survey's table.
+      this.#instance.renew(lowestPriority);
+      if (!(await this.#mayStart(plan, signal))) return;
       this.#isRemoved = false;
       this.#surveys = { free: 0, failed: 0 };
       this.#instance.renew(this.#priority());

@@ -118,12 +118,15 @@ function addRolls(cluster: Command, run: RunBody): void {
         );
       },
     );
-  add('reboot', 'drain, reboot and reactivate the nodes, one at a time').action(
-    async (hosts: string[], flags: RollFlags) => {
+  add('reboot', 'drain, reboot and reactivate the nodes, one at a time')
+    .option(
+      '--drain-delay <duration>',
+      'least time from a drain to the reboot, for load balancers (default: 35s with a route and several nodes)',
+    )
+    .action(async (hosts: string[], flags: RollFlags) => {
       const { runClusterReboot } = await import('./reboot.ts');
       await runOverSsh(run, [], (context, ports, signal) =>
         runClusterReboot(context, ports, requestOf(hosts, flags), signal),
       );
-    },
-  );
+    });
 }

@@ -31,10 +31,12 @@ export async function bootIdAt({ ports, signal }: Roll, destination: string): Pr
 export class NodeReboot {
   readonly #roll: Roll;
   readonly #node: RollNode;
+  readonly #drainDelayMs: number;
   #state: RebootState | undefined;
   #phase: 'untouched' | 'draining' | 'away' | 'back';
 
-  constructor(roll: Roll, node: RollNode) {
+  constructor(roll: Roll, node: RollNode, drainDelayMs: number) {
+    this.#drainDelayMs = drainDelayMs;
     this.#roll = roll;
     this.#node = node;
     this.#phase = isDrainedForReboot(node) ? 'away' : 'untouched';
@@ -103,6 +105,7 @@ export class NodeReboot {
     if (this.#phase === 'untouched' && !wasDrained) this.#phase = 'draining';
     roll.say(node, 'draining');
     await this.#write(this.#state, wasDrained ? undefined : 'drain');
+    const noticedAtMs = roll.context.clock.nowMs() + (wasDrained ? 0 : this.#drainDelayMs);
     let isCancelled = false as boolean;
     await roll.until(async () => {
       const { context, signal } = roll;
@@ -110,8 +113,12 @@ export class NodeReboot {
       const now = readRollNode(await getNode(context, node.id, signal));
       isCancelled = now.availability !== 'drain';
       const left = tasks.find(({ State }) => State !== 'stopped');
-      return isCancelled || left === undefined ? undefined : drainProgress(left);
-    });
+      if (isCancelled) return undefined;
+      if (left !== undefined) return drainProgress(left);
+      return context.clock.nowMs() < noticedAtMs
+        ? 'load balancers may not have noticed the drain yet (--drain-delay)'
+        : undefined;
+    }, this.#drainDelayMs);
     if (isCancelled) {
       this.#phase = 'untouched';
       await this.#write(this.#state && { bootId: this.#state.bootId });

@@ -3,9 +3,10 @@ import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import type { ServiceView } from '../../render/views.ts';
-import { CliError, type CommandContext } from '../context.ts';
+import { CliError, type CommandContext, usageError } from '../context.ts';
 import { nodeVersions } from '../node/ls.ts';
 import { listServices } from '../resources.ts';
+import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import { callRoute } from '../shoal-api.ts';
 import { orFailure } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
@@ -16,6 +17,8 @@ import { quorumCauses, refuse, Roll, type RollRequest } from './roll.ts';
 
 /** The first release whose managers keep every task with its data during a reboot. */
 const versionMin = '0.3.0-0';
+/** Time for three failed health checks, ten seconds apart. */
+const balancerMs = 35_000;
 
 /** `cluster reboot`: drains, reboots and reactivates one node after the other. @throws CliError at the first node that fails */
 export async function runClusterReboot(
@@ -27,6 +30,7 @@ export async function runClusterReboot(
   const roll = await Roll.open(context, ports, request, signal);
   const all = await roll.nodes();
   refuse(await versionCauses(roll, all));
+  const delayMs = await drainDelayMs(roll, request.flags.drainDelay, all.length);
   const chosen = await roll.select(all, isUnderWay);
   const due = chosen.filter((node) => stateOf(node) !== undefined || isUnderWay(node));
   const isResumed = due.length > 0;
@@ -47,7 +51,7 @@ export async function runClusterReboot(
   for (const left = new Set(todo.map(({ id }) => id)); ;) {
     const node = rebootOrder(await roll.persist(() => roll.nodes())).find(({ id }) => left.has(id));
     if (node === undefined) break;
-    const turn = new NodeReboot(roll, node);
+    const turn = new NodeReboot(roll, node, delayMs);
     await roll.step(
       node,
       () => turn.run(),
@@ -56,6 +60,20 @@ export async function runClusterReboot(
     left.delete(node.id);
   }
   context.out(`${counted(todo.length, 'node')} rebooted\n`);
+}
+
+async function drainDelayMs(
+  { context, signal }: Roll,
+  flag: string | undefined,
+  nodes: number,
+): Promise<number> {
+  if (flag === undefined) {
+    const routes = await callRoute(context, 'GET /shoal/routes', {}, signal);
+    return nodes > 1 && routes.length > 0 ? balancerMs : 0;
+  }
+  const delayMs = parseDurationNanoseconds('--drain-delay', flag) / 1e6;
+  if (delayMs < 0 || delayMs > 3_600_000) throw usageError('--drain-delay must be from 0s to 1h');
+  return delayMs;
 }
 
 function rebootOrder(nodes: readonly RollNode[]): readonly RollNode[] {

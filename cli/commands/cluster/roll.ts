@@ -1,4 +1,5 @@
 import { printable } from '../../render/text.ts';
+import { whyAddressWaits } from '../address/moving.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
 import { askList, filterQuery, getNode, isNotFound, getDocker } from '../resources.ts';
@@ -18,6 +19,8 @@ export interface RollFlags {
   readonly skip?: readonly string[];
   readonly sshUser?: string;
   readonly timeout: string;
+  /** Only `cluster reboot` has it. */
+  readonly drainDelay?: string;
   readonly plan?: boolean;
   readonly yes?: boolean;
 }
@@ -179,9 +182,12 @@ export class Roll {
     this.context.err(`${printable(`${name}: ${text}`)}\n`);
   }
 
-  /** Polls until `whyNot` returns undefined. An outage counts as a reason. @throws CliError with the last reason, after `--timeout` */
-  until(whyNot: () => Promise<string | undefined>): Promise<void> {
-    const limit = { timeoutMs: this.#timeoutMs, prefix: `after ${this.#flags.timeout}, ` };
+  /** Polls until `whyNot` returns undefined. An outage counts as a reason. @throws CliError with the last reason, after `--timeout` plus `extraMs` */
+  until(whyNot: () => Promise<string | undefined>, extraMs = 0): Promise<void> {
+    const limit = {
+      timeoutMs: this.#timeoutMs + extraMs,
+      prefix: `after ${this.#flags.timeout}, `,
+    };
     return waitUntil(this.context, { whyNot, ...limit, pollMs, expectsRestart: true }, this.signal);
   }
 
@@ -195,9 +201,13 @@ export class Roll {
     return last.result as Result;
   }
 
-  /** Waits until the managers keep their quorum without the node. */
+  /** Waits until the managers keep their quorum without the node, and no floating address is moving. */
   untilSpare(node: RollNode): Promise<void> {
-    return this.until(async () => whyNeeded(await this.nodes(), node));
+    return this.until(
+      async () =>
+        whyNeeded(await this.nodes(), node) ??
+        (await whyAddressWaits(this.context, node.id, this.signal)),
+    );
   }
 
   /** Waits until the node's daemon and the cluster both call it healthy. It unlocks a manager. */

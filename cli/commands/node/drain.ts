@@ -4,12 +4,13 @@ import type { DrainedTask } from '../../../proto/http/moves.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { drainProgress, renderDrainedVolumes, renderDrainPlan } from './render/moves.ts';
 import { printable } from '../../render/text.ts';
+import { whyAddressWaits } from '../address/moving.ts';
 import { CliError, type CommandContext } from '../context.ts';
 import { DrainVolumes } from './drain-volumes.ts';
 import { changeNode } from './update.ts';
 import { getNode } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
-import { checkWith, type Observation, waitFor } from '../waiter.ts';
+import { checkWith, type Observation, waitFor, waitUntil } from '../waiter.ts';
 
 /** States in which a replacement is still on its way. */
 const startingStates = new Set('new pending assigned accepted preparing ready starting'.split(' '));
@@ -18,6 +19,7 @@ const startingStates = new Set('new pending assigned accepted preparing ready st
  * find a node once the old task has released its resources.
  */
 const stuckMs = 2000;
+const addressMoveMs = 60_000;
 
 interface DrainFlags {
   readonly wait?: boolean;
@@ -57,6 +59,12 @@ export async function runNodeDrain(
       observe: (isResumed) => drain.observe(isResumed, signal),
       advice: () => checkWith(`node ps ${node}`),
     },
+    signal,
+  );
+  const whyNot = (): Promise<string | undefined> => whyAddressWaits(context, nodeId, signal);
+  await waitUntil(
+    context,
+    { whyNot, timeoutMs: addressMoveMs, prefix: `${printable(node)} is drained, but ` },
     signal,
   );
   const { failures } = volumes;

@@ -1,4 +1,5 @@
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import type { FloatingAddressInfo } from '../../../proto/http/addresses.ts';
 import type { Node, Service, Task } from '../../../proto/http/docker-objects.ts';
 import type { EncryptionStatus } from '../../../proto/http/encryption.ts';
 import { problemId, problemKinds, type Problem } from '../../../proto/http/problems.ts';
@@ -47,15 +48,16 @@ export async function runStatus(
   const answer = await getDocker(context.api, '/info', signal);
   const info = readInfo(answer);
   const isAsked = info.swarmState === 'active' && info.isManager;
-  const [lists, listed, risks, isRehearsal, encryption] = isAsked
+  const [lists, listed, risks, isRehearsal, encryption, addresses] = isAsked
     ? await Promise.all([
         orRefusal(askSwarm(context, flags, signal)),
         orRefusal(unlessOld(callRoute(context, 'GET /shoal/problems', {}, signal))),
         askRisks(context, signal),
         askRehearsal(context, signal),
         askEncryption(context, signal),
+        askFloating(context, signal),
       ])
-    : [noLists, undefined, undefined, undefined, undefined];
+    : [noLists];
   const { nodes, services, tasks, volumeProblems } = lists instanceof DaemonError ? noLists : lists;
   const refusal = [lists, listed].find((one) => one instanceof DaemonError);
   const known = listed instanceof DaemonError ? undefined : listed;
@@ -72,6 +74,7 @@ export async function runStatus(
       Risks: risks,
       Rehearsal: isRehearsal,
       Encryption: encryption,
+      Addresses: addresses,
     });
   } else {
     const views = {
@@ -80,6 +83,7 @@ export async function runStatus(
       tasks: tasks.map(readTask),
       isRehearsal,
       encryption,
+      addresses,
     };
     const isKnown = known !== undefined && refusal === undefined;
     context.out(renderStatus({ info, ...views, problems, risks, volumeProblems, nowMs, isKnown }));
@@ -148,6 +152,14 @@ async function askRisks(
   if (!(answer instanceof DaemonError)) return answer;
   context.err(`cannot list the risks: ${printable(answer.message)}\n`);
   return undefined;
+}
+
+async function askFloating(
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<readonly FloatingAddressInfo[] | undefined> {
+  const answer = await orRefusal(callRoute(context, 'GET /shoal/addresses', {}, signal));
+  return answer instanceof DaemonError ? undefined : answer;
 }
 
 /** Undefined unless the cluster comes from a restore. */

@@ -28,6 +28,9 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'traffic encrypted': 'every node confirmed that its traffic is encrypted',
     'traffic in clear': 'the nodes confirmed that their traffic is in clear',
 
+    'address add': 'the floating address {detail} was added',
+    'address remove': 'the floating address {detail} was removed',
+
     'risk accept': 'the risk {detail} was accepted',
     'risk unaccept': 'the risk {detail} is no longer accepted',
 

@@ -9,7 +9,7 @@ import type { Servers } from '../../integration/testbed/servers.ts';
 import { outputOf } from '../lib/clients.ts';
 import { Traffic } from '../lib/traffic.ts';
 
-const port = 8170;
+export const webPort = 8170;
 const diary = 'trap "echo stop >>/data/log; exit" TERM; echo start >>/data/log; sleep 99999 & wait';
 
 export async function shoalOn(bed: Servers, ...args: readonly string[]): Promise<string> {
@@ -20,7 +20,7 @@ export async function shoalOn(bed: Servers, ...args: readonly string[]): Promise
 export async function createWeb(bed: Servers): Promise<void> {
   for (const { engineSocket } of bed.all)
     await Promise.all([loadTestImage(engineSocket), loadBusyboxImage(engineSocket)]);
-  const flags = `--name web --replicas 3 -p ${port}:80 -e PARALLEL=1`.split(' ');
+  const flags = `--name web --replicas 3 -p ${webPort}:80 -e PARALLEL=1`.split(' ');
   await shoalOn(bed, 'service', 'create', '-q', ...flags, testImage);
 }
 
@@ -78,7 +78,7 @@ export async function underTraffic(
 ): Promise<Run & { readonly failures: readonly string[]; readonly fewestRequests: number }> {
   await using stack = new AsyncDisposableStack();
   const traffic = bed.all.map(({ address }) =>
-    stack.use(new Traffic({ inside: bed.outside }, port, 10, address)),
+    stack.use(new Traffic({ inside: bed.outside }, webPort, 10, address)),
   );
   const run = await work();
   const reports = await Promise.all(traffic.map((one) => one.stop()));

@@ -123,7 +123,7 @@ describe('every route of the route table', () => {
 
   test('keeps an operator from the engine, the keys and the settings', async () => {
     const adminOnly =
-      /^\/(containers|exec|swarm\/|shoal\/(backup|restore|dns-providers|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
+      /^\/(containers|exec|swarm\/|shoal\/(addresses\/|backup|restore|dns-providers|registries|images\/|tokens|volumes\/(remove|prune|adopt|recover))|networks\/.*(prune|connect))/;
     // These return only a status, never the cluster's state.
     const exempt = /^(GET \/shoal\/restore|(GET|POST) \/shoal\/backup\/cluster)$/;
     const isExempt = ({ method, path }) => exempt.test(`${method} ${path}`);

@@ -169,6 +169,8 @@ export class RollRig {
         { ID: 'dump', Spec: { Name: 'dump', Mode: { ReplicatedJob: {} } } },
       ],
       '/tasks': [{ ServiceID: 'web' }, { ServiceID: 'db' }, ...this.jobTasks()],
+      '/shoal/addresses': this.addresses?.() ?? [],
+      '/shoal/routes': this.routes ?? [],
       '/shoal/volumes': this.volumes(),
       '/swarm': { Spec: { EncryptionConfig: { AutoLockManagers: this.unlockKey !== '' } } },
       '/swarm/unlockkey': { UnlockKey: this.unlockKey },

@@ -1,10 +1,12 @@
 import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
 import type { EncryptionStatus } from '../../../../proto/http/encryption.ts';
+import type { FloatingAddressInfo } from '../../../../proto/http/addresses.ts';
 import type { Problem } from '../../../../proto/http/problems.ts';
 import type { Risk } from '../../../../proto/http/risks.ts';
 import type { VolumeProblem } from '../../../../proto/http/volume-problem.ts';
 import { humanAgo } from '../../../render/age.ts';
 import { stateText } from '../../encryption/render/encryption.ts';
+import { addressLine } from '../../address/render/addresses.ts';
 import { managerText, sortNodes } from '../../node/render/node-list.ts';
 import { renderRisks } from '../../risk/render/risks.ts';
 import { portsText, replicasText, sortServices } from '../../service/render/service-list.ts';
@@ -31,6 +33,7 @@ export interface StatusView {
   readonly tasks: readonly TaskView[];
   readonly isRehearsal: boolean | undefined;
   readonly encryption: EncryptionStatus | undefined;
+  readonly addresses?: readonly FloatingAddressInfo[] | undefined;
   readonly problems: readonly Problem[];
   readonly risks: readonly Risk[] | undefined;
   /** They have the sizes of the copies that a user has to choose from. */
@@ -53,7 +56,7 @@ export function renderStatus(status: StatusView): string {
   return sections.filter((section) => section !== '').join('\n');
 }
 
-function renderFacts({ encryption, info, nodes }: StatusView): string {
+function renderFacts({ addresses = [], encryption, info, nodes }: StatusView): string {
   const facts = [
     ['Node', nodeText(info)],
     ['Engine', info.engineVersion || 'unavailable'],
@@ -61,6 +64,7 @@ function renderFacts({ encryption, info, nodes }: StatusView): string {
     ...(encryption && encryption.State !== 'off'
       ? [['Traffic', stateText(encryption)] as const]
       : []),
+    ...addresses.map((one) => ['Address', addressLine(one)] as const),
     ...managerLines(info, nodes).map(
       (line, index) => [index === 0 ? 'Managers' : '', line] as const,
     ),

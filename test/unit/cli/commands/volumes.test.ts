@@ -292,6 +292,7 @@ describe('node drain', () => {
     return run((context) => runNodeDrain(context, { node: 'n1', flags }, signal), {
       '/nodes/n1': node,
       '/nodes/n1/update': [undefined],
+      '/shoal/addresses': [[]],
       '/shoal/nodes/n1/drain': tasks,
       '/shoal/nodes/n1/volumes': volumes,
       '/shoal/volumes/inspect': [{ ...pg, Home: { Node: 'n2' } }],

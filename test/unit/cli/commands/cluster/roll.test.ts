@@ -103,6 +103,24 @@ describe('cluster upgrade', () => {
 });
 
 describe('cluster reboot', () => {
+  test('does not reboot a node that a floating address has not left', async () => {
+    const rig = new RollRig();
+    rig.addresses = () => [
+      { Address: '10.0.0.50', Moving: rig.log.length > 0, Nodes: [], Errors: [] },
+    ];
+    expect(await rig.run(reboot)).toContain('10.0.0.50 has not moved yet');
+    expect(rebooted(rig)).toEqual([]);
+  });
+
+  test.each([
+    [{}, true],
+    [{ drainDelay: '0s' }, false],
+  ])('with a route and %j, waits for load balancers: %s', async (flags, waits) => {
+    const rig = Object.assign(new RollRig(), { routes: [{}] });
+    expect(await rig.run(reboot, flags)).toBe('');
+    expect(rig.err.includes('load balancers')).toBe(waits);
+  });
+
   test('drains, reboots, reactivates and rebalances one node at a time', async () => {
     const rig = new RollRig();
     expect(await rig.run(reboot)).toBe('');

@@ -1,0 +1,45 @@
+import type { Command } from 'commander';
+
+import { jsonOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+
+/** Adds `address`. */
+export function addAddressVerbs(program: Command, { run, lazy }: VerbPorts): void {
+  const group = program
+    .command('address')
+    .description('manage floating addresses, which a healthy node holds');
+  lazy.add(program, group, () => {
+    addVerbs(group, run);
+  });
+}
+
+function addVerbs(group: Command, run: RunBody): void {
+  group
+    .command('add')
+    .description('add a floating address, and wait until a node holds it')
+    .argument('<ip>', "an unused IPv4 address in the nodes' subnet")
+    .option('--provider', "a provider's floating IP: each new holder runs its --address-program")
+    .action(async (Address: string, flags: { readonly provider?: boolean }) => {
+      const { runAddressAdd } = await import('./addresses.ts');
+      await run((context, signal) =>
+        runAddressAdd(context, { Address, Provider: flags.provider === true }, signal),
+      );
+    });
+  group
+    .command('ls')
+    .alias('list')
+    .description('list the floating addresses, with the state of each node')
+    .addOption(jsonOption())
+    .action(async (flags: { readonly json?: boolean }) => {
+      const { runAddressLs } = await import('./addresses.ts');
+      await run((context, signal) => runAddressLs(context, flags, signal));
+    });
+  group
+    .command('rm')
+    .alias('remove')
+    .description('remove a floating address from all nodes')
+    .argument('<ip>', 'the address')
+    .action(async (address: string) => {
+      const { runAddressRm } = await import('./addresses.ts');
+      await run((context, signal) => runAddressRm(context, address, signal));
+    });
+}

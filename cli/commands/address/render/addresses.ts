@@ -1,0 +1,22 @@
+import type { AddressNode, FloatingAddressInfo } from '../../../../proto/http/addresses.ts';
+import { shortList } from '../../../../proto/http/doctor-report.ts';
+import { renderTable } from '../../../render/table.ts';
+
+/** Such as `10.0.0.50 on web1 (standby: web2, web3)`. */
+export function addressLine({ Address, Nodes }: FloatingAddressInfo): string {
+  const names = (state: AddressNode['State']): string =>
+    shortList(Nodes.filter(({ State }) => State === state).map(({ Name }) => Name));
+  return `${Address} on ${names('holder') || 'no node'} (standby: ${names('standby') || 'none'})`;
+}
+
+export function renderAddresses(addresses: readonly FloatingAddressInfo[]): string {
+  const rows = addresses.flatMap(({ Address, Provider, Nodes }) =>
+    Nodes.map(({ Name, State, Reason }) => [
+      Provider ? `${Address} (provider)` : Address,
+      Name,
+      State,
+      Reason,
+    ]),
+  );
+  return renderTable(['ADDRESS', 'NODE', 'STATE', 'REASON'], rows);
+}

@@ -1,0 +1,196 @@
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type { RpcChannel } from '../../../common/ports/rpc.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { formatIpv4, parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
+import {
+  newAddressCheck,
+  newCheckAddressRequest,
+  type AddressCheck,
+  type CheckAddressRequest,
+} from '../../../proto/gen/floating.ts';
+import { Facet, Table } from '../../../proto/gen/objects.ts';
+import { newFloatingAddress, type FloatingAddress } from '../../../proto/gen/specs.ts';
+import type { FloatingAddressInfo } from '../../../proto/http/addresses.ts';
+import type { AddressApi } from '../../../proto/ports/address-api.ts';
+import { addressChecksClient } from '../../../proto/rpc/floating.ts';
+import {
+  submitAnyway,
+  submitChange,
+  type Change,
+  type SubmitParts,
+} from '../../proposer/submit.ts';
+import { addressInfo, reasonsOf, whyAbsent } from '../../reports/problems/addresses.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { floatingAddresses, floatingReport } from '../../specs/floating.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
+import { putOp, readOf } from '../../store/ops.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { checkFeatureLevel } from '../validate/labels.ts';
+import { requireCluster } from './cluster.ts';
+
+/** Each address costs every node one keepalived. */
+const addressesMax = 8;
+const checkMs = 8000;
+const routerIds = 255;
+const reservedRanges = ['0.0.0.0/8', '127.0.0.0/8', '169.254.0.0/16', '224.0.0.0/3'];
+
+interface AddressParts extends SubmitParts {
+  readonly wallMs: () => number;
+}
+
+/** Adds, lists and removes floating addresses, on one manager. */
+export class AddressControl implements AddressApi {
+  readonly #parts: AddressParts;
+  readonly #channelTo: (nodeId: string) => RpcChannel;
+
+  constructor(parts: AddressParts, channelTo: (nodeId: string) => RpcChannel) {
+    this.#parts = parts;
+    this.#channelTo = channelTo;
+  }
+
+  async list({ signal }: RequestContext): Promise<readonly FloatingAddressInfo[]> {
+    const { proposer, wallMs } = this.#parts;
+    await proposer.barrier(signal);
+    return floatingAddresses(proposer.view).map((one) => addressInfo(proposer.view, one, wallMs()));
+  }
+
+  async add(context: RequestContext, address: string, provider: boolean): Promise<void> {
+    await this.#parts.proposer.barrier(context.signal);
+    const { view } = this.#parts.proposer;
+    const request = newCheckAddressRequest({ address, provider });
+    const known = admit(view, request);
+    if (known?.onlyNodeIds.length === 0) return;
+    // Nodes that have outlived a restore hold the address, and would answer the probes.
+    const isHeld =
+      known &&
+      view
+        .nodes()
+        .some((node) => whyAbsent(node) === '' && floatingReport(node, address)?.heldSinceMs);
+    const foreignIds = isHeld ? [] : await this.#probe(request, context.signal);
+    await submitChange(this.#parts, context, (now) => {
+      const others = floatingAddresses(now).filter((one) => one.address !== address);
+      const taken = new Set([...foreignIds, ...others.map((one) => one.routerId)]);
+      const routerId = admit(now, request)?.routerId ?? freeRouterId(address, taken);
+      const added = newFloatingAddress({ address, provider, routerId });
+      return changeOf(now, reasonWith('address add', address), [...others, added]);
+    });
+  }
+
+  remove(context: RequestContext, address: string): Promise<void> {
+    return submitAnyway(this.#parts, context, (view) => {
+      const others = floatingAddresses(view).filter((one) => one.address !== address);
+      if (others.length === floatingAddresses(view).length)
+        throw new ShoalError(
+          'notFound',
+          `${JSON.stringify(address)} is not a floating address: see "shoal address ls"`,
+        );
+      return changeOf(view, reasonWith('address remove', address), others);
+    });
+  }
+
+  /** Asks every node. @returns the router ids that their hosts use. @throws ShoalError unless the address is free, and a node can hold it */
+  async #probe(request: CheckAddressRequest, signal: AbortSignal): Promise<readonly number[]> {
+    const checks = await Promise.all(
+      this.#parts.proposer.view.nodes().map(async (node) => ({
+        ...(await this.#ask(node, request, signal)),
+        Name: nodeName(node),
+      })),
+    );
+    const refusals = reasonsOf(checks.map(({ Name, refusal }) => ({ Name, Reason: refusal })));
+    if (refusals !== '')
+      throw new ShoalError('invalidArgument', `${request.address} is not free${refusals}`);
+    if (checks.some(({ obstacle }) => obstacle === ''))
+      return checks.flatMap((one) => [...one.routerIds]);
+    const reasons = reasonsOf(checks.map(({ Name, obstacle }) => ({ Name, Reason: obstacle })));
+    const hint = request.provider ? '' : ". A provider's floating IP needs --provider";
+    throw new ShoalError('invalidArgument', `no node can hold ${request.address}${reasons}${hint}`);
+  }
+
+  async #ask(
+    node: NodeRow,
+    request: CheckAddressRequest,
+    signal: AbortSignal,
+  ): Promise<AddressCheck> {
+    if (whyAbsent(node) !== '') return newAddressCheck({ obstacle: whyAbsent(node) });
+    try {
+      return await addressChecksClient(this.#channelTo(node.id)).checkAddress(request, {
+        signal,
+        deadlineMs: checkMs,
+      });
+    } catch (error) {
+      if (!isShoalError(error) || signal.aborted) throw error;
+      return newAddressCheck({ obstacle: error.message });
+    }
+  }
+}
+
+/** Runs the checks that need no node. @returns the address, if it is stored already */
+function admit(
+  view: StoreView,
+  { address, provider }: CheckAddressRequest,
+): FloatingAddress | undefined {
+  const refusal = (text: string): ShoalError => new ShoalError('invalidArgument', text);
+  const parsed = parseIpv4(address);
+  if (parsed === undefined || formatIpv4(parsed) !== address)
+    throw refusal(
+      `${JSON.stringify(address)} is not an IPv4 address: give one without a prefix length, such as 192.168.1.50`,
+    );
+  const contains = (cidr = ''): boolean => {
+    const subnet = parseCidr(cidr);
+    return subnet !== undefined && subnetContains(subnet, parsed);
+  };
+  const range = reservedRanges.find((one) => contains(one));
+  if (range !== undefined) throw refusal(`${address} lies in the reserved range ${range}`);
+  checkFeatureLevel(view, 'floatingAddresses', 'a floating address needs');
+  const owner = view.nodes().find((node) => hasAddress(node, address));
+  if (owner !== undefined)
+    throw refusal(
+      `${address} is an address of node ${nodeName(owner)}: give one that no machine has`,
+    );
+  const network = view.networks().find(({ allocation }) => contains(allocation?.subnet));
+  if (network !== undefined)
+    throw refusal(`${address} lies in the subnet of network ${network.spec.name}`);
+  const known = floatingAddresses(view).find((one) => one.address === address);
+  if (known === undefined) {
+    if (floatingAddresses(view).length < addressesMax) return undefined;
+    throw refusal(`a cluster has at most ${addressesMax} floating addresses`);
+  }
+  if (known.onlyNodeIds.length > 0 && isRehearsal(view))
+    throw refusal(`${address} belongs to the original of this rehearsal`);
+  if (known.provider === provider) return known;
+  throw refusal(
+    `${address} was added ${provider ? 'without' : 'with'} --provider: remove it first`,
+  );
+}
+
+function hasAddress({ status }: NodeRow, address: string): boolean {
+  const { dataPathAddress, hostNetworks = [] } = status.description ?? {};
+  return (
+    [status.address, dataPathAddress].includes(address) ||
+    hostNetworks.some(({ description }) => description.startsWith(`address ${address} `))
+  );
+}
+
+/** Counts down from the top, because hand-written configurations mostly use low ids. */
+function freeRouterId(address: string, taken: ReadonlySet<number>): number {
+  for (let id = routerIds - 1; id > 0; id -= 1) if (!taken.has(id)) return id;
+  throw new ShoalError('limitExceeded', `no VRRP router id is free for ${address}`);
+}
+
+function changeOf(
+  view: StoreView,
+  reason: string,
+  addresses: readonly FloatingAddress[],
+): Change<void> {
+  const { id, spec, specVersion } = requireCluster(view);
+  const facet = { table: Table.clusters, key: id, facet: Facet.spec };
+  return {
+    reason,
+    reads: [readOf(facet, specVersion)],
+    claims: [],
+    ops: [putOp(facet, { kind: 'clusterSpec', value: { ...spec, floatingAddresses: addresses } })],
+    result: undefined,
+  };
+}
