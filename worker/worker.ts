@@ -212,9 +212,13 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     replaceManager: parts.replaceManager,
     describe: (description) => {
       const diskNearlyFull = imageCollector?.isNearlyFull === true;
-      const described = parts.describe({ ...description, diskNearlyFull });
+      const described = parts.describe({
+        ...description,
+        paths: deadBackends.pathReport,
+        diskNearlyFull,
+      });
       addressError = addressErrorOf(described);
-      return withFetches(withFeatures(described, networks, servers), parts);
+      return withOptional(withFeatures(described, networks, servers), parts);
     },
     ...(parts.heard === undefined ? {} : { heard: parts.heard }),
     ...(parts.sessionEnded === undefined ? {} : { sessionEnded: parts.sessionEnded }),
@@ -223,10 +227,11 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   return agent;
 }
 
-/** Only a node that serves calls about images can be asked to fetch one. */
-function withFetches(description: NodeDescription, parts: WorkerParts): NodeDescription {
-  if (parts.callHandlers === undefined || parts.engineImages === undefined) return description;
-  return { ...description, capabilities: [...description.capabilities, Capability.imageFetches] };
+/** Only a node that serves calls about images can be asked to fetch one, and only one with peer sockets tests paths. */
+function withOptional(description: NodeDescription, parts: WorkerParts): NodeDescription {
+  const fetches = parts.callHandlers && parts.engineImages ? [Capability.imageFetches] : [];
+  const paths = parts.peerSockets ? [Capability.paths] : [];
+  return { ...description, capabilities: [...description.capabilities, ...fetches, ...paths] };
 }
 
 /** The parts that serve streams from other nodes, and open their own. */
@@ -443,6 +448,9 @@ function newDeadBackends(
     areBridgesEmpty: (signal) => later().networks.areBridgesEmpty(signal),
     changed: (setIds) => {
       later().agent.refeed(setIds);
+    },
+    pathsChanged: () => {
+      later().agent.describeAgain();
     },
     reportChanged: () => {
       later().agent.reportProbes();

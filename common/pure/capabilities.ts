@@ -20,6 +20,8 @@ export const Capability = {
   mesh: 'mesh',
   /** The node reports on floating addresses (`proto/floating.proto`). No task needs it. */
   floating: 'floating',
+  /** The node tests its paths to other nodes, and answers their tests. */
+  paths: 'paths',
   /** The node reads `shoal.*` labels. */
   labels: 'labels',
   /** The node expands all of Go's template language, and templated secrets and configs. */

@@ -40,6 +40,13 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} reports a warning, such as a nearly full disk. Run shoal status.
 
+      - alert: ShoalPathBroken
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-unreachable|path-mtu"}[45s]))
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: Container traffic between node {{ $labels.node }} and other nodes is lost. Run shoal status.
+
       - alert: ShoalRebootUnfinished
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="reboot-unfinished"}[45s]))
         for: 30m

@@ -34,6 +34,7 @@ import {
   stackOf,
 } from './stack.ts';
 import { volumesOfStack } from './stack-volumes.ts';
+import { pathWarning } from '../specs/path-warning.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -159,8 +160,8 @@ function concluded(
     ...succeeded(progress),
   };
   const conflict = shown.Changed ? conflictWarning(view, progress.service) : undefined;
-  if (conflict === undefined) return shown;
-  return { ...shown, Warning: [conflict, shown.Warning].filter(Boolean).join('. ') };
+  const warnings = [pathWarning(view, progress.service), conflict, shown.Warning].filter(Boolean);
+  return warnings.length === 0 ? shown : { ...shown, Warning: warnings.join('. ') };
 }
 
 function advancing(progress: PartProgress): http.ServiceProgress {

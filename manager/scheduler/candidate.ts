@@ -14,6 +14,7 @@ export class Candidate implements Offer, NodeScore {
   readonly row: NodeRow;
   readonly failures: number;
   readonly failedAtMs: number;
+  readonly isUnreached: boolean;
   occupants: number;
   serviceTasks: number;
   totalTasks: number;
@@ -32,6 +33,7 @@ export class Candidate implements Offer, NodeScore {
     this.failures = score.failures;
     this.occupants = score.occupants;
     this.failedAtMs = score.failedAtMs;
+    this.isUnreached = score.isUnreached === true;
     this.#load = load;
     this.#held = load.genericResources;
     this.#demand = demand;

@@ -16,24 +16,27 @@ export interface NodeScore {
   readonly failures: number;
   /** Cluster time of the service's most recent failure on the node. */
   readonly failedAtMs: number;
+  /** True when the task needs paths to other nodes that this node lacks. */
+  readonly isUnreached?: boolean;
 }
 
 export function isNearlyFull({ status }: NodeRow): boolean {
   return status.description?.diskNearlyFull === true;
 }
 
-/** How much the scheduler avoids a node: 0 not at all, 1 for a nearly full disk, 2 for the service's failures there. */
-export type Reluctance = 0 | 1 | 2;
+/** How much the scheduler avoids a node: 0 not at all, 1 for a nearly full disk, 2 for the service's failures there, 3 if its peers cannot reach it. */
+export type Reluctance = 0 | 1 | 2 | 3;
 
-export function reluctanceOf({ row, failures }: NodeScore): Reluctance {
+export function reluctanceOf({ row, failures, isUnreached }: NodeScore): Reluctance {
+  if (isUnreached === true) return 3;
   if (failures > 0) return 2;
   return isNearlyFull(row) ? 1 : 0;
 }
 
-/** True when `left` ranks before `right`: fewer failures, then room on the disk, then by `isLessLoaded`. */
+/** True when `left` ranks before `right`: less reluctance, then fewer failures, then by `isLessLoaded`. */
 export function isBetter(left: NodeScore, right: NodeScore): boolean {
-  if (left.failures !== right.failures) return left.failures < right.failures;
   if (reluctanceOf(left) !== reluctanceOf(right)) return reluctanceOf(left) < reluctanceOf(right);
+  if (left.failures !== right.failures) return left.failures < right.failures;
   return isLessLoaded(left, right);
 }
 

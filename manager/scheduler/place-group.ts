@@ -63,7 +63,7 @@ export function placeGroup(
   });
   const placed: Placed[] = [];
   for (const task of tasks.rows()) {
-    const candidate = root.place(0) ?? root.place(1) ?? root.place(2);
+    const candidate = root.place(0) ?? root.place(1) ?? root.place(2) ?? root.place(3);
     if (candidate === undefined) return { placed, explanation: pipeline.explain() };
     placed.push({ task, node: candidate.row, genericResources: candidate.picked });
     if (!budget.spend(1)) break;

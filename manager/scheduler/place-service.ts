@@ -17,6 +17,7 @@ import { isSticky } from './sticky-node.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
 import { oneOffHold } from '../volumes/rules/one-offs.ts';
 import { isGrouped } from '../volumes/rules/groups.ts';
+import { unreachedNodes } from '../specs/paths.ts';
 
 interface Explained {
   readonly task: TaskRow;
@@ -159,6 +160,7 @@ class PlacedOn implements Nodes {
   readonly view: StoreView;
   readonly #scope: ServiceScope;
   readonly #tasks = new Map<string, TaskRow[]>();
+  #unreached: ReadonlySet<string> | undefined;
 
   constructor(scope: ServiceScope) {
     this.#scope = scope;
@@ -168,7 +170,8 @@ class PlacedOn implements Nodes {
   inOrder(specVersion: number): Iterable<NodeScore> {
     const { service, index, clusterMs } = this.#scope;
     const failing = index.failures.nodesOf({ id: service.id, specVersion }, clusterMs);
-    return avoidedLast(this.#lastNodeFirst(), failing);
+    this.#unreached ??= unreachedNodes(this.view, service.current.spec);
+    return avoidedLast(this.#lastNodeFirst(), failing, this.#unreached);
   }
 
   /** Ranks the node that ran a sleeping service as the emptiest, until it has a task of the service again. */
@@ -233,18 +236,20 @@ class PlacedOn implements Nodes {
 }
 
 /**
- * Moves nearly full nodes, and those on which the service's tasks keep failing, to the end, so they
+ * Moves nearly full and unreached nodes, and those on which the service's tasks keep failing, to the end, so they
  * are used only if no other node fits.
  */
 function* avoidedLast(
   nodes: Iterable<NodeScore>,
   failing: ReadonlyMap<string, Failing>,
+  unreached: ReadonlySet<string>,
 ): Generator<NodeScore, undefined> {
   const last: NodeScore[] = [];
   for (const score of nodes) {
     const failed = failing.get(score.row.id);
-    if (failed === undefined && !isNearlyFull(score.row)) yield score;
-    else last.push({ ...score, ...failed });
+    const isUnreached = unreached.has(score.row.id);
+    if (failed === undefined && !isUnreached && !isNearlyFull(score.row)) yield score;
+    else last.push({ ...score, ...failed, isUnreached });
   }
   yield* last.toSorted((left, right) => (isBetter(left, right) ? -1 : 1));
   return undefined;

@@ -34,6 +34,7 @@ import { placeService, type ServicePlacement } from './place-service.ts';
 import { hasRunThere, isSticky, rememberedNodeId } from './sticky-node.ts';
 import { mayBeHeir } from './vacancies.ts';
 import { mayRegroup } from '../volumes/rules/group-node.ts';
+import { joinWaitMs } from './join-wait.ts';
 
 /**
  * Decider that assigns allocated tasks to nodes, one service per call, or records why no node fits.
@@ -86,6 +87,8 @@ export class Scheduler implements Decider {
     }
     budget.spend(index.nodeCount >> 4);
     const { clusterMs } = now;
+    const waitMs = joinWaitMs(view, service, waiting, clusterMs);
+    if (waitMs > 0) return { ...noDecision, wakeAtMs: now.nowMs + waitMs };
     const holds = new Map<SpecRevisionRow, Hold | undefined>();
     const holdOf = (revision: SpecRevisionRow): Hold | undefined => {
       if (!holds.has(revision))

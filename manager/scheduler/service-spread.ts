@@ -10,6 +10,7 @@ import { isNearlyFull } from './node-score.ts';
 import { demandOf } from './place-group.ts';
 import { addTo } from './service-counts.ts';
 import { labelValue } from './spread.ts';
+import { unreachedNodes } from '../specs/paths.ts';
 
 /** The nodes as they will be after the moves planned so far, shared by the services of one plan. */
 export class PlannedNodes {
@@ -77,6 +78,7 @@ export class ServiceSpread {
   readonly #demand: Demand;
   readonly #pipeline: FilterPipeline;
   readonly #failing: ReadonlyMap<string, unknown>;
+  readonly #unreached: ReadonlySet<string>;
   /** Number of the service's tasks per node id and per preference group. */
   readonly #counts = new Map<string, number>();
   readonly #arrivals = new Map<string, number>();
@@ -92,6 +94,7 @@ export class ServiceSpread {
     this.#demand = demandOf(view, id, current.spec);
     this.#pipeline = new FilterPipeline(this.#demand);
     this.#failing = index.failures.nodesOf({ id, specVersion: current.version }, clusterMs);
+    this.#unreached = unreachedNodes(view, current.spec);
     const tasks = view.tasksOfService(id).filter((task) => isLive(task) && isPlaced(task));
     for (const task of tasks.toSorted((left, right) => left.slot - right.slot)) {
       const node = view.node(task.nodeId);
@@ -144,7 +147,7 @@ export class ServiceSpread {
 
   /** True when the scheduler would place one more task of the service on the node. */
   fits(node: NodeRow): boolean {
-    if (isNearlyFull(node)) return false;
+    if (isNearlyFull(node) || this.#unreached.has(node.id)) return false;
     return !this.#failing.has(node.id) && this.#pipeline.admits(this.#offer(node));
   }
 
@@ -158,6 +161,8 @@ export class ServiceSpread {
     const pipeline = new FilterPipeline(this.#demand);
     if (!pipeline.admits(this.#offer(node))) return pipeline.explain();
     if (isNearlyFull(node)) return 'the disk of the node that could take a task is nearly full';
+    if (this.#unreached.has(node.id))
+      return 'other nodes cannot reach the node that could take a task';
     return 'its tasks failed recently on the node that could take one';
   }
 

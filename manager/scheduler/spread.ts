@@ -93,7 +93,12 @@ class Fork implements Branch {
   readonly #open: Readonly<Record<Reluctance, Set<Branch>>>;
 
   constructor(branches: Branch[]) {
-    this.#open = [new Set(branches), new Set(branches), new Set(branches)] as const;
+    this.#open = [
+      new Set(branches),
+      new Set(branches),
+      new Set(branches),
+      new Set(branches),
+    ] as const;
     this.tasks = branches.reduce((sum, branch) => sum + branch.tasks, 0);
   }
 

@@ -203,6 +203,8 @@ export class Doctor {
 
 function targetsAt(address: string, scope: Extract<Scope, { kind: 'cluster' }>): ProbeTarget[] {
   const { vxlanPort, wireGuardPort } = scope;
+  if (scope.isEncrypted === true && wireGuardPort !== undefined)
+    return [newProbeTarget({ address, port: wireGuardPort, measureMtu: true })];
   return [
     newProbeTarget({ address, port: vxlanPort, measureMtu: true }),
     ...(wireGuardPort === undefined ? [] : [newProbeTarget({ address, port: wireGuardPort })]),

@@ -6,7 +6,7 @@ import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { isEncrypted, isOverlay, mtuOption } from '../../common/pure/network-kinds.ts';
 import { consensusAddress } from '../../manager/membership/addresses.ts';
 import { nodeHasFeature } from '../../manager/store/levels.ts';
-import { NodeState } from '../../proto/gen/objects.ts';
+import { MeshStage, NodeState } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
 import type { ManagerPort, NodeInfo, Scope } from './judge/observation.ts';
 
@@ -42,12 +42,15 @@ export function planCluster({ cluster, nodes, networks }: ClusterState): Plan {
   const isLimited =
     mtus.length > 0 && mtus.every((mtu) => Number.isInteger(mtu) && mtu >= mtuBytesMin);
   const vxlanPort = cluster.lifecycle.dataPathPort || defaultDataPathPort;
-  const hasEncrypted = overlays.some(({ spec }) => isEncrypted(spec));
+  const stage = cluster.lifecycle.mesh?.stage ?? MeshStage.meshClear;
+  const hasEncrypted =
+    stage !== MeshStage.meshClear || overlays.some(({ spec }) => isEncrypted(spec));
   return {
     scope: {
       kind: 'cluster',
       vxlanPort,
       wireGuardPort: hasEncrypted ? wireGuardPort(vxlanPort) : undefined,
+      isEncrypted: stage >= MeshStage.meshSending,
     },
     nodes: named.map(({ node, name }) => planNode(node, name, managerPorts)),
     managerPorts,
@@ -78,6 +81,8 @@ function planNode(node: NodeView, name: string, ports: readonly ManagerPort[]): 
     isDrained: node.spec.availability === NodeAvailability.drain,
     isOld: description !== undefined && !nodeHasFeature(description.levelMax, 'doctor'),
     isUnreachableManager: node.manager?.reachable === false,
+    isManager: node.manager !== undefined,
+    pathFaults: description?.paths?.faults,
     dataPathAddress: parseIpv4(address) === undefined ? '' : address,
     encryptionError: description?.encryptionError ?? '',
     certificateEndMs: description?.certificate?.notAfterMs,

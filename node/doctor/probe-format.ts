@@ -5,6 +5,7 @@
 import { newProbeArrival, type ProbeArrival } from '../../proto/gen/diagnosis.ts';
 import { at, listAt, parseOutput, textAt } from '../../worker/dataplane/kernel/json-output.ts';
 import { vni } from '../../worker/dataplane/kernel/nft-table.ts';
+import { ladder, smallestBytes } from './judge/mtu-ladder.ts';
 
 /** Every probe is sent this often, so that a lost packet is not taken for a closed path. */
 export const rounds = 3;
@@ -12,30 +13,6 @@ export const roundGapMs = 100;
 
 /** Size of the IPv4 and UDP headers. */
 const headerBytes = 28;
-const smallestBytes = 100;
-/** Common MTUs. The measured path MTU is the largest of them that arrives. */
-const ladder = [
-  smallestBytes,
-  576,
-  1000,
-  1200,
-  1280,
-  1300,
-  1350,
-  1380,
-  1400,
-  1420,
-  1440,
-  1450,
-  1460,
-  1480,
-  1492,
-  1500,
-  4000,
-  8000,
-  8900,
-  9000,
-];
 /** The label of the probe that has the sender's full MTU. Every other probe is labelled with its size. */
 const fullLabel = 0xffff;
 

@@ -226,7 +226,6 @@ export interface PeerMemory {
   readonly silentNodes: readonly string[];
   /** Tasks that have died and that the managers still list as serving. */
   readonly deadTasks: readonly string[];
-  /** Absent before 0.4.0, when every node of `answered_nodes` got traffic. */
   readonly paths: PathMemory | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

@@ -1532,7 +1532,7 @@ export interface NodeDescription {
   readonly diskNearlyFull: boolean;
   /** Absent while the node is at `MESH_CLEAR`. */
   readonly mesh: MeshReport | undefined;
-  /** Absent if the node does not test its paths to other nodes. */
+  /** Absent until the node has tested its paths to other nodes. */
   readonly paths: PathReport | undefined;
   /** One for each floating address in the node's topology. */
   readonly floating: readonly FloatingReport[];
@@ -1932,7 +1932,7 @@ export function readFloatingReport(reader: Reader): FloatingReport {
 }
 
 export interface PathReport {
-  /** True once the test of any path has a result. */
+  /** True once half of the node's paths are proven, or all are tested and one is proven. */
   readonly tested: boolean;
   /** In order of node id. */
   readonly faults: readonly PathFault[];

@@ -52,6 +52,8 @@ export interface ServiceCondition {
   readonly UpToDate: number;
   /** An extra replica that the scheduler refuses to start. */
   readonly RefusedTaskID?: string | undefined;
+  /** Says that other nodes cannot reach some tasks. Only a request for one service gets it. */
+  readonly Warning?: string | undefined;
   /** The service's last update or rollback, if it has had one. */
   readonly Update?: UpdateNews | undefined;
 }

@@ -18,6 +18,8 @@ export const problemKinds = {
   'backup-damaged': 'critical',
   'quorum-at-risk': 'warning',
   'node-down': 'warning',
+  'node-unreachable': 'warning',
+  'path-mtu': 'warning',
   'node-warning': 'warning',
   'address-at-risk': 'warning',
   'reboot-unfinished': 'warning',

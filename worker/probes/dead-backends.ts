@@ -14,8 +14,8 @@ import type {
   Topology,
 } from '../../proto/gen/dispatcher.ts';
 import { encodePeerMemory, newPeerMemory, type PeerMemory } from '../../proto/gen/node.ts';
-import { TaskState, type TaskStatus } from '../../proto/gen/objects.ts';
-import { hasBridges, type NodePlan } from '../dataplane/kernel/node-plan.ts';
+import { TaskState, type PathReport, type TaskStatus } from '../../proto/gen/objects.ts';
+import { needsKernelState, type NodePlan } from '../dataplane/kernel/node-plan.ts';
 import { PeerDetector } from '../dataplane/liveness/peer-detector.ts';
 import type { PeerChange, PeerState } from '../dataplane/liveness/peer-detector.ts';
 import {
@@ -27,6 +27,10 @@ import {
   someBackend,
   type Exclusions,
 } from '../dataplane/liveness/exclusions.ts';
+import { packetSize } from '../dataplane/liveness/path-echo.ts';
+import { PathTable } from '../dataplane/liveness/path-table.ts';
+import { isFault, type PathResult } from '../dataplane/liveness/path-trial.ts';
+import { PathProver } from './path-prover.ts';
 import { LostTasks, type LostTasksParts } from './lost-tasks.ts';
 import { deadContainersMetric, peerLossesMetric, peersMetric, peerStates } from './metrics.ts';
 import type { PeerSockets } from './port.ts';
@@ -69,6 +73,8 @@ export interface DeadBackendsParts {
   readonly changed: (setIds: readonly string[]) => void;
   /** Called when `probeReport` has a new value. */
   readonly reportChanged?: () => void;
+  /** Called when `pathReport` has a new value. */
+  readonly pathsChanged?: () => void;
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
@@ -77,13 +83,15 @@ export interface DeadBackendsParts {
 
 /**
  * Finds backends that the managers still list but that cannot serve: dead containers on any node,
- * and tasks on nodes that stopped answering probes.
+ * and tasks on nodes that stopped answering probes or to which no path is proven.
  */
 export class DeadBackends {
   readonly #parts: DeadBackendsParts;
   readonly #detector: PeerDetector;
   readonly #prober: Prober | undefined;
   readonly #exchange: ReportExchange | undefined;
+  readonly #paths: PathTable;
+  readonly #prover: PathProver | undefined;
   readonly #lostTasks: LostTasks;
   readonly #stateChanged = new Wakeup();
   readonly #countLosses: (by: number) => void;
@@ -91,6 +99,9 @@ export class DeadBackends {
   readonly #lostAtMs = new Map<string, number>();
   #exclusions: Exclusions;
   #plan: NodePlan | undefined;
+  /** The topology of the last evaluation. */
+  #topology: Topology | undefined;
+  #pathReport: PathReport | undefined;
   #probeReport = newProbeReport();
   /**
    * Local tasks whose containers exited while the engine was down. Their status still says RUNNING.
@@ -101,18 +112,17 @@ export class DeadBackends {
 
   constructor(parts: DeadBackendsParts) {
     const { peerSockets: sockets, clock, log } = parts;
-    const { answeredNodes, silentNodes, deadTasks } = parts.state().peers ?? newPeerMemory();
+    const { answeredNodes, silentNodes, deadTasks, paths } = parts.state().peers ?? newPeerMemory();
     const detector = new PeerDetector(parts.nodeId, {
       answered: answeredNodes,
       silent: silentNodes,
     });
     this.#parts = parts;
     this.#detector = detector;
-    this.#exclusions = {
-      ...noneDead,
-      tasks: new Set(deadTasks),
-      silentNodes: new Set(silentNodes),
-    };
+    this.#paths = new PathTable(parts.nodeId, paths);
+    this.#paths.follow(parts.state().topology, nodesWithBackends(parts.state().endpoints.values()));
+    this.#pathReport = this.#paths.report;
+    this.#exclusions = { ...noneDead, tasks: new Set(deadTasks), ...this.#excludedNodes() };
     this.#countLosses = (parts.metrics ?? noMetrics).counter(peerLossesMetric);
     this.#lostTasks = new LostTasks({
       clock,
@@ -145,7 +155,9 @@ export class DeadBackends {
         this.#stateChanged.notify();
       },
       alarmed: (alarm) => this.#prober?.check(alarm),
+      echoed: (nodeId, echo) => this.#prover?.receive(nodeId, echo),
     });
+    this.#prover = this.#newProver(sockets);
   }
 
   /** The state of every other node that has a tunnel address, by node id. */
@@ -155,10 +167,11 @@ export class DeadBackends {
     return new Map(others.map(({ nodeId }) => [nodeId, this.#detector.stateOf(nodeId)]));
   }
 
-  /** One warning for each peer whose tasks this node has not reached for a while. */
+  /** One warning for each peer whose tasks this node has not reached for a while. The managers word the faults of `pathReport` themselves. */
   get warnings(): readonly string[] {
     const nowMs = this.#parts.clock.nowMs();
     return [...this.#detector.silent]
+      .filter((nodeId) => !this.#paths.isUnreachable(nodeId))
       .filter((nodeId) => nowMs - (this.#lostAtMs.get(nodeId) ?? Infinity) >= unreachableMs)
       .flatMap((nodeId) => this.#plan?.peers.get(nodeId)?.dataPathAddress ?? [])
       .map(
@@ -172,6 +185,17 @@ export class DeadBackends {
     return this.#probeReport;
   }
 
+  /** The results of the path tests, for the node's description. */
+  get pathReport(): PathReport | undefined {
+    return this.#pathReport;
+  }
+
+  /** False once the path to the node is known to carry no traffic. */
+  reaches(nodeId: string): boolean {
+    if (this.#detector.silent.has(nodeId) || this.#paths.isUnreachable(nodeId)) return false;
+    return !this.#exclusions.barredNodes.has(nodeId);
+  }
+
   /** Returns the endpoint set without the backends that this node has found dead or unreachable. */
   filter(set: EndpointSet): EndpointSet {
     return inRotation(set, this.#exclusions);
@@ -179,7 +203,9 @@ export class DeadBackends {
 
   /** To be called when the endpoint sets or the topology have changed. */
   stateChanged(): void {
-    this.#stateChanged.notify();
+    // A new peer must count as unproven before the sinks get its backends.
+    if (this.#parts.state().topology !== this.#topology) this.#evaluate();
+    else this.#stateChanged.notify();
   }
 
   /** Call this with the result of every check of the engine's availability. */
@@ -193,9 +219,9 @@ export class DeadBackends {
    */
   planned(plan: NodePlan): void {
     if (plan === this.#plan) return;
-    const isFirst = this.#plan === undefined;
+    const hasNewPeers = plan.peers.size !== this.#plan?.peers.size;
     this.#plan = plan;
-    if (isFirst) this.#evaluate();
+    if (hasNewPeers) this.#evaluate();
     else this.#stateChanged.notify();
   }
 
@@ -223,6 +249,7 @@ export class DeadBackends {
     await using group = new TaskGroup(signal);
     group.spawn('peer probes', async (inner) => await this.#prober?.run(inner));
     group.spawn('peer reports', async (inner) => await this.#exchange?.run(inner));
+    group.spawn('path tests', async (inner) => await this.#prover?.run(inner));
     group.spawn('stopped attachments', (inner) => attachments.run(evaluate, inner));
     group.spawn('lost tasks', (inner) => this.#lostTasks.run(inner));
     group.spawn('evaluation', async (inner) => {
@@ -237,9 +264,12 @@ export class DeadBackends {
 
   #evaluate(): void {
     const { nodeId, state, attachments, changed } = this.#parts;
-    const { endpoints } = state();
+    const { endpoints, topology } = state();
+    const targets = nodesWithBackends(endpoints.values());
+    this.#topology = topology;
+    this.#paths.follow(topology, targets);
     attachments.follow(endpoints.values());
-    this.#retarget();
+    this.#retarget(targets);
     const before = this.#exclusions;
     const ownTasks = this.#deadTasks();
     this.#restarting = new Set(ownTasks.values().filter((taskId) => this.#mayRestart(taskId)));
@@ -251,7 +281,7 @@ export class DeadBackends {
     const after = {
       tasks: new Set(dead.values().flatMap(({ tasks }) => tasks)),
       attachments: new Set(dead.values().flatMap((ofNode) => ofNode.attachments)),
-      silentNodes: new Set(this.#detector.silent),
+      ...this.#excludedNodes(),
     };
     this.#exclusions = after;
     const own = dead.get(nodeId) ?? noneDead;
@@ -260,6 +290,55 @@ export class DeadBackends {
     this.#remember();
     const setIds = affectedSets(endpoints.values(), { before, after });
     if (setIds.length > 0) changed(setIds);
+    this.#reportPaths();
+  }
+
+  #excludedNodes(): Pick<Exclusions, 'silentNodes' | 'barredNodes'> {
+    const { doubted, barred } = this.#paths;
+    return { silentNodes: this.#detector.silent.union(doubted), barredNodes: barred };
+  }
+
+  #newProver(sockets: PeerSockets): PathProver {
+    const addressOf = (id: string): string => this.#plan?.peers.get(id)?.tunnelAddress ?? '';
+    return new PathProver({
+      clock: this.#parts.clock,
+      send: (nodeId, bytes) => {
+        if (addressOf(nodeId) !== '') this.#exchange?.sendEcho(addressOf(nodeId), bytes);
+      },
+      probe: (nodeId, answered) => {
+        const path = { from: this.#plan?.tunnel?.address ?? '', to: addressOf(nodeId) };
+        if (path.to === '') return () => undefined;
+        return sockets.probe(path, (outcome) => {
+          if (outcome !== 'answered') return;
+          this.#detector.noteEarly(nodeId);
+          answered();
+        });
+      },
+      wasProven: (nodeId) => this.#paths.wasProven(nodeId),
+      resultOf: (nodeId) => this.#paths.resultOf(nodeId),
+      changed: this.#notePath.bind(this),
+    });
+  }
+
+  #notePath(nodeId: string, result: PathResult): void {
+    const { log } = this.#parts;
+    const peer = this.#plan?.peers.get(nodeId);
+    const fields = { nodeId, address: peer?.dataPathAddress, ...result };
+    if (isFault(result)) log.at('warn', 'the path to a peer fails its test', fields);
+    else if (isFault(this.#paths.resultOf(nodeId)))
+      log.at('info', 'the path to a peer passes its test again', fields);
+    if (!isFault(result) && peer !== undefined) this.#exchange?.greet(peer.tunnelAddress);
+    this.#paths.take(nodeId, result);
+    // The scheduler waits for a new node's first report.
+    if (this.#pathReport === undefined) this.#evaluate();
+    else this.#stateChanged.notify();
+  }
+
+  #reportPaths(): void {
+    const { report } = this.#paths;
+    if (JSON.stringify(report) === JSON.stringify(this.#pathReport)) return;
+    this.#pathReport = report;
+    this.#parts.pathsChanged?.();
   }
 
   #mayRestart(taskId: string): boolean {
@@ -285,15 +364,13 @@ export class DeadBackends {
    * Updates which peers are probed. Until the first plan arrives, peers that were unresponsive
    * before a restart stay marked so.
    */
-  #retarget(): void {
+  #retarget(targets: ReadonlySet<string>): void {
     if (this.#plan === undefined) return;
     const { endpoints, topology } = this.#parts.state();
     const { tunnel, peers: planned } = this.#plan;
-    // A node without bridges has no tunnel device.
-    const peers = (hasBridges(this.#plan) ? [...planned.values()] : []).map(
+    const peers = (needsKernelState(this.#plan) ? [...planned.values()] : []).map(
       ({ nodeId, tunnelAddress }) => [nodeId, tunnelAddress] as const,
     );
-    const targets = nodesWithBackends(endpoints.values());
     this.#prober?.retarget(
       { address: tunnel?.address ?? '', peers: new Map(peers.filter(([id]) => targets.has(id))) },
       {
@@ -302,6 +379,10 @@ export class DeadBackends {
       },
     );
     this.#exchange?.setPeers(new Map(peers), targets);
+    this.#prover?.retarget(
+      this.#paths.peers.intersection(new Map(peers)),
+      tunnel && topology && packetSize(tunnel, topology, endpoints.values()),
+    );
     this.#reportOn([...this.#detector.watched]);
   }
 
@@ -328,6 +409,7 @@ export class DeadBackends {
       } else if (kind === 'back') {
         log.at('info', 'peer answers probes again; its tasks return to the rotation', fields);
       }
+      this.#prover?.test(nodeId);
       if (kind !== 'lost' && peer !== undefined) this.#exchange?.greet(peer.tunnelAddress);
     }
     this.#evaluate();
@@ -335,10 +417,12 @@ export class DeadBackends {
 
   #remember(): void {
     const { state, remember } = this.#parts;
+    const { provenNodes, faults } = this.#paths.memory;
     const memory = newPeerMemory({
       answeredNodes: [...this.#detector.answered].toSorted(),
       silentNodes: [...this.#detector.silent].toSorted(),
       deadTasks: [...this.#exclusions.tasks].toSorted(),
+      paths: provenNodes.length + faults.length > 0 ? { provenNodes, faults } : undefined,
     });
     const stored = state().peers ?? newPeerMemory();
     if (!equalBytes(encodePeerMemory(memory), encodePeerMemory(stored))) remember(memory);

@@ -5,7 +5,7 @@ import { limits } from '../../common/pure/limits.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { decodePeerReport, encodePeerReport, newPeerReport } from '../../proto/gen/node.ts';
-import type { PeerReport } from '../../proto/gen/node.ts';
+import type { PathEcho, PeerReport } from '../../proto/gen/node.ts';
 import type { Alarm } from '../dataplane/liveness/peer-detector.ts';
 import { turn } from '../dataplane/liveness/probe-schedule.ts';
 import { isSameDead, reportCyclePeriods, ReportTable } from '../dataplane/liveness/report-table.ts';
@@ -30,6 +30,7 @@ export interface ReportExchangeParts {
   /** Called when `alarming` has changed. */
   readonly guardsChanged: () => void;
   readonly alarmed: (alarm: Alarm) => void;
+  readonly echoed: (nodeId: string, echo: PathEcho) => void;
 }
 
 /**
@@ -95,6 +96,11 @@ export class ReportExchange {
   /** Exchanges reports with a peer that may have missed some. */
   greet(address: string): void {
     this.#socket?.send(address, this.#encode({ wantsReply: true }));
+  }
+
+  /** Sends a datagram of `encodeEcho`. It shares the reports' flow, and so passes the same firewalls. */
+  sendEcho(address: string, bytes: Uint8Array): void {
+    this.#socket?.send(address, bytes);
   }
 
   /** Asks all peers to probe some nodes. */
@@ -168,6 +174,7 @@ export class ReportExchange {
     const nodeId = this.#peers.get(from);
     const report = nodeId === undefined ? undefined : decoded(bytes);
     if (nodeId === undefined || report === undefined) return;
+    if (report.echo !== undefined) return this.#parts.echoed(nodeId, report.echo);
     const wasAlarming = this.alarming.has(nodeId);
     if (this.#table.take(nodeId, report, clock.nowMs())) changed();
     const isNew = wasAlarming !== this.alarming.has(nodeId);

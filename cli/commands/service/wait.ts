@@ -124,6 +124,7 @@ async function followService(
     progress = step.progress;
     show(shown, screen, step);
     if (step.verdict.kind !== 'waiting') {
+      if (condition?.Warning) context.err(`Warning: ${printable(condition.Warning)}\n`);
       return { result: await withCause(context, step.verdict, progress, signal) };
     }
     if (condition?.State === 'failed' && isUnready(condition) && !isUpdating(service))

@@ -72,8 +72,17 @@ export class StatusWriter {
 
   differsOnlyInWarnings(nodeId: NodeId, status: SeenStatus): boolean {
     const { view } = this.#parts.proposer;
-    const { warnings = [], diskNearlyFull = false } = view.node(nodeId)?.status.description ?? {};
-    const description = status.description && { ...status.description, warnings, diskNearlyFull };
+    const {
+      warnings = [],
+      diskNearlyFull = false,
+      paths,
+    } = view.node(nodeId)?.status.description ?? {};
+    const description = status.description && {
+      ...status.description,
+      warnings,
+      diskNearlyFull,
+      paths,
+    };
     return nodeStatusOp(view, nodeId, { ...status, description }) === undefined;
   }
 

@@ -17,6 +17,7 @@ import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNetworkOf } from './assignment.ts';
+import { provesPaths } from '../../specs/paths.ts';
 
 /** Addresses of a node, besides its data path address, that are sent to the other nodes. */
 const maxPeerAddresses = 8;
@@ -36,7 +37,7 @@ export function topologyOf(view: StoreView): Topology {
       .networks()
       .filter(({ allocation }) => allocation?.subnet)
       .map(nodeNetworkOf),
-    peers: nodes.flatMap((node) => peerOf(node) ?? []),
+    peers: nodes.flatMap((node) => peerOf(node, hasFeature(view, 'provenPaths')) ?? []),
     dataPathPort: dataPathPortOf(view),
     routes: nodeRouteSettings(routeSettingsOf(view)),
     drainedNodes: nodes.filter(isDrained).map(({ id }) => id),
@@ -96,6 +97,7 @@ export function isSamePeer(before: NodeRow | undefined, after: NodeRow | undefin
     was?.dataPathAddress === is?.dataPathAddress &&
     was?.tunnelAddress === is?.tunnelAddress &&
     was?.localIngressOnly === is?.localIngressOnly &&
+    was?.provesPaths === is?.provesPaths &&
     was?.wireguardKey === is?.wireguardKey &&
     was?.otherAddresses.join() === is?.otherAddresses.join()
   );
@@ -105,7 +107,8 @@ function isDrained(node: NodeRow | undefined): boolean {
   return node?.spec.availability === NodeAvailability.drain;
 }
 
-function peerOf({ id, tunnel, status }: NodeRow): Peer | undefined {
+function peerOf(node: NodeRow, hasProofs = true): Peer | undefined {
+  const { id, tunnel, status } = node;
   const tunnelAddress = tunnel?.address.split('/')[0] ?? '';
   const { dataPathAddress = '', localIngressOnly = false } = status.description ?? {};
   // Validate the addresses: a node writes its own description, and other nodes put it into kernel
@@ -124,5 +127,6 @@ function peerOf({ id, tunnel, status }: NodeRow): Peer | undefined {
     localIngressOnly,
     wireguardKey,
     otherAddresses,
+    provesPaths: hasProofs && provesPaths(node),
   });
 }

@@ -13,6 +13,7 @@ import { mapInSteps, type Steps } from '../../../common/pure/steps.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
 import { findService } from '../services/service.ts';
 import type { ServiceRow } from '../../store/rows.ts';
+import { pathWarning } from '../../specs/path-warning.ts';
 
 /** What the daemon adds to the store's contents. */
 export interface DaemonFacts {
@@ -64,7 +65,11 @@ export class ProblemControl implements ProblemApi {
       const service = view.service(id);
       return service ? [serviceCondition(view, service, Math.max(view.clusterMs, wallMs()))] : [];
     };
-    if (ref !== undefined) return judge(findService(proposer.view, ref));
+    if (ref !== undefined) {
+      const service = findService(proposer.view, ref);
+      const [condition] = judge(service);
+      return condition ? [{ ...condition, Warning: pathWarning(proposer.view, service) }] : [];
+    }
     return (await this.#slicer.run(mapInSteps(proposer.view.services(), judge), signal)).flat();
   }
 

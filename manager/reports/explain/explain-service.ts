@@ -30,6 +30,8 @@ import { isParked } from '../../volumes/rules/in-place.ts';
 import { isWorking, servesTraffic } from '../../specs/serving.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
+import { nodeList, pathWarning } from '../../specs/path-warning.ts';
+import { unreachedNodes } from '../../specs/paths.ts';
 
 /** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */
 export interface Waiting {
@@ -81,6 +83,8 @@ export function explainService(
       endpointError,
       ...homeNotes(view, service),
       fullDiskNote(view, service),
+      unreachedNote(view, service),
+      pathWarning(view, service) ?? '',
       omitted > 0 ? `not shown: ${counted(omitted, 'more group')} of tasks` : '',
     ].filter(Boolean),
     Waiting: groups.slice(0, maxExplainGroups),
@@ -95,6 +99,13 @@ function fullDiskNote(view: StoreView, { current }: ServiceRow): string {
   if (full.length === 0 || current.spec.mode?.mode?.kind.startsWith('global') === true) return '';
   const names = shortList(full.map(nodeName).toSorted());
   return `the disk is nearly full on ${names}: a new task goes there only if it can run nowhere else`;
+}
+
+function unreachedNote(view: StoreView, { current: { spec } }: ServiceRow): string {
+  const ids = unreachedNodes(view, spec);
+  if (ids.size === 0 || spec.mode?.mode?.kind.startsWith('global') === true) return '';
+  const names = nodeList(view.nodes().filter(({ id }) => ids.has(id)));
+  return `other nodes have no working path to ${names}: a new task goes there only if it can run nowhere else`;
 }
 
 /** The service's tasks that should run and do not. Unlike `explainService`, it judges no node. */

@@ -13,6 +13,7 @@ import { missingImageFindings } from './images.ts';
 import { networkFindings } from './networks.ts';
 import { nodeFindings, quorumFindings } from './nodes.ts';
 import { notifierFindings } from './notifiers.ts';
+import { pathFindings } from './paths.ts';
 import { refusalFindings } from './refusals.ts';
 import { releaseFindings } from './releases.ts';
 import { repeatsServiceDown, routeFindings } from './routes.ts';
@@ -27,6 +28,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   restoreFindings,
   encryptionFindings,
   nodeFindings,
+  pathFindings,
   addressFindings,
   routeFindings,
   refusalFindings,

@@ -24,6 +24,7 @@ const features: Readonly<Record<Capability, string>> = {
   overlay: 'overlay networks',
   encryption: 'encrypted networks',
   mesh: 'encryption of all traffic',
+  paths: 'tests of paths',
   labels: 'shoal.* labels',
   'container-options': 'privileges, swap, generic resources and shoal.container.* labels',
   sharing: 'shared namespaces, volumes_from and hooks',

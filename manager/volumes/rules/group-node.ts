@@ -9,6 +9,7 @@ import { isDown } from './copies.ts';
 import { missedTarget, isOpen, memberOf, type Member } from './group-member.ts';
 import { groupsAmong, isGrouped, isHub, isRequired, membersWith, placedTasks } from './groups.ts';
 import { isStranded, keepsVolumes } from './holds.ts';
+import { unreachedNodes } from '../../specs/paths.ts';
 
 /** What only some callers know. */
 export interface GroupFacts {
@@ -141,6 +142,7 @@ function bestNode(
     .filter((task) => isPlaced(task) && !isTerminal(task));
   const plannedFor = ({ id }: NodeRow): readonly Member[] =>
     members.filter(({ service }) => service.current.spec.group?.nodeId === id);
+  let unreached: ReadonlySet<string> | undefined;
   const scores: readonly Score[] = [
     (node) => plannedFor(node).some(({ service }) => isBeingReleased(view, service)),
     (node) => allowedOn(node).filter((one) => isHub(one)).length,
@@ -149,6 +151,7 @@ function bestNode(
     ({ id }) => tasks.some(({ nodeId }) => nodeId === id),
     (node) => facts.fits?.(allowedOn(node), node) !== false,
     ...(facts.preferences ?? []),
+    ({ id }) => !(unreached ??= unreachedBy(view, members)).has(id),
     (node) => plannedFor(node).length,
     ({ id }) => -view.tasksOfNode(id).filter(isLive).length,
   ];
@@ -165,6 +168,10 @@ function bestNode(
     best = best.filter((_, index) => values[index] === top);
   }
   return best[0];
+}
+
+function unreachedBy(view: StoreView, members: readonly Member[]): ReadonlySet<string> {
+  return new Set(members.flatMap(({ service }) => [...unreachedNodes(view, service.current.spec)]));
 }
 
 /** A release writes one spec at a time, so only its plan has seen the whole group. */

@@ -6,6 +6,7 @@ import type {
   TraceTrafficResponse,
 } from '../../../proto/gen/diagnosis.ts';
 import type { DoctorFinding } from '../../../proto/http/doctor-report.ts';
+import type { PathFault } from '../../../proto/gen/objects.ts';
 
 /** A value, or the error text if it could not be obtained. */
 export type Attempt<Value> =
@@ -27,6 +28,9 @@ export interface NodeInfo {
   /** Expiry time of the certificate that the node last reported. */
   readonly certificateEndMs?: number | undefined;
   readonly isUnreachableManager: boolean;
+  readonly isManager?: boolean;
+  /** The paths that fail the node's own tests. */
+  readonly pathFaults?: readonly PathFault[] | undefined;
 }
 
 export interface Inspection {
@@ -70,6 +74,8 @@ export type Scope =
       readonly vxlanPort: number;
       /** The WireGuard port; undefined while no network is encrypted. */
       readonly wireGuardPort: number | undefined;
+      /** True when WireGuard carries all traffic, so that the VXLAN port does not matter. */
+      readonly isEncrypted?: boolean;
     }
   | { readonly kind: 'noSwarm' }
   | { readonly kind: 'notManager' }

@@ -1,6 +1,6 @@
 // The checks of the paths between nodes. A finding belongs to the receiver and names the senders.
 import { peerPort, tunnelDevice } from '../../../common/pure/data-plane.ts';
-import type { ProbeArrival } from '../../../proto/gen/diagnosis.ts';
+import { newProbeArrival, type ProbeArrival } from '../../../proto/gen/diagnosis.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { isMixed, natVerdict } from './nat.ts';
 import {
@@ -17,6 +17,9 @@ import {
   type Observation,
   type Verdict,
 } from './observation.ts';
+import { networkMtuRemedy, portRemedy } from '../../../common/pure/path-diagnosis.ts';
+import { hasTunnel, isSpareTunnel, reportedMtu } from './tunnels.ts';
+import { probedSizeUpTo } from './mtu-ladder.ts';
 
 /** What one sender's probes showed at one receiver. */
 interface Path {
@@ -60,6 +63,13 @@ export function judgeManagerPorts(seen: Observation): Finding[] {
 export function judgeDataPorts({ scope, nodes }: Observation): Finding[] {
   if (scope.kind !== 'cluster') return [onCluster(localOnly(scope))];
   const { vxlanPort, wireGuardPort } = scope;
+  if (scope.isEncrypted === true && wireGuardPort !== undefined)
+    return nodes.flatMap((node) => [
+      ...deadTunnels(node, nodes, wireGuardPort),
+      ...[...ownPortVerdicts(node, vxlanPort), ...gaps(node, nodes)].map((one) =>
+        on(node.name, one),
+      ),
+    ]);
   const ports = [vxlanPort, ...(wireGuardPort === undefined ? [] : [wireGuardPort])];
   return nodes.flatMap((node) => {
     const blocked = ports.flatMap((port) => {
@@ -69,8 +79,7 @@ export function judgeDataPorts({ scope, nodes }: Observation): Finding[] {
       if (from.length === 0) return [];
       const use = port === vxlanPort ? 'VXLAN' : 'WireGuard';
       const message = `${port}/udp (${use}) is blocked from ${sendersText(from, paths)}`;
-      const fix = `allow ${port}/udp between the nodes in every firewall on the way, for example "ufw allow from <node> to any port ${port} proto udp"`;
-      return [on(node.name, fail(message, fix), namesOf(from))];
+      return [on(node.name, fail(message, portRemedy(port)), namesOf(from))];
     });
     const own = [...ownPortVerdicts(node, vxlanPort), ...gaps(node, nodes)];
     return [
@@ -79,6 +88,27 @@ export function judgeDataPorts({ scope, nodes }: Observation): Finding[] {
       ...silence(node, nodes, vxlanPort),
       ...own.map((one) => on(node.name, one)),
     ];
+  });
+}
+
+/** In an encrypted cluster a lost probe matters only if the tunnel is dead too. */
+function deadTunnels(
+  node: NodeObservation,
+  nodes: readonly NodeObservation[],
+  port: number,
+): Finding[] {
+  const paths = pathsTo(node, nodes, port);
+  const dead = paths.filter(({ sender, arrival }) => !arrival && !hasTunnel(sender, node));
+  const groups = Map.groupBy(dead, ({ sender }) => isSpareTunnel(sender, node, nodes));
+  return [...groups].map(([isSpare, group]) => {
+    const senders = sendersText(group, paths);
+    const verdict = isSpare
+      ? warn(
+          `there is no tunnel to ${senders}, so the tasks of these workers do not reach each other`,
+          `between two workers behind NAT that is expected; otherwise ${portRemedy(port)}`,
+        )
+      : fail(`${port}/udp (WireGuard) is blocked from ${senders}`, portRemedy(port));
+    return on(node.name, verdict, namesOf(group));
   });
 }
 
@@ -139,30 +169,46 @@ function ownPortVerdicts(node: NodeObservation, vxlanPort: number): Verdict[] {
 export function judgeMtu({ scope, nodes }: Observation): Finding[] {
   if (scope.kind !== 'cluster') return [onCluster(localOnly(scope))];
   return nodes.flatMap((node) => {
-    const paths = pathsTo(node, nodes, scope.vxlanPort);
+    const tunnelPort = scope.isEncrypted === true ? scope.wireGuardPort : undefined;
+    const probed = pathsTo(node, nodes, tunnelPort ?? scope.vxlanPort);
+    const paths = tunnelPort === undefined ? probed : probed.flatMap((one) => measured(one, node));
     const byOutcome = Map.groupBy(paths, ({ sender, arrival }) => {
       const { largestBytes, largestUnfragmentedBytes } = arrival ?? {};
       return `${sender.sent?.value} ${largestBytes} ${largestUnfragmentedBytes}`;
     });
     const narrow = [...byOutcome.values()].flatMap((group) =>
-      mtuVerdicts(group, paths).map((one) => on(node.name, one, namesOf(group))),
+      mtuVerdicts(node, group, paths).map((one) => on(node.name, one, namesOf(group))),
     );
     return [...narrow, ...gaps(node, nodes).map((one) => on(node.name, one))];
   });
 }
 
+/** Where NAT keeps the probes out, the sender's own test through the tunnel gives the MTU. */
+function measured({ sender, arrival }: Path, receiver: NodeObservation): Path[] {
+  if (arrival !== undefined) return [{ sender, arrival }];
+  const bytes = reportedMtu(sender, receiver) ?? 0;
+  const sizes = { largestBytes: bytes, largestUnfragmentedBytes: bytes };
+  return bytes === 0 ? [] : [{ sender, arrival: newProbeArrival(sizes) }];
+}
+
 /** Judges the measured MTU of paths. @param paths paths that all have the same outcome */
-function mtuVerdicts(paths: readonly Path[], all: readonly Path[]): Verdict[] {
+function mtuVerdicts(
+  receiver: NodeObservation,
+  paths: readonly Path[],
+  all: readonly Path[],
+): Verdict[] {
   const arrival = paths[0]?.arrival;
   if (arrival === undefined)
     return [skip(`the VXLAN port is blocked from ${sendersText(paths, all)}`)];
-  const neededBytes = paths[0]?.sender.sent?.value ?? 0;
+  // TCP keeps to the smaller MTU of the two ends.
+  const neededBytes = Math.min(paths[0]?.sender.sent?.value ?? 0, receiver.sent?.value ?? Infinity);
   const pathBytes = arrival.largestUnfragmentedBytes;
-  if (pathBytes >= neededBytes) return [];
+  const isOwnSize = neededBytes === paths[0]?.sender.sent?.value;
+  if (pathBytes >= (isOwnSize ? neededBytes : probedSizeUpTo(neededBytes))) return [];
   const isLost = arrival.largestBytes < neededBytes;
   const fate = `packets of ${neededBytes} bytes are ${isLost ? 'lost' : 'fragmented'}`;
   const message = `the path MTU from ${sendersText(paths, all)} is about ${pathBytes}: ${fate}`;
-  const fix = `give the nodes' interfaces the MTU of the path, or create every overlay network, ingress included, with "-o com.docker.network.driver.mtu=${pathBytes}"`;
+  const fix = `give the nodes' interfaces the MTU of the path, or ${networkMtuRemedy(pathBytes)}`;
   return [isLost ? fail(message, fix) : warn(message, fix)];
 }
 

@@ -15,6 +15,7 @@ import {
   type Observation,
   type Verdict,
 } from './observation.ts';
+import { isSpareTunnel, stageOn } from './tunnels.ts';
 
 /** A probe that did not arrive. */
 interface Loss {
@@ -58,6 +59,7 @@ export function judgeOverlay({ scope, nodes }: Observation): Finding[] {
   const losses = paths.flatMap(({ sender, receiver, probe }): Loss[] => {
     const [left, arrived] = [stageOn(sender, probe), stageOn(receiver, probe)];
     if (arrived === TraceStage.traceDelivered) return [];
+    if (scope.isEncrypted === true && isSpareTunnel(sender, receiver, nodes)) return [];
     return left === TraceStage.traceTunnelled
       ? [{ node: receiver, peer: sender, direction: 'from', stage: arrived, probe }]
       : [{ node: sender, peer: receiver, direction: 'to', stage: left, probe }];
@@ -151,13 +153,6 @@ function dnsVerdicts(group: readonly Loss[]): Verdict[] {
   const fix =
     'see the check "rules", and look for rules that match port 53 in the raw, mangle and nat tables';
   return [fail(`${queries} are dropped or redirected before INPUT`, fix)];
-}
-
-function stageOn({ traffic }: NodeObservation, { source, destination }: TrafficProbe): TraceStage {
-  const trace = traffic?.value?.traces.find(
-    (one) => one.source === source && one.destination === destination,
-  );
-  return trace?.stage ?? TraceStage.traceUnseen;
 }
 
 /** What was not tested on the node. */

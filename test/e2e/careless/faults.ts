@@ -308,7 +308,7 @@ export const faults: readonly Fault[] = [
       afterwards(cluster, () => inside.exec('iptables', ['-D', ...rule]));
       await inside.exec('iptables', ['-I', ...rule]);
     },
-    cause: /node n2: .*cannot reach the tasks on the node at /,
+    cause: /node n[23] exchanges no container traffic with n[23]/,
   },
   {
     name: 'squatted',

@@ -128,7 +128,7 @@ async function blocked(host: Host, hook: string, rule: string): Promise<AsyncDis
 
 async function expectNoLeftovers(host: Host): Promise<void> {
   const state = () => sh(host, 'nft list tables; ip -br link');
-  await expect.poll(state, { timeout: 20_000, interval: 200 }).not.toMatch(/doctor|vethshd|shvx/);
+  await expect.poll(state, { timeout: 20_000, interval: 200 }).not.toMatch(/doctor|vethshd|shb-/);
 }
 
 async function sh({ engine }: Host, script: string): Promise<string> {

@@ -11,6 +11,7 @@ import type { SimNode } from '../machines/sim-node.ts';
 import { aliasOf } from '../clients/stack-json.ts';
 import { stackServiceNames } from '../clients/stack-plan.ts';
 import { withoutPrefix } from './holders.ts';
+import { topologyOf } from '../../../manager/agents/dispatcher/topology.ts';
 
 /**
  * Lists the differences between the store and a node's routes, load balancing rules and DNS
@@ -39,14 +40,17 @@ export function unsettledNetworks(
   // from the container's node.
   const isCertain = (line: string): boolean =>
     !stopped.some((name) => line.startsWith(`record ${name} `));
+  const hasTunnel =
+    bridged.length > 0 ||
+    topologyOf(view).peers.some((peer) => peer.provesPaths && peer.nodeId !== node.nodeId);
   const expected = [
-    ...(bridged.length === 0 ? [] : peerLines(node, view)),
+    ...(hasTunnel ? peerLines(node, view) : []),
     ...local.flatMap((one) => routeLines(node, view, one)),
   ];
   const left = bridged.filter((id) => !view.networks().some((network) => network.id === id));
   return [
     ...left.map((id) => `N6: ${node.name} has a bridge of the removed network ${id}`),
-    ...differences(`N6: ${node.name}`, bridged.length === 0 ? node.kernel.traces() : [], []),
+    ...differences(`N6: ${node.name}`, hasTunnel ? [] : node.kernel.traces(), []),
     ...differences(`N6: ${node.name}`, kernelLines(node).filter(isSteady), expected),
     ...steady
       .filter(

@@ -9,6 +9,8 @@ export interface DeadContainers {
 
 export interface Exclusions extends DeadContainers {
   readonly silentNodes: ReadonlySet<string>;
+  /** Nodes to which no path has ever worked. Unlike silent nodes, they are no last resort. */
+  readonly barredNodes: ReadonlySet<string>;
 }
 
 /** A task or an attached container that traffic is sent to. */
@@ -49,8 +51,9 @@ export function affectedSets(
     tasks: before.tasks.symmetricDifference(after.tasks),
     attachments: before.attachments.symmetricDifference(after.attachments),
     silentNodes: before.silentNodes.symmetricDifference(after.silentNodes),
+    barredNodes: before.barredNodes.symmetricDifference(after.barredNodes),
   };
-  if (changed.tasks.size + changed.attachments.size + changed.silentNodes.size === 0) return [];
+  if (Object.values(changed).every(({ size }) => size === 0)) return [];
   return [...sets]
     .filter((set) => someBackend(set, (backend) => isExcluded(backend, changed)))
     .map(({ serviceId }) => serviceId);
@@ -104,15 +107,18 @@ function backendsOf({ members, endpoints }: EndpointSet): Backend[] {
 }
 
 function usable(backends: readonly Backend[], exclusions: Exclusions): Set<string> {
-  const running = backends.filter(({ id }) => !isDead(id, exclusions));
+  const running = backends.filter((backend) => !isUnusable(backend, exclusions));
   const reachable = running.filter(({ nodeId }) => !exclusions.silentNodes.has(nodeId));
   return new Set((reachable.length > 0 ? reachable : running).map(({ id }) => id));
 }
 
-function isExcluded({ id, nodeId }: Backend, exclusions: Exclusions): boolean {
-  return exclusions.silentNodes.has(nodeId) || isDead(id, exclusions);
+function isExcluded(backend: Backend, exclusions: Exclusions): boolean {
+  return exclusions.silentNodes.has(backend.nodeId) || isUnusable(backend, exclusions);
 }
 
-function isDead(id: string, { tasks, attachments }: DeadContainers): boolean {
-  return tasks.has(id) || attachments.has(id);
+function isUnusable(
+  { id, nodeId }: Backend,
+  { tasks, attachments, barredNodes }: Exclusions,
+): boolean {
+  return tasks.has(id) || attachments.has(id) || barredNodes.has(nodeId);
 }

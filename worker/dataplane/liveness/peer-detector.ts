@@ -128,6 +128,11 @@ export class PeerDetector {
       this.#outcomes.set(nodeId, outcome);
   }
 
+  /** Takes an answer from a peer that is no target yet, so that it is judged from its first probe on. */
+  noteEarly(nodeId: string): void {
+    if (!this.#targets.has(nodeId)) this.#answered.add(nodeId);
+  }
+
   /** Probes the peers of an alarm in the next tick. */
   check({ nodeIds, isWide }: Alarm): void {
     for (const id of isWide ? this.#targets.keys() : nodeIds)

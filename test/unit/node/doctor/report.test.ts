@@ -391,3 +391,43 @@ test('the screen stays short with 100 nodes and many faults', async () => {
   const golden = new URL('../../../testdata/cli/doctor.txt', import.meta.url).pathname;
   await expect(renderDoctor(reportOf(seen))).toMatchFileSnapshot(golden);
 });
+
+describe('in an encrypted cluster whose workers get no probes from outside', () => {
+  function judged(damage: Damage): string[] {
+    const nodes = { 1: { isManager: true }, ...damage.nodes };
+    const path = (_: number, to: number, port: number) => (to > 1 || port === 4789 ? null : {});
+    const scope = {
+      kind: 'cluster',
+      vxlanPort: 4789,
+      wireGuardPort: 4790,
+      isEncrypted: true,
+    } as const;
+    return reportOf({ ...clusterOf(3, { ...damage, nodes, path }), scope }).Checks.flatMap(
+      ({ Name, Findings }) =>
+        Findings.map(({ Status, Nodes }) => `${Status} ${Name} ${Nodes.join()}`),
+    );
+  }
+
+  test('working tunnels pass', () => {
+    expect(judged({})).toEqual([]);
+  });
+
+  test('a missing tunnel between two workers is a warning', () => {
+    expect(judged({ stages: { 3: { in: TraceStage.traceUnseen } } })).toEqual([
+      'warn data-ports n2',
+      'warn data-ports n3',
+    ]);
+  });
+
+  test('a missing tunnel to a manager fails', () => {
+    expect(judged({ stages: { 2: { in: TraceStage.traceUnseen } } })).toEqual([
+      'fail data-ports n2',
+      'fail overlay n2',
+    ]);
+  });
+
+  test('the MTU comes from the tests of the nodes', () => {
+    const pathFaults = [{ nodeId: 'id2', mtuBytes: 1400, wasProven: true }];
+    expect(judged({ nodes: { 3: { pathFaults } } })).toEqual(['fail mtu n2']);
+  });
+});

@@ -18,6 +18,7 @@ const single = serviceOf(201, [front], [memberOf(5, 15, [front])]);
 
 const excluding = (silentNodes, dead = []) => ({
   silentNodes: new Set(silentNodes),
+  barredNodes: new Set(),
   tasks: new Set(dead),
   attachments: new Set(),
 });

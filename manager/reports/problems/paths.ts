@@ -1,0 +1,105 @@
+import { defaultDataPathPort, wireGuardPort } from '../../../common/pure/data-plane.ts';
+import {
+  addressRealm,
+  natRemedy,
+  networkMtuRemedy,
+  portRemedy,
+} from '../../../common/pure/path-diagnosis.ts';
+import { nodeList, strandingPaths } from '../../specs/path-warning.ts';
+import {
+  brokenPaths,
+  isClosed,
+  isManager,
+  sendsEncrypted,
+  sparePaths,
+  type BrokenPath,
+} from '../../specs/paths.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { StoreView } from '../../store/view.ts';
+import { nodeName } from '../../volumes/rules/copies.ts';
+import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
+
+/** Broken paths between nodes, as one problem for each node at fault. */
+export function pathFindings({ view }: ProblemSources): readonly Finding[] {
+  const all = brokenPaths(view);
+  const expected = new Set([...sparePaths(view, all)].filter((path) => joinsTwoNats(view, path)));
+  const faults = all.filter((path) => !expected.has(path));
+  const findings = [...Map.groupBy(faults, ({ node }) => node)].flatMap(([node, paths]) => {
+    const cut = paths.filter(({ mtuBytes }) => mtuBytes === 0);
+    const narrow = paths.filter(({ mtuBytes }) => mtuBytes > 0);
+    return [
+      ...(cut.length > 0 ? [unreachable(view, node, cut)] : []),
+      ...(narrow.length > 0 ? [losesLargePackets(node, narrow)] : []),
+    ];
+  });
+  return expected.size === 0 ? findings : [...findings, ...stranded(view, [...expected])];
+}
+
+function unreachable(view: StoreView, node: NodeRow, paths: readonly BrokenPath[]): Finding {
+  const isEncrypted = sendsEncrypted(view);
+  const vxlanPort = view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort;
+  const port = isEncrypted ? wireGuardPort(vxlanPort) : vxlanPort;
+  const peers = paths.map(({ peer }) => peer);
+  const what = `node ${nodeName(node)} exchanges no container traffic with ${nodeList(peers)}`;
+  const about = { kind: 'node-unreachable', subject: nodeSubject(node) } as const;
+  if (!isEncrypted && peers.every((peer) => seemsBehindNat(node, peer))) {
+    const cause = `${what}: ${port}/udp (VXLAN) does not pass, and its address ${addressOf(node)} makes NAT the likely cause`;
+    return {
+      ...about,
+      cause,
+      remedy: `${natRemedy}; without NAT, allow ${port}/udp in every firewall on the way`,
+    };
+  }
+  const cause = `${what}: ${port}/udp (${isEncrypted ? 'WireGuard' : 'VXLAN'}) does not pass`;
+  return { ...about, cause, remedy: `${portRemedy(port)}; if it is open, run "shoal doctor"` };
+}
+
+function losesLargePackets(node: NodeRow, paths: readonly BrokenPath[]): Finding {
+  const mtuBytes = Math.min(...paths.map((path) => path.mtuBytes));
+  const [name, peers] = [nodeName(node), nodeList(paths.map(({ peer }) => peer))];
+  const effect = paths.every(isClosed)
+    ? 'they exchange no container traffic'
+    : 'large transfers hang';
+  // A node takes its MTU only from the interface that has its data path address.
+  const device = deviceOf(node);
+  const onHost = device ? `set the MTU of ${device} on ${name} to ${mtuBytes}, or ` : '';
+  return {
+    kind: 'path-mtu',
+    subject: nodeSubject(node),
+    cause: `large packets are lost between node ${name} and ${peers}, so ${effect}: the path MTU is about ${mtuBytes}`,
+    remedy: onHost + networkMtuRemedy(mtuBytes),
+  };
+}
+
+/** Two workers behind NAT need no path until a task on one needs a service that runs only on the other. */
+function stranded(view: StoreView, paths: readonly BrokenPath[]): readonly Finding[] {
+  return view.services().flatMap((service): Finding[] => {
+    const cut = strandingPaths(view, service, paths);
+    const node = cut[0]?.node;
+    if (node === undefined) return [];
+    const clients = nodeList(cut.map(({ peer }) => peer));
+    const cause = `tasks on ${clients} cannot reach service ${service.current.spec.name} on node ${nodeName(node)}, because both ends are behind NAT`;
+    const remedy = 'use a constraint to run the service on a node that is not behind NAT';
+    return [{ kind: 'node-unreachable', subject: nodeSubject(node), cause, remedy }];
+  });
+}
+
+function joinsTwoNats(view: StoreView, { node, peer }: BrokenPath): boolean {
+  const manager = view.nodes().find(isManager);
+  return manager !== undefined && seemsBehindNat(node, manager) && seemsBehindNat(peer, manager);
+}
+
+/** True when no interface has the node's address, or the other node's is of another private or public range. */
+function seemsBehindNat(node: NodeRow, other: NodeRow): boolean {
+  return !deviceOf(node) || addressRealm(addressOf(node)) !== addressRealm(addressOf(other));
+}
+
+function deviceOf(node: NodeRow): string | undefined {
+  const prefix = `address ${addressOf(node)} of `;
+  const texts = node.status.description?.hostNetworks.map(({ description }) => description);
+  return texts?.find((text) => text.startsWith(prefix))?.slice(prefix.length);
+}
+
+function addressOf({ status }: NodeRow): string {
+  return status.description?.dataPathAddress ?? '';
+}
