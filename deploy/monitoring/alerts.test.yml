@@ -401,7 +401,15 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="reboot-unfinished", node="w1"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="path-mtu", node="w1"}
+        values: 1x70
     alert_rule_test:
+      - alertname: ShoalPathBroken
+        eval_time: 2m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: path-mtu, node: w1 }
+            exp_annotations:
+              summary: Container traffic between node w1 and other nodes is lost. Run shoal status.
       - alertname: ShoalRebootUnfinished
         eval_time: 30m
         exp_alerts:

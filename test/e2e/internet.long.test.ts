@@ -8,6 +8,7 @@ import { describe } from 'vitest';
 import { loadSiteImage } from './careless/site.ts';
 import { encryptionSteps } from './internet/encryption-steps.ts';
 import { floatingSteps } from './internet/floating-steps.ts';
+import { pathSteps } from './internet/path-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
@@ -18,4 +19,8 @@ describe('floating address', () => {
 
 describe('encryption', () => {
   encryptionSteps(cluster);
+});
+
+describe('paths', () => {
+  pathSteps(cluster);
 });

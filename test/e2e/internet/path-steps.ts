@@ -56,10 +56,8 @@ export function pathSteps(cluster: Cluster): void {
     const served = await underLoad(cluster, async () => {
       await swarm.join(worker, 'worker', bed.host(1));
       await expectDeployToAvoid(cluster, worker);
-      await expectProblem(
-        cluster,
-        /^node-unreachable: .* with n1, n2, n3: 4789\/udp .*; allow 4789.*$/,
-      );
+      const problem = /^node-unreachable: .* with n1, n2, n3: 4789\/udp .*; allow 4789.*$/;
+      await expectProblem(cluster, problem);
     });
     expect(served).not.toContain(worker.name);
     console.log((await cluster.run('shoal status || true; shoal explain paths_spread')).stdout);
@@ -71,10 +69,8 @@ export function pathSteps(cluster: Cluster): void {
   test('a new path that drops large packets carries nothing until it heals', async () => {
     const served = await underLoad(cluster, async () => {
       await cluster.bed.loseAt(worker, { only: 'udp', largerThan: 1400 });
-      await expectProblem(
-        cluster,
-        /^path-mtu: .* n1, n2, n3, so they exchange no .* about 1400.*$/,
-      );
+      const problem = /^path-mtu: .* n1, n2, n3, so they exchange no .* about 1400.*$/;
+      await expectProblem(cluster, problem);
     });
     expect(served).not.toContain(worker.name);
     await cluster.bed.lose([]);
@@ -85,10 +81,9 @@ export function pathSteps(cluster: Cluster): void {
   test('a path in use that drops large packets is reported, and outlasts restarts of both daemons', async () => {
     await underLoad(cluster, async () => {
       await cluster.bed.loseAt(worker, { only: 'udp', largerThan: 1400 });
-      await expectProblem(
-        cluster,
-        /^path-mtu: .* n1, n2, n3, so large transfers hang.*; set the MTU of eth0 on n\d+ to 1400.*$/,
-      );
+      const problem =
+        /^path-mtu: .* n1, n2, n3, so large transfers hang.*; set the MTU of eth0 on n\d+ to 1400.*$/;
+      await expectProblem(cluster, problem);
       for (const host of [worker, cluster.bed.host(1)]) {
         await host.kill();
         await host.startDaemon();
