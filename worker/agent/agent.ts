@@ -425,7 +425,8 @@ export class Agent implements AsyncDisposable {
         if (!isShoalError(error)) throw error;
         this.#parts.log.at('info', 'session ended', { error });
         this.#parts.sessionEnded?.(error);
-        if (error.code === 'notFound') this.#parts.floating?.setExpelled(true);
+        if (error.code === 'notFound' && error.fields['kind'] === 'node')
+          this.#parts.floating?.setExpelled(true);
       } finally {
         const lastedMs = this.#parts.clock.nowMs() - startedMs;
         if (this.hasSession && lastedMs > goodSessionMs) retries = 0;

@@ -32,7 +32,7 @@ function observers(cluster: Cluster) {
   const settled = (standbys = 2): Promise<void> =>
     vi.waitFor(async () => {
       const text = await listing();
-      expect(text.match(/"standby","Reason":""/g) ?? [], text).toHaveLength(standbys);
+      expect(text.match(/"standby","Reason":""/g) ?? []).toHaveLength(standbys);
       expect(JSON.parse(text)).toMatchObject([{ Moving: false, Errors: [], Warnings: [] }]);
     }, soon);
   const expectServed = async (ip = address): Promise<void> => {
