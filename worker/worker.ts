@@ -423,7 +423,7 @@ function newDataPlane(
     proxy: parts.publishedPorts,
     kernel: networks,
     state: () => journal.content,
-    peers: () => deadBackends.peers,
+    reaches: (id) => deadBackends.reaches(id),
     reservedPorts: () => reservedPorts(parts.managerPort?.(), journal.content.topology),
   });
   return { guard, networks, ports };

@@ -10,7 +10,6 @@ import type { NodeNetworks } from '../network/node-networks.ts';
 import { Serial } from '../network/serial.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
 import { openPorts, type OpenPort } from '../dataplane/firewall/openings.ts';
-import type { PeerState } from '../dataplane/liveness/peer-detector.ts';
 import { isCutOff, proxyHealth } from '../dataplane/node-health.ts';
 import { boundPorts, proxyShare, type ReservedPort } from '../dataplane/proxy-share.ts';
 import type { EndpointServer } from './port-sink.ts';
@@ -30,7 +29,8 @@ export interface IngressPortsParts {
   readonly reservedPorts: () => readonly ReservedPort[];
   /** The managers' network state, with the backends that this node has taken out of rotation. */
   readonly state: () => NetworkState;
-  readonly peers: () => ReadonlyMap<string, PeerState>;
+  /** False once the path to a node is known to carry no traffic. */
+  readonly reaches: (nodeId: string) => boolean;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -145,9 +145,8 @@ export class IngressPorts implements EndpointServer {
     const { nodeId, kernel, state } = this.#parts;
     const { topology, endpoints } = state();
     if (topology?.drainedNodes.includes(nodeId) === true) return NodeHealth.drained;
-    const peers = this.#parts.peers();
     const reaches = (endpoint: Endpoint): boolean =>
-      peers.get(endpoint.nodeId) !== 'silent' && kernel.hasRoute(endpoint.address);
+      this.#parts.reaches(endpoint.nodeId) && kernel.hasRoute(endpoint.address);
     return isCutOff(nodeId, endpoints.values(), reaches) ? NodeHealth.cutOff : NodeHealth.serving;
   }
 

@@ -44,7 +44,7 @@ async function serve(
   const follow = async (version: number, backends: readonly Backend[]): Promise<void> => {
     const set = endpointSetOf(port, group, backends);
     const acknowledge = await daemon.client.apply(version, [set], never);
-    expect(acknowledge).toEqual({ version, failures: [] });
+    expect(acknowledge).toMatchObject({ version, failures: [] });
   };
   await follow(1, group.backends);
   return {

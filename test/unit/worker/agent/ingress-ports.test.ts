@@ -4,7 +4,7 @@ import {
   newTopology,
   type EndpointSet,
 } from '../../../../proto/gen/dispatcher.ts';
-import { newProxyAcknowledge, type PortFailure } from '../../../../proto/gen/node.ts';
+import { newProxyAcknowledge, NodeHealth, type PortFailure } from '../../../../proto/gen/node.ts';
 import { newHttpRoute, newRouteSettings, RouteTls } from '../../../../proto/gen/specs.ts';
 import { IngressPorts } from '../../../../worker/agent/ingress-ports.ts';
 import { PortSink } from '../../../../worker/agent/port-sink.ts';
@@ -42,9 +42,10 @@ function makeNode() {
     bound: [] as string[][],
     started: Promise.resolve(),
   };
+  const network = { endpoints: new Map(), topology: newTopology(), isReachable: true };
   const ports = new IngressPorts({
-    state: () => ({ endpoints: new Map(), topology: undefined }),
-    peers: () => new Map(),
+    state: () => network,
+    reaches: () => network.isReachable,
     nodeId: 'node1',
     hostname: 'alpha',
     clock,
@@ -74,7 +75,7 @@ function makeNode() {
   });
   const apply = (...sets: EndpointSet[]) => ports.apply(1, sets, ending.signal);
   const given = () => proxy.sets.flatMap(({ endpoints }) => endpoints.map(({ taskId }) => taskId));
-  return { clock, proxy, kernel, ports, apply, given };
+  return { network, clock, proxy, kernel, ports, apply, given };
 }
 
 describe('the two paths of published ports', () => {
@@ -137,6 +138,31 @@ describe('HTTP routes', () => {
   const route = newHttpRoute({ hosts: ['shop.test'], path: '/api', tls: RouteTls.internal });
   const endpoints = web.endpoints.map((endpoint) => ({ ...endpoint, routePort: 8080 }));
   const shop = { ...web, ports: [], route, endpoints };
+
+  it("are not needed for the node's health", async () => {
+    const { network, ports, apply } = makeNode();
+    expect(ports.health).toBe(NodeHealth.starting);
+    await apply();
+    expect(ports.health).toBe(NodeHealth.serving);
+    network.topology = newTopology({ drainedNodes: ['node1'] });
+    expect(ports.health).toBe(NodeHealth.drained);
+  });
+
+  it("carry the node's health to the proxy without an update from a manager", async () => {
+    const { network, clock, proxy, ports } = makeNode();
+    const remote = { ...shop, endpoints: endpoints.slice(1) };
+    network.endpoints.set(remote.serviceId, remote);
+    await ports.apply(
+      1,
+      [remote],
+      new AbortController().signal,
+      newRouteSettings({ httpPort: 80 }),
+    );
+    expect(ports.health).toBe(NodeHealth.noCertificates);
+    network.isReachable = false;
+    await clock.advance(boundPortsPollMs);
+    expect(proxy).toMatchObject({ http: { health: NodeHealth.cutOff } });
+  });
 
   it('reach the proxy with the reachable tasks, and follow the settings', async () => {
     const { proxy, ports } = makeNode();
