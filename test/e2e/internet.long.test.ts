@@ -6,6 +6,7 @@
 import { describe } from 'vitest';
 
 import { loadSiteImage } from './careless/site.ts';
+import { addressSteps } from './internet/address-steps.ts';
 import { encryptionSteps } from './internet/encryption-steps.ts';
 import { floatingSteps } from './internet/floating-steps.ts';
 import { pathSteps } from './internet/path-steps.ts';
@@ -24,3 +25,5 @@ describe('encryption', () => {
 describe('paths', () => {
   pathSteps(cluster);
 });
+
+addressSteps(cluster);

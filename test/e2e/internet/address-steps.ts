@@ -2,6 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, describe, expect, test } from 'vitest';
 
 import type { Host } from '../../integration/testbed/host.ts';
+import { outputOf } from '../lib/clients.ts';
 import { type Cluster, patience } from '../lib/project-cluster.ts';
 
 const soon = { timeout: 25_000, interval: 500 };
@@ -41,12 +42,12 @@ export function addressSteps(cluster: Cluster): void {
       },
     );
 
-    test('with one manager, a worker keeps its containers too', async () => {
+    test('with one manager and encryption, a worker keeps its containers too', async () => {
       for (const host of [named, unnamed]) {
         await host.mustDocker('swarm', 'leave');
         await cluster.must(`docker service rm ${host.name}; docker node rm --force ${host.name}`);
       }
-      await named.mustDocker('swarm', 'init', '--advertise-addr', named.address);
+      outputOf(await named.shoal('init', '--encrypt', '--advertise-addr', named.address));
       await join(unnamed, named);
       await serveOn(cluster, unnamed, named);
       const before = await unnamed.containers();
