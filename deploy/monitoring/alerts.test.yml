@@ -341,6 +341,12 @@ tests:
     input_series:
       - series: shoal_http_certificate_problem{domain="failing.test"}
         values: 1x70
+      - series: shoal_http_certificate_start_timestamp_seconds{domain="six-days.test", source="secret"}
+        values: 0x70
+      - series: shoal_http_certificate_expiry_timestamp_seconds{domain="six-days.test", source="secret"}
+        values: 518400x70
+      - series: shoal_http_certificate_start_timestamp_seconds{domain="old.test", source="secret"}
+        values: -432000x70
       - series: shoal_http_certificate_problem{domain="new.test"}
         values: 1x5 0x65
       - series: shoal_http_certificate_expiry_timestamp_seconds{domain="new.test", source="auto"}

@@ -184,10 +184,13 @@ groups:
 
       - alert: ShoalRouteCertificate
         # Shoal renews the other certificates itself, and their whole lifetime may be under 7 days.
+        # A certificate from a secret is healthy for two thirds of its lifetime, however short.
         expr: >-
           max without (instance, host) (last_over_time(shoal_http_certificate_problem[45s])) > 0
           or max without (instance, host) (last_over_time(shoal_http_certificate_expiry_timestamp_seconds{source="secret"}[45s]))
           - time() < 7 * 86400
+          unless max without (instance, host) (last_over_time(shoal_http_certificate_start_timestamp_seconds[45s])
+          + 2 * last_over_time(shoal_http_certificate_expiry_timestamp_seconds[45s])) / 3 > time()
         for: 1h
         labels: { severity: warning }
         annotations:
