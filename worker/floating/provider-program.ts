@@ -19,6 +19,8 @@ export class ProviderProgram {
   readonly #instance: VrrpInstance;
   /** Aborts when the node loses the address, because a late call would take it from the new holder. */
   #tenure: AbortController | undefined;
+  /** The node was without the address since the last success. This does not depend on keepalived's scripts. */
+  #isOwed = false;
   #failed: { readonly count: number; readonly atMs: number; readonly error: string } | undefined;
 
   constructor(parts: ProgramParts, address: string, instance: VrrpInstance) {
@@ -28,7 +30,9 @@ export class ProviderProgram {
   }
 
   get isPending(): boolean {
-    return this.#tenure !== undefined && this.#instance.unconfirmedElection() !== '';
+    return (
+      this.#tenure !== undefined && (this.#isOwed || this.#instance.unconfirmedElection() !== '')
+    );
   }
 
   get error(): string {
@@ -42,6 +46,7 @@ export class ProviderProgram {
   }
 
   setHolding(holds: boolean): void {
+    this.#isOwed ||= !holds;
     if (!holds) this.#tenure?.abort();
     this.#tenure = holds ? (this.#tenure ?? new AbortController()) : undefined;
   }
@@ -57,6 +62,7 @@ export class ProviderProgram {
     if (ended.aborted) return;
     const count = (failed?.count ?? 0) + 1;
     this.#failed = error === '' ? undefined : { count, atMs: clock.nowMs(), error };
+    this.#isOwed = error !== '';
     if (error === '') this.#instance.confirmElection(election);
   }
 }

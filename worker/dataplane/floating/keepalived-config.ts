@@ -12,7 +12,7 @@ export interface InstancePlan extends Placement {
  * A standby takes over after three missed advertisements. The file `elected` also changes when this node outlasts a second
  * holder, which may have pointed the provider at itself.
  */
-export function keepalivedConfig(plan: InstancePlan, directory: string): string {
+export function keepalivedConfig(plan: InstancePlan, directory: string, shell: string): string {
   const { address, device } = plan;
   // Without a peer keepalived would use multicast. Packets to the floating address stay on its holder.
   const peers = plan.peers.length > 0 ? plan.peers : [address];
@@ -27,7 +27,7 @@ track_file health {
   file ${directory}/priority
 }
 vrrp_script lease {
-  script "/bin/sh ${directory}/lease.sh"
+  script "${shell} ${directory}/lease.sh"
   interval 2
   timeout 10
 }
@@ -53,8 +53,8 @@ vrrp_instance shoal-${address} {
   track_script {
     lease
   }
-  notify_master "/bin/sh ${directory}/elected.sh"
-  notify_master_rx_lower_pri "/bin/sh ${directory}/elected.sh"
+  notify_master "${shell} ${directory}/elected.sh"
+  notify_master_rx_lower_pri "${shell} ${directory}/elected.sh"
 }
 `;
 }

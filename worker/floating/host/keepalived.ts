@@ -1,5 +1,5 @@
 // The files are small and in /run, so they are read and written synchronously, and a reboot leaves no stale pid.
-import { mkdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, realpathSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { runProgram, type ProgramFailure } from '../../../common/platform/programs.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
@@ -38,7 +38,7 @@ export class Keepalived implements VrrpInstance {
 
   async apply(plan: InstancePlan, signal: AbortSignal): Promise<void> {
     const directory = this.#directory;
-    const config = keepalivedConfig(plan, directory);
+    const config = keepalivedConfig(plan, directory, shellCommand());
     const isRunning = this.isRunning();
     if (isRunning && this.#read('loaded') === config) return;
     this.#write('lease.sh', leaseScript(plan, directory));
@@ -116,6 +116,12 @@ export class Keepalived implements VrrpInstance {
       renameSync(`${this.#directory}/next`, `${this.#directory}/${name}`);
     });
   }
+}
+
+/** keepalived 2.3 disables a script whose path contains a symbolic link. */
+function shellCommand(): string {
+  const path = realpathSync('/bin/sh');
+  return path.endsWith('/busybox') ? `${path} sh` : path;
 }
 
 function changeFiles(change: () => void): void {
