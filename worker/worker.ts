@@ -166,14 +166,13 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const { guard, networks, ports } = newDataPlane(parts, journal, hooks, deadBackends);
   await networks.probe(new AbortController().signal);
   const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor }));
-  const { pushed, volumes } = servers;
   const { pulledImages, imageCollector } = await newImageCare(parts, journal, servers, () => agent);
   const executor: DockerExecutor = new DockerExecutor({
     ...parts,
     ...newResolvers(parts, journal, networks),
-    pushedImages: pushed?.images,
+    pushedImages: servers.pushed?.images,
     pulledImages,
-    trees: volumes?.trees,
+    trees: servers.volumes?.trees,
     networks,
     random: random.fork('executor'),
   });
@@ -187,8 +186,8 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     deadBackends,
     portWatch: newPortWatch(parts, journal, executor),
     imageCollector,
-    imageKeeper: pushed?.keeper,
-    volumes,
+    imageKeeper: servers.pushed?.keeper,
+    volumes: servers.volumes,
     executor,
     secrets: new TaskSecrets(parts.files, log, executor),
     sockets: parts.taskSockets,
@@ -212,11 +211,8 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     replaceManager: parts.replaceManager,
     describe: (description) => {
       const diskNearlyFull = imageCollector?.isNearlyFull === true;
-      const described = parts.describe({
-        ...description,
-        paths: deadBackends.pathReport,
-        diskNearlyFull,
-      });
+      const paths = deadBackends.pathReport;
+      const described = parts.describe({ ...description, diskNearlyFull, paths });
       addressError = addressErrorOf(described);
       return withOptional(withFeatures(described, networks, servers), parts);
     },

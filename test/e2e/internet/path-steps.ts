@@ -60,7 +60,6 @@ export function pathSteps(cluster: Cluster): void {
       await expectProblem(cluster, problem);
     });
     expect(served).not.toContain(worker.name);
-    console.log((await cluster.run('shoal status || true; shoal explain paths_spread')).stdout);
     expect((await cluster.run('shoal status')).stdout).toContain(
       `node ${worker.name} exchanges no`,
     );
@@ -88,7 +87,7 @@ export function pathSteps(cluster: Cluster): void {
         await host.kill();
         await host.startDaemon();
       }
-      await cluster.swarm.settled();
+      await cluster.swarm.agreedLeader();
     });
     await expectServing(cluster, worker);
   });
