@@ -36,7 +36,7 @@ export async function deployEcho(cluster: Cluster): Promise<void> {
     client: { image, command: 'sleep 9999', init: true, restart: 'always', deploy: on('n1') },
   };
   const { code, stdout } = await deploy(cluster, 'echo', { services });
-  expect(code, stdout).toBe(0);
+  if (code !== 0) throw new Error(stdout);
 }
 
 /** Sends each marker on its way. @returns what came back */

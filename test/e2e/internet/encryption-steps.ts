@@ -61,7 +61,10 @@ export function encryptionSteps(cluster: Cluster): void {
     await underLoad(cluster, async () => {
       await cluster.bed.host(2).kill();
       await cluster.bed.host(2).startDaemon();
-      await cluster.swarm.settled();
+      await expect
+        .poll(() => cluster.bed.host(2).mustDocker('info'), soon)
+        .toContain('Swarm: active');
+      await expectServed();
     });
   });
 
@@ -82,6 +85,20 @@ export function encryptionSteps(cluster: Cluster): void {
     expect(seen).toEqual([]);
   });
 
+  natStep(cluster);
+
+  test('switching off under load fails no request, and removes WireGuard', async () => {
+    const before = await containers();
+    await underLoad(cluster, () => cluster.must('shoal encryption off --yes'));
+    expect(await containers()).toEqual(before);
+    expect(await markersOnWire(cluster, expectServed)).toEqual(markers);
+    await expect
+      .poll(() => sh(cluster.bed.host(2), 'ip link; ip rule'), soon)
+      .not.toMatch(/shwg|4754/);
+  });
+}
+
+function natStep(cluster: Cluster): void {
   test('workers behind both kinds of NAT serve, with the same private address', async () => {
     const { bed, swarm } = cluster;
     await using added = new AsyncDisposableStack();
@@ -111,15 +128,5 @@ export function encryptionSteps(cluster: Cluster): void {
     await sh(bed.host(3), removeWireGuard);
     for (const { name } of workers)
       await expect.poll(() => bed.curl(bed.host(3), 8091), soon).toContain(name);
-  });
-
-  test('switching off under load fails no request, and removes WireGuard', async () => {
-    const before = await containers();
-    await underLoad(cluster, () => cluster.must('shoal encryption off --yes'));
-    expect(await containers()).toEqual(before);
-    expect(await markersOnWire(cluster, expectServed)).toEqual(markers);
-    await expect
-      .poll(() => sh(cluster.bed.host(2), 'ip link; ip rule'), soon)
-      .not.toMatch(/shwg|4754/);
   });
 }

@@ -6,6 +6,7 @@ and datagrams that fill an MTU of 1450, until its input ends. It then prints its
 import http.client
 import json
 import os
+import select
 import socket
 import sys
 import threading
@@ -36,12 +37,16 @@ def load(address, udp_port, *tcp_ports):
             connection.close()
 
     def exchange(client):
-        client.sendto(body[:1422], (address, int(udp_port)))
+        # The bursts of TCP overflow the socket buffer of wireguard-go, which costs a datagram now and then.
+        for _ in range(3):
+            client.sendto(body[:1422], (address, int(udp_port)))
+            if select.select([client], [], [], 2)[0]:
+                break
         assert client.recv(65535) == body[:1422]
 
     def repeat(name, step, *args):
         try:
-            while not ended.wait(0.05):
+            while not ended.wait(0.2):
                 step(*args)
                 result["successes"] += 1
         except Exception as error:

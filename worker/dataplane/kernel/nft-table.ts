@@ -212,6 +212,14 @@ const replyChains: readonly NftChain[] = [
       `iifname ${bridge} ${isSteered} meta mark set ct mark & ${replyMask}`,
     ],
   },
+  {
+    // This node's ICMP errors, such as "fragmentation needed", take the same way. They quote the packet, which only the entry node can translate back.
+    name: 'reply_errors',
+    hook: 'type route hook output priority -150;',
+    rules: [
+      `meta l4proto icmp ${isSteered} ct original ip daddr @ingress meta mark set ct mark & ${replyMask}`,
+    ],
+  },
 ];
 
 const hostChains: readonly NftChain[] = [
@@ -224,8 +232,6 @@ const hostChains: readonly NftChain[] = [
       'iifname != "lo" ip daddr 127.0.0.0/8 drop',
       `iifname ${bridge} ct state invalid,new fib saddr . iif oif missing drop`,
       `${fromPeer} ip daddr @tunnels udp dport ${peerPort} ip daddr set ${peerReportAddress}`,
-      // The bridges of one network differ in MTU after encryption was switched. Clear DF, so that a datagram is fragmented instead of lost.
-      `meta l4proto udp iifname ${tunnel} ip daddr @nets ip frag-off 0x4000 ip frag-off set 0`,
     ],
   },
   {

@@ -3,14 +3,19 @@ import { describe, expect, test } from 'vitest';
 import { crc32 } from '../../../../common/pure/crc.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { seededRandom } from '../../../../common/pure/random.ts';
-import { newAssignment, newEndpointSet, newTaskReport } from '../../../../proto/gen/dispatcher.ts';
+import {
+  newAssignment,
+  newEndpointSet,
+  newTaskReport,
+  newTopology,
+} from '../../../../proto/gen/dispatcher.ts';
 import {
   encodeJournalRecord,
   newJournalMark,
   newJournalRecord,
 } from '../../../../proto/gen/node.ts';
 import type { JournalRecord, JournalRecordRecord } from '../../../../proto/gen/node.ts';
-import { newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
+import { MeshStage, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
 import { Journal } from '../../../../worker/journal/journal.ts';
 import type { JournalContent } from '../../../../worker/journal/journal.ts';
 import { KeptLog } from '../../../lib/fakes/kept-log.ts';
@@ -320,4 +325,15 @@ describe('registry credentials', () => {
     await using journal = await open(on);
     await expectWithheld(on, journal);
   });
+});
+
+test.each([1, 2, 3, 4, 5])('a power cut does not undo encryption (seed %i)', async (seed) => {
+  const on = disk(seed);
+  const journal = await open(on);
+  for (const parent of ['/', '/root', '/root/worker']) await on.syncDirectory(parent);
+  const meshStage = MeshStage.meshEncrypted;
+  journal.append([record({ kind: 'topology', value: newTopology({ meshStage }) })]);
+  await journal.flush();
+  await using next = await open(on.crash());
+  expect(next.content.topology?.meshStage).toBe(meshStage);
 });
