@@ -1,6 +1,4 @@
 // An encrypted and a plain network on two real hosts, with a packet capture on the cable between them. The steps run in order.
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { existsSync } from 'node:fs';
 import { readFile, stat } from 'node:fs/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -8,6 +6,7 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
+import { capture } from './lib/capture.ts';
 import { runCommand } from './lib/clients.ts';
 
 const soon = { timeout: 45_000, interval: 300 };
@@ -37,19 +36,12 @@ const wireGuardPid = async (host) =>
 
 /** Captures all packets on the manager's network link while `work` runs. */
 async function captured(work) {
-  const [program, ...prefix] = bed.outside;
-  const args = [...prefix, 'tcpdump', '-i', 'host1', '--immediate-mode', '-U', '-w', '-'];
-  const tcpdump = spawn(program, args);
-  const chunks = tcpdump.stdout.toArray();
-  try {
-    await once(tcpdump.stderr, 'data');
+  const wire = await capture(bed.outside, 'host1', async () => {
     await work();
     // The capture is complete once a later packet has made its round trip.
     expect(await manager.reaches(worker.address)).toBe(true);
-  } finally {
-    tcpdump.kill();
-  }
-  return Buffer.concat(await chunks).toString('latin1');
+  });
+  return wire.toString('latin1');
 }
 
 beforeAll(async () => {

@@ -1,6 +1,5 @@
 // A stack whose traffic must cross between hosts: clients enter at the first, and the site and its database run on the second.
 import { spawn } from 'node:child_process';
-import { once } from 'node:events';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { json } from 'node:stream/consumers';
@@ -9,6 +8,7 @@ import { expect } from 'vitest';
 
 import { loadGunicornImage } from '../../integration/lib/server-images.ts';
 import { deploy, web } from '../careless/site.ts';
+import { capture } from '../lib/capture.ts';
 import { outputOf, runCommand } from '../lib/clients.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 
@@ -67,21 +67,11 @@ export async function markersOnWire(
   { bed }: Cluster,
   work: () => Promise<void>,
 ): Promise<string[]> {
-  const [program = '', ...prefix] = bed.outside;
-  const tcpdump = spawn(program, [
-    ...prefix,
-    ...'tcpdump -i host2 -B 65536 --immediate-mode -U -w -'.split(' '),
-  ]);
-  const chunks = tcpdump.stdout.toArray();
-  try {
-    await once(tcpdump.stderr, 'data');
+  const wire = await capture(bed.outside, 'host2', async () => {
     await work();
     // The capture is complete once a later packet has made its round trip.
     expect(await bed.host(1).reaches(bed.host(2).address)).toBe(true);
-  } finally {
-    tcpdump.kill();
-  }
-  const wire = Buffer.concat(await chunks);
+  });
   return markers.filter((marker) => wire.includes(marker));
 }
 

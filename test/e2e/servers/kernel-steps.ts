@@ -1,0 +1,99 @@
+import { beforeAll, describe, expect, test } from 'vitest';
+
+import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
+import { outsideAddress } from '../../integration/testbed/network.ts';
+import { capture } from '../lib/capture.ts';
+import { outputOf } from '../lib/clients.ts';
+import type { SharedServers } from './cluster.ts';
+import { shoalOn } from './rolling.ts';
+
+const limitMs = 900_000;
+const patience = { timeout: 120_000, interval: 2000 };
+const marker = 'MARKER-OF-THE-KERNEL';
+const lines = 5000;
+const site = `mkdir -p /www/cgi-bin
+  echo '#!/bin/sh
+  echo; echo "$REMOTE_ADDR"; yes ${marker} | head -n ${lines}' >/www/cgi-bin/page
+  chmod +x /www/cgi-bin/page; exec httpd -f -p 0.0.0.0:80 -h /www`;
+
+/** Adds a virtual machine to the encrypted cluster, and removes it. */
+export function kernelSteps(servers: SharedServers): void {
+  const shoal = (line, ...more) => shoalOn(servers.bed, ...line.split(' '), ...more);
+  let machine;
+
+  /** Fetches a page of many packets in both directions: through s2 from the machine, and through the machine from s2. */
+  const pages = () =>
+    Promise.all(
+      [`${servers.bed.server(2).address}:8181`, `${machine.address}:8182`].map(async (target) => {
+        const url = `http://${target}/cgi-bin/page`;
+        const [client, ...rest] = (await servers.bed.laptop('curl', '-sm20', url)).stdout.split(
+          '\n',
+        );
+        return `${client} ${rest.length}`;
+      }),
+    );
+  const whole = [`${outsideAddress} ${lines}`, `${outsideAddress} ${lines}`];
+  const markersBetweenNodes = async () => {
+    const selection = `${machine.name} not host ${outsideAddress}`;
+    const wire = await capture(servers.bed.namespaces.inside, selection, async () => {
+      expect(await pages()).toEqual(whole);
+    });
+    return wire.toString('latin1').split(marker).length - 1;
+  };
+
+  describe("a virtual machine with the kernel's WireGuard", { timeout: limitMs }, () => {
+    beforeAll(async () => {
+      machine = await servers.bed.addMachine();
+      // An emulated machine can miss heartbeats while it starts a container.
+      await servers.bed.server(1).must(heartbeat('30s'));
+      return async () => {
+        await machine.close();
+        await shoal('service rm on-machine on-server');
+        await shoal('node rm --force', machine.name);
+        await servers.bed.server(1).must(heartbeat('5s'));
+      };
+    }, limitMs);
+
+    test('joins, and needs no wireguard-go', async () => {
+      await shoal('cluster up --yes --context s1', machine.destination);
+      expect(await machine.must('ip -o link show type wireguard')).toContain('shwg-');
+      expect((await machine.sh('command -v wireguard-go')).stdout).toBe('');
+    });
+
+    test("serves with the client's address, and sends nothing in clear", async () => {
+      const server = servers.bed.server(2);
+      await loadBusyboxImage(server.engineSocket);
+      const copy = `ssh root@$1 docker save $3 | ssh root@$2 docker load`;
+      outputOf(
+        await servers.bed.laptop(
+          'sh',
+          '-ec',
+          copy,
+          'copy',
+          server.address,
+          machine.address,
+          busyboxImage,
+        ),
+      );
+      for (const [name, port, node] of [
+        ['on-machine', 8181, machine],
+        ['on-server', 8182, server],
+      ]) {
+        const flags = `--name ${name} -p ${port}:80 --constraint node.hostname==${node.name}`;
+        await shoal(`service create -q --stop-signal KILL ${flags} ${busyboxImage} sh -c`, site);
+      }
+      await expect.poll(pages, patience).toEqual(whole);
+      expect(await markersBetweenNodes()).toBe(0);
+    });
+
+    test('follows the switch in both directions', async () => {
+      await shoal('encryption off --yes');
+      expect(await markersBetweenNodes()).toBeGreaterThan(lines);
+      await shoal('encryption on');
+      expect(await markersBetweenNodes()).toBe(0);
+    });
+  });
+}
+
+const heartbeat = (period) =>
+  `docker -H unix:///run/shoal.sock swarm update --dispatcher-heartbeat ${period}`;
