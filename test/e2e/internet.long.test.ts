@@ -10,6 +10,7 @@ import { addressSteps } from './internet/address-steps.ts';
 import { encryptionSteps } from './internet/encryption-steps.ts';
 import { floatingSteps } from './internet/floating-steps.ts';
 import { pathSteps } from './internet/path-steps.ts';
+import { switchSteps } from './internet/switch-steps.ts';
 import { Cluster } from './lib/project-cluster.ts';
 
 const cluster = new Cluster({ site: loadSiteImage });
@@ -27,3 +28,7 @@ describe('paths', () => {
 });
 
 addressSteps(cluster);
+
+describe('obstacles to the switch', () => {
+  switchSteps(cluster);
+});

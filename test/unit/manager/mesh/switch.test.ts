@@ -9,13 +9,22 @@ import { isSamePeer, topologyFor } from '../../../../manager/agents/dispatcher/t
 import { recoverySet } from '../../../../manager/bootstrap/recovery.ts';
 import { updateClusterChange } from '../../../../manager/controlapi/cluster/cluster.ts';
 import { requireCanEncrypt } from '../../../../manager/mesh/join.ts';
+import { isStateBehind, stateMark } from '../../../../manager/releases/stored-state.ts';
 import { encryptionFindings } from '../../../../manager/reports/problems/encryption.ts';
 import { findRisks } from '../../../../manager/reports/risks/risk-list.ts';
 import { meshOf } from '../../../../manager/specs/mesh.ts';
 import { minLevelOf } from '../../../../manager/store/min-level.ts';
+import { createOp } from '../../../../manager/store/ops.ts';
 import { readClusterSpec } from '../../../../node/httpapi/shapes/cluster.ts';
 import { newJoinRequest } from '../../../../proto/gen/managers.ts';
-import { newMeshReport, NodeState } from '../../../../proto/gen/objects.ts';
+import {
+  newBackupRepository,
+  newBackupRepositorySpec,
+  newBackupState,
+  newBackupSuccess,
+  newMeshReport,
+  NodeState,
+} from '../../../../proto/gen/objects.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 
@@ -167,6 +176,20 @@ describe('encryption on', () => {
     expect(meshOf(rig.view).stage).toBe(1);
     rig.run(2000);
     expect(meshOf(rig.view)).toMatchObject({ stage: 0, wanted: false });
+  });
+
+  test("makes the cluster's backup due", async () => {
+    const rig = new Rig();
+    const state = { ...stateMark(rig.view), revision: rig.view.revision + 1 };
+    const value = newBackupRepository({
+      id: 'default',
+      spec: newBackupRepositorySpec({ clusterSchedule: '@daily' }),
+      backups: newBackupState({ success: newBackupSuccess({ state }) }),
+    });
+    rig.fixture.change({ ops: [createOp({ kind: 'backupRepository', value })] });
+    expect(isStateBehind(rig.view)).toBe(false);
+    await rig.on();
+    expect(isStateBehind(rig.view)).toBe(true);
   });
 
   test('passes two workers behind NAT, and names them', async () => {
