@@ -162,11 +162,11 @@ describe('parseDaemonConfig', () => {
     [['--hostname', 'a', '--hostname=b'], '--hostname is given twice; give it once'],
     [
       ['--toString'],
-      'unknown option --toString; known are --data-root, --host, --group, --engine, --hostname, --advertise-addr, --default-advertise-addr, --managers, --metrics-addr, --api-addr, --api-names, --api-cert, --api-key, --nats-url, --nats-user, --nats-password-file, --nats-token-file, --nats-creds, --nats-nkey, --nats-ca, --nats-cert, --nats-key, --nats-prefix, --nats-jetstream, --log-level',
+      'unknown option --toString; known are --data-root, --host, --group, --engine, --hostname, --advertise-addr, --default-advertise-addr, --managers, --address-program, --metrics-addr, --api-addr, --api-names, --api-cert, --api-key, --nats-url, --nats-user, --nats-password-file, --nats-token-file, --nats-creds, --nats-nkey, --nats-ca, --nats-cert, --nats-key, --nats-prefix, --nats-jetstream, --log-level',
     ],
     [
       ['start'],
-      'unexpected argument "start"; the daemon takes options only: known are --data-root, --host, --group, --engine, --hostname, --advertise-addr, --default-advertise-addr, --managers, --metrics-addr, --api-addr, --api-names, --api-cert, --api-key, --nats-url, --nats-user, --nats-password-file, --nats-token-file, --nats-creds, --nats-nkey, --nats-ca, --nats-cert, --nats-key, --nats-prefix, --nats-jetstream, --log-level',
+      'unexpected argument "start"; the daemon takes options only: known are --data-root, --host, --group, --engine, --hostname, --advertise-addr, --default-advertise-addr, --managers, --address-program, --metrics-addr, --api-addr, --api-names, --api-cert, --api-key, --nats-url, --nats-user, --nats-password-file, --nats-token-file, --nats-creds, --nats-nkey, --nats-ca, --nats-cert, --nats-key, --nats-prefix, --nats-jetstream, --log-level',
     ],
   ])('%j is refused with the flag and the fix', (argv, message) => {
     expect(messageOf(argv)).toBe(message);
