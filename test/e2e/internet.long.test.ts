@@ -23,12 +23,12 @@ describe('encryption', () => {
   encryptionSteps(cluster);
 });
 
+describe('obstacles to the switch', () => {
+  switchSteps(cluster);
+});
+
 describe('paths', () => {
   pathSteps(cluster);
 });
 
 addressSteps(cluster);
-
-describe('obstacles to the switch', () => {
-  switchSteps(cluster);
-});
