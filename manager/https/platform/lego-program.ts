@@ -5,9 +5,8 @@ import { isAbsolute, join } from 'node:path';
 import { runProgram, startProgram } from '../../../common/platform/programs.ts';
 import { awaitSignal } from '../../../common/run/await-signal.ts';
 import type { DnsProvider } from '../../../proto/gen/objects.ts';
-import { toPem } from '../../ca/pem.ts';
-import { apiTemplate } from '../../ca/templates.ts';
 import { legoError, legoMissing } from '../lego-output.ts';
+import { loopbackCertificate } from '../loopback-certificate.ts';
 import { keyPemOf } from '../pem-blocks.ts';
 import type { DnsChallenge, Lego, RouteSigner } from '../port.ts';
 import { LegoRelay } from './lego-relay.ts';
@@ -77,17 +76,14 @@ export class LegoProgram implements Lego {
     const lego = await findLego();
     if (lego === undefined) throw new Error(legoMissing);
     const isV5 = await takesFlagsAfterRun(lego.path, signal);
-    const { certificateDer, privateKeyPkcs8 } = await this.#signer.newSelfSigned(
-      apiTemplate({ names: ['127.0.0.1'], nowMs: Date.now(), validityMs: 86_400_000 }),
-    );
-    const cert = toPem('CERTIFICATE', certificateDer);
-    using relay = new LegoRelay({ cert, key: keyPemOf(privateKeyPkcs8) }, challenge);
+    const { chainPem: cert, keyPkcs8 } = await loopbackCertificate(this.#signer, Date.now());
+    using relay = new LegoRelay({ cert, key: keyPemOf(keyPkcs8) }, challenge);
     await relay.listen();
     const folder = await mkdtemp(folderPrefix);
     try {
       const launch = { provider, host: challenge?.host ?? 'shoal.invalid', folder, relay };
       await writeFile(join(folder, 'relay.pem'), cert);
-      await writeAccount(launch, isV5, challenge?.accountKeyPkcs8 ?? privateKeyPkcs8);
+      await writeAccount(launch, isV5, challenge?.accountKeyPkcs8 ?? keyPkcs8);
       await using run = start(lego.path, argumentsOf(launch, isV5), launch, signal);
       await run.until(relay.ordered);
       await rm(join(folder, 'accounts'), { recursive: true });
