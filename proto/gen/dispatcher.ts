@@ -2306,6 +2306,8 @@ export interface FloatingMember {
   readonly source: string;
   /** The node is not down, and has reported that it holds the address. */
   readonly holds: boolean;
+  /** The managers have lost the node. It may still run, cut off from its peers. */
+  readonly down: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2316,6 +2318,7 @@ export function newFloatingMember(fields: Partial<FloatingMember> = {}): Floatin
     nodeId: fields.nodeId ?? '',
     source: fields.source ?? '',
     holds: fields.holds ?? false,
+    down: fields.down ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2336,16 +2339,18 @@ export function writeFloatingMember(writer: Writer, value: FloatingMember): void
   if (value.nodeId !== '') writer.string(10, value.nodeId);
   if (value.source !== '') writer.string(18, value.source);
   if (value.holds) writer.bool(24, value.holds);
+  if (value.down) writer.bool(32, value.down);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const floatingMemberFields: readonly number[] = [1, 2, 3];
+const floatingMemberFields: readonly number[] = [1, 2, 3, 4];
 
 export function readFloatingMember(reader: Reader): FloatingMember {
   const value: Draft<FloatingMember> = {
     nodeId: '',
     source: '',
     holds: false,
+    down: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2359,6 +2364,9 @@ export function readFloatingMember(reader: Reader): FloatingMember {
         break;
       case 24:
         value.holds = reader.bool('holds');
+        break;
+      case 32:
+        value.down = reader.bool('down');
         break;
       default:
         unknown = reader.skip(tag, floatingMemberFields, unknown);
