@@ -11,6 +11,8 @@ import type { Wishes } from './wishes.ts';
 
 const pathAdvice =
   "Open these ports in your provider's firewall, or give a new host's address with --advertise-addr HOST=ADDRESS. --no-address-test skips this test";
+const tunnelAdvice =
+  "A new cluster encrypts its traffic with WireGuard, which needs that port. Open it in your provider's firewall, or give --no-encrypt";
 
 export interface AddressInput {
   readonly survey: Survey;
@@ -218,7 +220,12 @@ function pathProblems(behindNat: readonly Host[], input: AddressInput): readonly
       : '';
     return `${host.destination}: it cannot be reached ${causes.join(', nor ')}${hint}`;
   });
-  return lines.length === 0 ? [] : [...lines, pathAdvice];
+  if (lines.length === 0) return [];
+  const worksInClear =
+    survey.cluster === undefined &&
+    behindNat.length === 0 &&
+    unreached.every((host) => working(host, { ...input, isEncrypted: false }).length > 0);
+  return [...lines, worksInClear ? tunnelAdvice : pathAdvice];
 }
 
 function warningsOf(hidden: readonly Host[], input: AddressInput): readonly string[] {

@@ -135,6 +135,15 @@ describe('encryption', () => {
     expect((await machines.up('h1 h2')).out).toContain(line);
   });
 
+  test("is named as the cause if only WireGuard's port is closed", async () => {
+    const machines = new FakeMachines();
+    machines.network.closed.add('h1 4790/udp').add('h1 4789/udp');
+    expect((await machines.up('h1 h2')).error).not.toContain('--no-encrypt');
+    machines.network.closed.delete('h1 4789/udp');
+    expect((await machines.up('h1 h2')).error).toContain('--no-encrypt');
+    expect((await machines.up('h1 h2', { encrypt: false })).error).toBe('');
+  });
+
   test('with a dead tunnel fails, also the second time', async () => {
     const machines = new FakeMachines();
     machines.failing.add('h2 handshake');
