@@ -35,6 +35,7 @@ export function floatingGroups(view: StoreView): FloatingGroup[] {
         nodeId: node.id,
         source: report.source,
         holds: holds(node, report),
+        down: isDown(node),
       });
     });
     members.sort((left, right) => compareText(left.nodeId, right.nodeId));
@@ -46,11 +47,15 @@ export function floatingGroups(view: StoreView): FloatingGroup[] {
 export function isSameMember(before: NodeRow | undefined, after: NodeRow | undefined): boolean {
   const keyOf = (node: NodeRow | undefined): string =>
     node?.status.description?.floating
-      .map((one) => `${one.address} ${one.source} ${holds(node, one)}`)
+      .map((one) => `${one.address} ${one.source} ${holds(node, one)} ${isDown(node)}`)
       .join() ?? '';
   return keyOf(before) === keyOf(after);
 }
 
-function holds({ status }: NodeRow, { heldSinceMs }: FloatingReport): boolean {
-  return heldSinceMs > 0 && status.state !== NodeState.nodeDown;
+function holds(node: NodeRow, { heldSinceMs }: FloatingReport): boolean {
+  return heldSinceMs > 0 && !isDown(node);
+}
+
+function isDown({ status }: NodeRow): boolean {
+  return status.state === NodeState.nodeDown;
 }

@@ -140,6 +140,7 @@ export class AddressKeeper {
     this.#placement = placement;
     this.#holds = addresses.some((one) => one.address === address && one.label === label);
     this.#program.setHolding(provider && this.#holds);
+    this.#program.setMembers(this.group.members);
     if (typeof placement === 'string') return newFloatingReport({ address, error: placement });
     if (this.#holds) this.#heldAtMs = nowMs;
     else this.#rival = '';

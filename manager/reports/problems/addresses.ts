@@ -119,12 +119,14 @@ function warningsOf(nodes: readonly Candidate[], subject: string): string[] {
   const [holder, second] = inState(nodes, 'holder');
   if (holder === undefined || second !== undefined) return [];
   const others = nodes.filter((one) => one !== holder);
+  const trouble = holder.report.error || holder.report.fault;
+  if (trouble !== '') return [`${holder.Name} holds ${subject}, but ${trouble}`];
   if (others.every(({ State }) => State === 'failed' || State === 'excluded'))
     return [
       `only ${holder.Name} can hold ${subject}, so it fails with that node${reasonsOf(others)}`,
     ];
   return others.flatMap(({ Name, State, report }) => {
-    const error = State === 'excluded' ? '' : report.error || report.programError;
+    const error = State === 'excluded' ? '' : report.error || report.programError || report.fault;
     return error === '' ? [] : `${Name} cannot take over ${subject}: ${error}`;
   });
 }

@@ -5,7 +5,7 @@ import { runAddressAdd } from '../../../cli/commands/address/addresses.ts';
 import { takeOver } from '../../../manager/backup/restore.ts';
 import { AddressControl } from '../../../manager/controlapi/cluster/address-control.ts';
 import { addressFindings } from '../../../manager/reports/problems/addresses.ts';
-import { floatingGroups } from '../../../manager/specs/floating.ts';
+import { floatingGroups, isSameMember } from '../../../manager/specs/floating.ts';
 import { minLevelOf } from '../../../manager/store/min-level.ts';
 import { newAddressCheck } from '../../../proto/gen/floating.ts';
 import { newFloatingReport, NodeState } from '../../../proto/gen/objects.ts';
@@ -94,6 +94,27 @@ test('a single candidate is not called safe', async () => {
   rig.nodeDescription('n2', { capabilities: [], floating: [] });
   expect(await add()).toMatch(/Warning: only n1 .*n2: it runs an older release/);
   expect(problems()).toContain('address-at-risk');
+});
+
+test.each([
+  ['n1', { ...held, error: 'ip failed' }, /n1 holds .*, but ip failed/],
+  ['n1', { ...held, fault: 'no proxy' }, /n1 holds .*, but no proxy/],
+  ['n2', { fault: 'no proxy' }, /n2 cannot take over .*: no proxy/],
+])('add and status warn when %s reports %j', async (id, fields, cause) => {
+  const { add, report, problems } = setUp();
+  report('n2', { fault: fields.fault ?? '' });
+  report(id, fields);
+  expect(await add()).toMatch(cause);
+  expect(problems()).toMatch(cause);
+});
+
+test('the holder learns that a standby is down', async () => {
+  const { rig, add } = setUp();
+  await add();
+  const before = rig.view.node('n2');
+  rig.nodeState('n2', NodeState.nodeDown);
+  expect(isSameMember(before, rig.view.node('n2'))).toBe(false);
+  expect(floatingGroups(rig.view)[0].members).toMatchObject([{ down: false }, { down: true }]);
 });
 
 test('a dead holder is no second holder, and stays a member', async () => {

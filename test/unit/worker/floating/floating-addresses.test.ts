@@ -140,6 +140,20 @@ test('a failing program is retried, and lets another node try', async () => {
   expect(floating.reports).toMatchObject([{ programError: '', programPending: false }]);
 });
 
+test.each([
+  ['is down', (members) => (members[1].down = true)],
+  ['was removed', (members) => members.pop()],
+])("the holder takes a provider's address back from a peer that %s", async (_, lose) => {
+  const { node, clock, topology } = start({ ...holding, provider: true });
+  await clock.advance(60_000);
+  expect(node.calls).toBe(0);
+  lose(topology.floating[0].members);
+  await clock.advance(6000);
+  expect(node.calls).toBe(1);
+  await clock.advance(120_000);
+  expect(node.calls).toBe(2);
+});
+
 test('a node behind NAT and a broadcast address are named', () => {
   expect(placeAddress({ address, provider: true }, [own], '203.0.113.1')).toContain('NAT');
   expect(addressClash('192.168.1.255', [own])).toContain('broadcast');
