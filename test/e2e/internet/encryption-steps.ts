@@ -61,10 +61,7 @@ export function encryptionSteps(cluster: Cluster): void {
     await underLoad(cluster, async () => {
       await cluster.bed.host(2).kill();
       await cluster.bed.host(2).startDaemon();
-      await expect
-        .poll(() => cluster.bed.host(2).mustDocker('info'), soon)
-        .toContain('Swarm: active');
-      await expectServed();
+      await cluster.swarm.settled();
     });
   });
 
@@ -101,6 +98,7 @@ export function encryptionSteps(cluster: Cluster): void {
 function natStep(cluster: Cluster): void {
   test('workers behind both kinds of NAT serve, with the same private address', async () => {
     const { bed, swarm } = cluster;
+    await cluster.must('shoal encryption on');
     await using added = new AsyncDisposableStack();
     added.defer(async () => void (await cluster.run('docker service rm natted')));
     const workers = await Promise.all(
