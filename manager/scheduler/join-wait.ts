@@ -3,7 +3,7 @@ import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import type { UnplacedGroup } from './unplaced-tasks.ts';
 
-/** How long after its join a node's first test of its paths is awaited. Milliseconds. */
+/** How long after a join a node's first test of its paths is awaited. Milliseconds. */
 const firstTestMs = 8000;
 
 /**
@@ -22,6 +22,10 @@ export function joinWaitMs(
     return nodeId === '' && view.tasksOfSlot(service.id, first?.slot ?? 0).length === 1;
   };
   if (!needsPaths(view, service.current.spec) || !waiting.every(isNew)) return 0;
-  const awaited = untestedNodes(view).filter(({ status }) => !status.description?.paths);
-  return Math.max(0, ...awaited.map(({ createdAtMs }) => createdAtMs + firstTestMs - clusterMs));
+  if (untestedNodes(view).every(({ status }) => status.description?.paths)) return 0;
+  // The first node has no path to test until the second joins, and may report after it.
+  return Math.max(
+    0,
+    ...view.nodes().map(({ createdAtMs }) => createdAtMs + firstTestMs - clusterMs),
+  );
 }

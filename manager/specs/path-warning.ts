@@ -1,10 +1,13 @@
+import { addressRealm } from '../../common/pure/path-diagnosis.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type { NodeRow, ServiceRow } from '../store/rows.ts';
 import { isLive, isPlaced } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
 import {
+  addressOf,
   brokenPaths,
   isClosed,
+  isPublished,
   needsPaths,
   overlaysOf,
   sparePaths,
@@ -37,7 +40,7 @@ export function pathWarning(view: StoreView, service: ServiceRow | undefined): s
   );
 }
 
-/** The paths whose `peer` runs a task on one of the service's networks, and reaches none of the service's tasks. */
+/** The paths whose `peer` runs a task on one of the service's networks or may get its visitors, and reaches none of the service's tasks. */
 export function strandingPaths(
   view: StoreView,
   service: ServiceRow,
@@ -51,11 +54,13 @@ export function strandingPaths(
       .tasksOfNode(id)
       .filter(isLive)
       .some(({ revision }) => overlaysOf(view, revision.spec).some((one) => networks.has(one)));
+  const isEntry = (node: NodeRow): boolean =>
+    isPublished(service.current.spec) && addressRealm(addressOf(node)) === 'public';
   const toHomes = paths
     .flatMap((path) => [path, { ...path, node: path.peer, peer: path.node }])
     .filter(({ node }) => homes.has(node.id));
   return [...Map.groupBy(toHomes, ({ peer }) => peer)].flatMap(([peer, cut]) =>
-    cut.length === homes.size && isClient(peer) ? cut : [],
+    cut.length === homes.size && (isEntry(peer) || isClient(peer)) ? cut : [],
   );
 }
 

@@ -2,6 +2,7 @@
 import { Capability } from '../../common/pure/capabilities.ts';
 import { asId } from '../../common/pure/ids.ts';
 import { isOverlay } from '../../common/pure/network-kinds.ts';
+import { addressRealm } from '../../common/pure/path-diagnosis.ts';
 import { MeshStage, NodeState, type PathFault } from '../../proto/gen/objects.ts';
 import { NodeRole, PublishMode, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { hasFeature } from '../store/levels.ts';
@@ -29,7 +30,7 @@ export function sendsEncrypted(view: StoreView): boolean {
 }
 
 /** True when every node sends traffic to the tasks. */
-function isPublished({ route, endpoint }: ServiceSpec): boolean {
+export function isPublished({ route, endpoint }: ServiceSpec): boolean {
   const ports = endpoint?.ports ?? [];
   return route !== undefined || ports.some((port) => port.publishMode === PublishMode.ingress);
 }
@@ -89,13 +90,33 @@ export function isClosed({ mtuBytes, wasProven }: BrokenPath): boolean {
   return mtuBytes === 0 || !wasProven;
 }
 
-/** The paths that an encrypted cluster can do without: between two workers that both reach the managers, as workers behind NAT do. */
+/** The paths that an encrypted cluster can do without: between two workers behind NAT that reach the managers, and never reached each other. */
 export function sparePaths(view: StoreView, paths: readonly BrokenPath[]): ReadonlySet<BrokenPath> {
   if (!sendsEncrypted(view)) return new Set();
   const cut = paths.filter(({ mtuBytes }) => mtuBytes === 0);
   const pairs = cut.map(({ node, peer }) => [node, peer]);
   const faulty = new Set(pairs.filter((pair) => pair.some(isManager)).flat());
-  return new Set(cut.filter(({ node, peer }) => !faulty.has(node) && !faulty.has(peer)));
+  const manager = view.nodes().find(isManager);
+  const isExcused = (node: NodeRow): boolean =>
+    manager !== undefined && !faulty.has(node) && seemsBehindNat(node, manager);
+  return new Set(
+    cut.filter(({ node, peer, wasProven }) => !wasProven && isExcused(node) && isExcused(peer)),
+  );
+}
+
+/** True when no interface has the node's address, or the other node's is of another private or public range. */
+export function seemsBehindNat(node: NodeRow, other: NodeRow): boolean {
+  return !deviceOf(node) || addressRealm(addressOf(node)) !== addressRealm(addressOf(other));
+}
+
+export function deviceOf(node: NodeRow): string | undefined {
+  const prefix = `address ${addressOf(node)} of `;
+  const texts = node.status.description?.hostNetworks.map(({ description }) => description);
+  return texts?.find((text) => text.startsWith(prefix))?.slice(prefix.length);
+}
+
+export function addressOf({ status }: NodeRow): string {
+  return status.description?.dataPathAddress ?? '';
 }
 
 /** The ready nodes that have not proven their paths yet. If none has, the senior one stands for the cluster. */
@@ -130,6 +151,6 @@ function bySeniority(left: NodeRow, right: NodeRow): number {
   return byRole || left.createdAtMs - right.createdAtMs || compareText(left.id, right.id);
 }
 
-export function isManager({ lifecycle }: NodeRow): boolean {
+function isManager({ lifecycle }: NodeRow): boolean {
   return lifecycle.role === NodeRole.manager;
 }

@@ -1,15 +1,13 @@
-import { defaultDataPathPort, wireGuardPort } from '../../../common/pure/data-plane.ts';
-import {
-  addressRealm,
-  natRemedy,
-  networkMtuRemedy,
-  portRemedy,
-} from '../../../common/pure/path-diagnosis.ts';
+import { wireGuardPort } from '../../../common/pure/data-plane.ts';
+import { natRemedy, networkMtuRemedy, portRemedy } from '../../../common/pure/path-diagnosis.ts';
+import { dataPathPortOf } from '../../specs/mesh.ts';
 import { nodeList, strandingPaths } from '../../specs/path-warning.ts';
 import {
+  addressOf,
   brokenPaths,
+  deviceOf,
   isClosed,
-  isManager,
+  seemsBehindNat,
   sendsEncrypted,
   sparePaths,
   type BrokenPath,
@@ -22,7 +20,7 @@ import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 /** Broken paths between nodes, as one problem for each node at fault. */
 export function pathFindings({ view }: ProblemSources): readonly Finding[] {
   const all = brokenPaths(view);
-  const expected = new Set([...sparePaths(view, all)].filter((path) => joinsTwoNats(view, path)));
+  const expected = sparePaths(view, all);
   const faults = all.filter((path) => !expected.has(path));
   const findings = [...Map.groupBy(faults, ({ node }) => node)].flatMap(([node, paths]) => {
     const cut = paths.filter(({ mtuBytes }) => mtuBytes === 0);
@@ -37,7 +35,7 @@ export function pathFindings({ view }: ProblemSources): readonly Finding[] {
 
 function unreachable(view: StoreView, node: NodeRow, paths: readonly BrokenPath[]): Finding {
   const isEncrypted = sendsEncrypted(view);
-  const vxlanPort = view.cluster()?.lifecycle.dataPathPort || defaultDataPathPort;
+  const vxlanPort = dataPathPortOf(view);
   const port = isEncrypted ? wireGuardPort(vxlanPort) : vxlanPort;
   const peers = paths.map(({ peer }) => peer);
   const what = `node ${nodeName(node)} exchanges no container traffic with ${nodeList(peers)}`;
@@ -60,9 +58,8 @@ function losesLargePackets(node: NodeRow, paths: readonly BrokenPath[]): Finding
   const effect = paths.every(isClosed)
     ? 'they exchange no container traffic'
     : 'large transfers hang';
-  // A node takes its MTU only from the interface that has its data path address.
-  const device = deviceOf(node);
-  const onHost = device ? `set the MTU of ${device} on ${name} to ${mtuBytes}, or ` : '';
+  const device = deviceOf(node) ?? 'the network cards';
+  const onHost = `set the MTU of ${device} on ${name} to ${mtuBytes}, or `;
   return {
     kind: 'path-mtu',
     subject: nodeSubject(node),
@@ -71,35 +68,15 @@ function losesLargePackets(node: NodeRow, paths: readonly BrokenPath[]): Finding
   };
 }
 
-/** Two workers behind NAT need no path until a task on one needs a service that runs only on the other. */
+/** Two workers behind NAT need no path until a task or a visitor of one needs a service that runs only on the other. */
 function stranded(view: StoreView, paths: readonly BrokenPath[]): readonly Finding[] {
   return view.services().flatMap((service): Finding[] => {
     const cut = strandingPaths(view, service, paths);
     const node = cut[0]?.node;
     if (node === undefined) return [];
     const clients = nodeList(cut.map(({ peer }) => peer));
-    const cause = `tasks on ${clients} cannot reach service ${service.current.spec.name} on node ${nodeName(node)}, because both ends are behind NAT`;
-    const remedy = 'use a constraint to run the service on a node that is not behind NAT';
+    const cause = `tasks and visitors of ${clients} cannot reach service ${service.current.spec.name} on node ${nodeName(node)}, because both ends seem to be behind NAT`;
+    const remedy = `allow ${wireGuardPort(dataPathPortOf(view))}/udp between these nodes if one has a public address of its own, or use a constraint to run the service on a node that is not behind NAT`;
     return [{ kind: 'node-unreachable', subject: nodeSubject(node), cause, remedy }];
   });
-}
-
-function joinsTwoNats(view: StoreView, { node, peer }: BrokenPath): boolean {
-  const manager = view.nodes().find(isManager);
-  return manager !== undefined && seemsBehindNat(node, manager) && seemsBehindNat(peer, manager);
-}
-
-/** True when no interface has the node's address, or the other node's is of another private or public range. */
-function seemsBehindNat(node: NodeRow, other: NodeRow): boolean {
-  return !deviceOf(node) || addressRealm(addressOf(node)) !== addressRealm(addressOf(other));
-}
-
-function deviceOf(node: NodeRow): string | undefined {
-  const prefix = `address ${addressOf(node)} of `;
-  const texts = node.status.description?.hostNetworks.map(({ description }) => description);
-  return texts?.find((text) => text.startsWith(prefix))?.slice(prefix.length);
-}
-
-function addressOf({ status }: NodeRow): string {
-  return status.description?.dataPathAddress ?? '';
 }

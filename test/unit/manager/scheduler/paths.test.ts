@@ -105,6 +105,17 @@ test.each([
   expect(nodesOfWeb()).toBe(nodes);
 });
 
+test('new tasks also wait for the first test of the node that the new ones have joined', async () => {
+  rig.run(60_000);
+  rig.node('n4', { description: { ...rig.view.node('n2').status.description, hostname: 'n4' } });
+  rig.nodeDescription('n1', { paths: undefined });
+  await rig.start({ web: { deploy: { replicas: 4 } } });
+  rig.run(100);
+  report([]);
+  rig.run(0);
+  expect(nodesOfWeb()).toBe('n1 n2 n3 n4');
+});
+
 test('the remedy fits a blocked port, NAT and a narrow path', () => {
   report(['n1 n3', 'n2 n3']);
   expect(findings()[0].remedy).toMatch(/^allow 4789\/udp/);
@@ -114,7 +125,7 @@ test('the remedy fits a blocked port, NAT and a narrow path', () => {
   expect(findings()[0].remedy).toMatch(/^set the MTU of eth0 on n3 to 1400/);
 });
 
-test('two workers behind NAT get tasks in an encrypted cluster, and are named once they need each other', async () => {
+function encrypt() {
   const value = {
     ...rig.view.cluster().lifecycle,
     mesh: newMeshState({ wanted: true, stage: MeshStage.meshEncrypted }),
@@ -122,6 +133,10 @@ test('two workers behind NAT get tasks in an encrypted cluster, and are named on
   rig.fixture.change({
     ops: [putOp({ ...homeOf.clusterLifecycle, key: 'c1' }, { kind: 'clusterLifecycle', value })],
   });
+}
+
+test('two workers behind NAT get tasks in an encrypted cluster, and are named once they need each other', async () => {
+  encrypt();
   for (const id of ['n2', 'n3']) rig.nodeDescription(id, at('192.168.1.2'));
   report(['n2 n3']);
   await rig.deploy({ web: three });
@@ -132,3 +147,29 @@ test('two workers behind NAT get tasks in an encrypted cluster, and are named on
   );
   expect(findings()).toMatchObject([{ cause: expect.stringContaining('behind NAT') }]);
 });
+
+test.each([
+  ['without NAT', {}, false],
+  ['behind 1:1 NAT, after their tunnel has worked', { hostNetworks: [] }, true],
+])('a firewall between two encrypting workers %s is a fault', async (_, host, wasProven) => {
+  encrypt();
+  for (const id of ['n2', 'n3']) rig.nodeDescription(id, host);
+  report(['n2 n3'], { wasProven });
+  await rig.deploy({ web: three });
+  expect(nodesOfWeb()).toBe('n1 n1 n2');
+  expect(findings()[0].remedy).toMatch(/^allow 4790\/udp/);
+});
+
+test.each([
+  [{ hostNetworks: [] }, 1],
+  [at('192.168.1.2'), 0],
+])(
+  'a worker behind NAT needs published services if its address is public: %j',
+  async (host, count) => {
+    encrypt();
+    for (const id of ['n2', 'n3']) rig.nodeDescription(id, host);
+    report(['n2 n3']);
+    await rig.deploy({ web: { ...on('n3'), ports: [{ target: 80, published: '8080' }] } });
+    expect(findings()).toHaveLength(count);
+  },
+);
