@@ -120,7 +120,7 @@ export class DeadBackends {
     this.#parts = parts;
     this.#detector = detector;
     this.#paths = new PathTable(parts.nodeId, paths);
-    this.#paths.follow(parts.state().topology, nodesWithBackends(parts.state().endpoints.values()));
+    this.#paths.follow(parts.state().topology);
     this.#pathReport = this.#paths.report;
     this.#exclusions = { ...noneDead, tasks: new Set(deadTasks), ...this.#excludedNodes() };
     this.#countLosses = (parts.metrics ?? noMetrics).counter(peerLossesMetric);
@@ -267,7 +267,7 @@ export class DeadBackends {
     const { endpoints, topology } = state();
     const targets = nodesWithBackends(endpoints.values());
     this.#topology = topology;
-    this.#paths.follow(topology, targets);
+    this.#paths.follow(topology);
     attachments.follow(endpoints.values());
     this.#retarget(targets);
     const before = this.#exclusions;

@@ -63,14 +63,14 @@ export class PathTable {
     return this.#results.get(nodeId);
   }
 
-  /** @param used the nodes that have a backend. A path that is used while either end needs no proof stays proven after the upgrade. */
-  follow(topology: Topology | undefined, used: ReadonlySet<string>): void {
+  /** A path counts as proven while either end needs no proof, and stays so after the upgrade. */
+  follow(topology: Topology | undefined): void {
     const all = topology?.peers ?? [];
     const others = new Set(all.map(({ nodeId }) => nodeId).filter((id) => id !== this.#nodeId));
     const proving = new Set(all.filter((peer) => peer.provesPaths).map(({ nodeId }) => nodeId));
     this.#peers = proving.delete(this.#nodeId) ? proving : new Set();
     // A node that has just joined is not in the topology yet, and has used no path.
-    const exempt = others.size < all.length ? used.difference(this.#peers) : new Set<string>();
+    const exempt = others.size < all.length ? others.difference(this.#peers) : new Set<string>();
     this.#proven = this.#proven.union(exempt).intersection(others);
     for (const id of this.#results.keys()) if (!this.#peers.has(id)) this.#results.delete(id);
     this.#noteProgress();

@@ -182,6 +182,14 @@ test.each(['node1', 'node3'])(
   },
 );
 
+test('the upgrade keeps the path to a node that has no backend at that moment', async () => {
+  start({ pathMtu: 1400 }, topologyWith({ older: 'node3' }), []);
+  await clock.advance(500);
+  for (const node of nodes) node.follow(topologyWith());
+  await expectThroughout(20_000, all);
+  expect(one.faults).toEqual([{ nodeId: 'node3', mtuBytes: 1400, wasProven: true }]);
+});
+
 test('a peer whose daemon is stopped is usable', async () => {
   start();
   await three.stop();
