@@ -51,7 +51,7 @@ export class PathProber {
     const link = links.find(({ addresses }) => addresses.includes(request.source));
     // Use the same source address as the VXLAN device.
     const source = link && request.source;
-    const mtuBytes = Math.min(wireMtu(link), mtuBytesMax || Infinity);
+    const mtuBytes = Math.min(wireMtu(link, links), mtuBytesMax || Infinity);
     const [small, all] = [probePayloads(token), probePayloads(token, mtuBytes)];
     for (let round = 0; round < rounds; round += 1) {
       for (const { address, port, measureMtu } of targets) {

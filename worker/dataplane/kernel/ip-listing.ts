@@ -5,6 +5,8 @@ import { isReplyTable } from './reply-path.ts';
 /** A network device. */
 export interface Link {
   readonly name: string;
+  /** The type of a virtual device, such as `bridge`. Empty for a network card and the loopback. */
+  readonly kind: string;
   readonly alias: string;
   readonly mac: string;
   readonly mtuBytes: number;
@@ -33,6 +35,7 @@ export function readLinks(output: string): Link[] {
     };
     return {
       name: textAt(link, 'ifname'),
+      kind: textAt(link, 'linkinfo', 'info_kind'),
       alias: textAt(link, 'ifalias'),
       mac: textAt(link, 'address'),
       mtuBytes: Number(textAt(link, 'mtu')),

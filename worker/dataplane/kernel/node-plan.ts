@@ -139,8 +139,12 @@ export function overlayMtu(
 }
 
 /** The MTU of the path to other nodes, given the link that has the data path address. The loopback's MTU says nothing about the wire. */
-export function wireMtu(underlay: Link | undefined): number {
-  return underlay === undefined || underlay.name === 'lo' ? ethernetMtuBytes : underlay.mtuBytes;
+export function wireMtu(underlay: Link | undefined, links: readonly Link[]): number {
+  if (underlay !== undefined) return underlay.name === 'lo' ? ethernetMtuBytes : underlay.mtuBytes;
+  // Behind NAT no link has the address. The path is no wider than the widest network card.
+  const cards = links.filter(({ kind, name, isUp }) => kind === '' && name !== 'lo' && isUp);
+  if (cards.length === 0) return ethernetMtuBytes;
+  return Math.min(ethernetMtuBytes, Math.max(...cards.map(({ mtuBytes }) => mtuBytes)));
 }
 
 /** The device name of a network's routed bridge, cut to the kernel's limit of 15 characters. */
@@ -181,7 +185,7 @@ function planTunnel(
   if (topology === undefined || self === undefined || !isValidPeer(self)) return undefined;
   const { dataPathAddress, tunnelAddress: address } = self;
   const underlay = links.find((link) => link.addresses.includes(dataPathAddress));
-  const wireBytes = wireMtu(underlay);
+  const wireBytes = wireMtu(underlay, links);
   const port = topology.dataPathPort;
   return {
     address,
