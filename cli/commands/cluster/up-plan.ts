@@ -15,6 +15,7 @@ import { hostProblems, isMember, memberOf, needsInstallation } from './host-chec
 import type { Member } from './membership.ts';
 import type { ClusterPorts, ShoalPackages } from './ports.ts';
 import type { Host, Survey } from './survey.ts';
+import { isWireGuard, toolList } from './tools.ts';
 import { encryptionLine, encryptionProblems, isClusterEncrypted } from './up-encryption.ts';
 import type { Wishes } from './wishes.ts';
 
@@ -205,6 +206,22 @@ export function stepsOf(plan: HostPlan): readonly string[] {
     firewallCommands.length > 0 && `admit the other nodes in ${host.firewall?.kind ?? ''}`,
     isNew && 'join',
   ].filter((step) => step !== false);
+}
+
+/** Turns a plan that would only install optional tools into a warning, so that it needs no confirmation. */
+export function withoutOptionalTools(plan: Plan): Plan {
+  const hosts = plan.hosts.map((each) => ({
+    ...each,
+    tools: each.isEncrypted ? each.tools.filter(isWireGuard) : [],
+  }));
+  if (hosts.some((each) => stepsOf(each).length > 0)) return plan;
+  const notes = plan.hosts
+    .filter(({ tools }) => tools.length > 0)
+    .map(
+      ({ destination, tools }) =>
+        `${destination} lacks optional tools: ${toolList(tools)}. To install them, run the command with --yes`,
+    );
+  return { ...plan, hosts, warnings: [...plan.warnings, ...notes] };
 }
 
 export function renderPlan({ hosts, isEncrypted, warnings }: Plan): string {

@@ -15,6 +15,7 @@ import {
   refuseAny,
   renderPlan,
   stepsOf,
+  withoutOptionalTools,
 } from './up-plan.ts';
 import { restoreOnHosts } from './up-restore.ts';
 import { parseWishes, type Wishes, type WishFlags } from './wishes.ts';
@@ -62,7 +63,9 @@ async function setUp(
 ): Promise<void> {
   const { hosts, wishes, flags } = input;
   const survey = await surveyHosts(ports, hosts, flags.context, signal);
-  const plan = await planCluster(survey, ports, wishes, signal);
+  const whole = await planCluster(survey, ports, wishes, signal);
+  const canConfirm = flags.yes === true || context.terminal.isInteractive();
+  const plan = canConfirm || flags.dryRun === true ? whole : withoutOptionalTools(whole);
   const saved = planContext(ports, survey, plan, flags.context);
   const changes = plan.hosts.some((host) => stepsOf(host).length > 0);
   context.out(`${headline(ports, survey, saved, changes)}\n\n${renderPlan(plan)}\n`);

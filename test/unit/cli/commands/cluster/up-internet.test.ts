@@ -171,3 +171,12 @@ test('a tool that the distribution lacks is left out until apt offers it', async
   machines.facts.h1.offered = 'lego';
   expect((await machines.up('h1')).changes).toEqual(['h1 tools']);
 });
+
+test('a script without --yes succeeds if only optional tools are missing', async () => {
+  const machines = new FakeMachines();
+  await machines.up('h1');
+  machines.facts.h1 = { ...machines.facts.h1, lacking: 'lego', offered: 'lego' };
+  const out = expect.stringMatching(/needs no change.*h1 lacks optional tools: lego.*--yes/s);
+  expect(await machines.up('h1', { yes: false })).toEqual({ out, error: '', changes: [] });
+  expect((await machines.up('h1 h2', { yes: false })).error).toContain('confirm with --yes');
+});
