@@ -10,6 +10,8 @@ import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
+type Described = Pick<NodeRow, 'status'>;
+
 /** A path between two ready nodes that fails its test. */
 export interface BrokenPath extends Pick<PathFault, 'mtuBytes' | 'wasProven'> {
   /** The end that is more likely at fault. */
@@ -105,17 +107,17 @@ export function sparePaths(view: StoreView, paths: readonly BrokenPath[]): Reado
 }
 
 /** True when no interface has the node's address, or the other node's is of another private or public range. */
-export function seemsBehindNat(node: NodeRow, other: NodeRow): boolean {
+export function seemsBehindNat(node: Described, other: Described): boolean {
   return !deviceOf(node) || addressRealm(addressOf(node)) !== addressRealm(addressOf(other));
 }
 
-export function deviceOf(node: NodeRow): string | undefined {
+export function deviceOf(node: Described): string | undefined {
   const prefix = `address ${addressOf(node)} of `;
   const texts = node.status.description?.hostNetworks.map(({ description }) => description);
   return texts?.find((text) => text.startsWith(prefix))?.slice(prefix.length);
 }
 
-export function addressOf({ status }: NodeRow): string {
+export function addressOf({ status }: Described): string {
   return status.description?.dataPathAddress ?? '';
 }
 

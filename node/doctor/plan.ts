@@ -5,6 +5,7 @@ import { defaultDataPathPort, wireGuardPort } from '../../common/pure/data-plane
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
 import { isEncrypted, isOverlay, mtuOption } from '../../common/pure/network-kinds.ts';
 import { consensusAddress } from '../../manager/membership/addresses.ts';
+import { seemsBehindNat } from '../../manager/specs/paths.ts';
 import { nodeHasFeature } from '../../manager/store/levels.ts';
 import { MeshStage, NodeState } from '../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../proto/gen/specs.ts';
@@ -37,6 +38,7 @@ export function planCluster({ cluster, nodes, networks }: ClusterState): Plan {
     .map((node) => ({ node, name: nameOf(node, nodes) }))
     .toSorted((left, right) => (sortKey(left.name) < sortKey(right.name) ? -1 : 1));
   const managerPorts = named.flatMap(({ node, name }) => portsOf(name, node.manager?.address));
+  const manager = nodes.find((node) => node.manager !== undefined);
   const overlays = networks.filter(({ spec }) => isOverlay(spec));
   const mtus = overlays.map(({ spec }) => Number(spec.driverOptions.get(mtuOption)));
   const isLimited =
@@ -52,7 +54,10 @@ export function planCluster({ cluster, nodes, networks }: ClusterState): Plan {
       wireGuardPort: hasEncrypted ? wireGuardPort(vxlanPort) : undefined,
       isEncrypted: stage >= MeshStage.meshSending,
     },
-    nodes: named.map(({ node, name }) => planNode(node, name, managerPorts)),
+    nodes: named.map(({ node, name }) => ({
+      ...planNode(node, name, managerPorts),
+      isBehindNat: manager !== undefined && seemsBehindNat(node, manager),
+    })),
     managerPorts,
     mtuBytesMax: isLimited ? Math.min(Math.max(...mtus), 0xffff) : 0,
   };

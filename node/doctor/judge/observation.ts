@@ -29,6 +29,8 @@ export interface NodeInfo {
   readonly certificateEndMs?: number | undefined;
   readonly isUnreachableManager: boolean;
   readonly isManager?: boolean;
+  /** See `seemsBehindNat`. */
+  readonly isBehindNat?: boolean;
   /** The paths that fail the node's own tests. */
   readonly pathFaults?: readonly PathFault[] | undefined;
 }

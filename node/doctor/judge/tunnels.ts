@@ -8,15 +8,20 @@ export function hasTunnel(one: NodeObservation, other: NodeObservation): boolean
   return reportedMtu(one, other) !== 0 && reportedMtu(other, one) !== 0;
 }
 
-/** True for two workers that have a tunnel to every manager and none to each other, as when both are behind NAT. */
+/** True for two workers behind NAT that have a tunnel to every manager, and never had one to each other. `sparePaths` is the same rule for `shoal status`. */
 export function isSpareTunnel(
   one: NodeObservation,
   other: NodeObservation,
   nodes: readonly NodeObservation[],
 ): boolean {
-  if (one.isManager === true || other.isManager === true || hasTunnel(one, other)) return false;
+  if (!isExcused(one, other) || !isExcused(other, one) || hasTunnel(one, other)) return false;
   const managers = nodes.filter(({ isManager, isReady }) => isManager === true && isReady);
   return managers.every((manager) => hasTunnel(one, manager) && hasTunnel(other, manager));
+}
+
+function isExcused(node: NodeObservation, peer: NodeObservation): boolean {
+  const fault = node.pathFaults?.find(({ nodeId }) => nodeId === peer.id);
+  return node.isManager !== true && node.isBehindNat === true && fault?.wasProven !== true;
 }
 
 /** The MTU of a path that fails the sender's own test, where 0 means that nothing passes. */

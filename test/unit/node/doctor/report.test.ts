@@ -412,11 +412,25 @@ describe('in an encrypted cluster whose workers get no probes from outside', () 
     expect(judged({})).toEqual([]);
   });
 
-  test('a missing tunnel between two workers is a warning', () => {
-    expect(judged({ stages: { 3: { in: TraceStage.traceUnseen } } })).toEqual([
-      'warn data-ports n2',
-      'warn data-ports n3',
-    ]);
+  const nat = { isBehindNat: true };
+
+  test.each([
+    ['neither is behind NAT', {}],
+    ['only one is behind NAT', { 2: nat }],
+    [
+      'it has worked before',
+      { 2: nat, 3: { ...nat, pathFaults: [{ nodeId: 'id2', mtuBytes: 0, wasProven: true }] } },
+    ],
+  ])('a missing tunnel between two workers fails if %s', (_, nodes) => {
+    expect(judged({ nodes, stages: { 3: { in: TraceStage.traceUnseen } } })).toContain(
+      'fail data-ports n3',
+    );
+  });
+
+  test('a missing tunnel between two workers behind NAT is a warning', () => {
+    expect(
+      judged({ nodes: { 2: nat, 3: nat }, stages: { 3: { in: TraceStage.traceUnseen } } }),
+    ).toEqual(['warn data-ports n2', 'warn data-ports n3']);
   });
 
   test('a missing tunnel to a manager fails', () => {
