@@ -41,7 +41,7 @@ import { sweepNode } from './sweep.ts';
 import type { VolumeRemovals } from '../../proto/ports/volume-host.ts';
 import type { ClusterRestorePlan } from '../../proto/http/cluster-restore.ts';
 import type { RestoreLocation } from './restore-location.ts';
-import { packageVersion } from '../../common/platform/package-version.ts';
+import { prepareStop } from './prepare-stop.ts';
 
 const noManagerWarning =
   'this node has no manager, so it gets no changes and its routes may be out of date: check that a majority of the managers runs, and that this node reaches their cluster port. If the managers have new addresses, restart this daemon with --managers NEW_ADDRESS:2377 (SHOAL_MANAGERS in /etc/default/shoal)';
@@ -379,11 +379,7 @@ export class Node implements NodeControl, AsyncDisposable {
     if (this.#isDisposed) return;
     this.#isDisposed = true;
     const isShuttingDown = await isHostShuttingDown();
-    // The proxy serves through a plain restart, but the daemon of another version replaces it.
-    if (isShuttingDown || packageVersion() !== this.#parts.version)
-      await this.#roles?.agent?.handOverAddresses();
-    // The managers wait longer for a returning node, which is in vain if its containers end too.
-    if (!isShuttingDown) await this.#roles?.agent?.announce('returning');
+    await prepareStop(this.#roles?.agent, this.#parts.version, isShuttingDown);
     await this.#endRoles();
   }
 

@@ -10,6 +10,7 @@ import { minLevelOf } from '../../../manager/store/min-level.ts';
 import { newAddressCheck } from '../../../proto/gen/floating.ts';
 import { newFloatingReport, NodeState } from '../../../proto/gen/objects.ts';
 import { context } from '../../lib/manager/control-rig.ts';
+import { markRehearsal } from '../../lib/manager/rehearsal.ts';
 import { ReleasesRig } from '../../lib/manager/releases-rig.ts';
 import { StoreProposer } from '../../lib/manager/store-proposer.ts';
 
@@ -126,7 +127,8 @@ test('a dead holder is no second holder, and stays a member', async () => {
   expect(floatingGroups(rig.view)[0].members).toMatchObject([{ holds: false }, { holds: true }]);
 });
 
-test('after a restore, a new node is no member until the address is added again', async () => {
+/** A cluster with a floating address, restored on the new node n9. */
+async function restored() {
   const { rig, add, report } = setUp();
   await add();
   let sets = 0;
@@ -146,6 +148,18 @@ test('after a restore, a new node is no member until the address is added again'
   rig.nodeDescription('n9', rig.view.node('n2').status.description);
   report('n9');
   const members = () => floatingGroups(rig.view)[0].members.map(({ nodeId }) => nodeId);
+  return { rig, add, members };
+}
+
+test('a rehearsal never takes the address, even when it is added again', async () => {
+  const { rig, add, members } = await restored();
+  markRehearsal(rig.fixture);
+  await expect(add()).rejects.toThrow('belongs to the original of this rehearsal');
+  expect(members()).not.toContain('n9');
+});
+
+test('after a restore, a new node is no member until the address is added again', async () => {
+  const { add, members } = await restored();
   expect(members()).toEqual(['n1', 'n2']);
   await add();
   expect(members()).toEqual(['n1', 'n2', 'n9']);

@@ -108,6 +108,16 @@ test('the priority outlasts the start of a daemon, and falls with a drain, a fau
   expect([await later(), isDone]).toEqual([10, true]);
 });
 
+test.each([false, true])(
+  'a node that is no member, as in a rehearsal, claims nothing (provider: %s)',
+  async (provider) => {
+    const { node, clock, topology } = start({ provider });
+    topology.floating[0].members.shift();
+    await clock.advance(120_000);
+    expect(node).toMatchObject({ running: false, calls: 0 });
+  },
+);
+
 test('of two holders, the one without a manager gives way', async () => {
   const { node, clock } = start({ ...holding, rival: true });
   await clock.advance(10_000);
