@@ -6,13 +6,25 @@ import {
   type FloatingGroup,
 } from '../../proto/gen/dispatcher.ts';
 import { NodeState, type FloatingReport } from '../../proto/gen/objects.ts';
-import type { FloatingAddress } from '../../proto/gen/specs.ts';
+import { PublishMode, type FloatingAddress, type PortConfig } from '../../proto/gen/specs.ts';
 import { compareText } from '../store/order.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 
 export function floatingAddresses(view: StoreView): readonly FloatingAddress[] {
   return view.cluster()?.spec.floatingAddresses ?? [];
+}
+
+export function isFloating(view: StoreView, address: string): boolean {
+  return floatingAddresses(view).some((one) => one.address === address);
+}
+
+export const hostModeRefusal =
+  'a host-mode port cannot follow a floating address: publish it in ingress mode, or without an address';
+
+/** The addresses that the engine binds, once, when it starts a task. */
+export function hostModeAddresses(ports: readonly PortConfig[] = []): readonly string[] {
+  return ports.flatMap((port) => (port.publishMode === PublishMode.host ? port.addresses : []));
 }
 
 export function floatingReport({ status }: NodeRow, address: string): FloatingReport | undefined {

@@ -64,6 +64,12 @@ export class PortListener {
     return this.#isClosed || wanted.every((host) => this.#sockets.has(host));
   }
 
+  /** The port's IPv4 addresses that the machine has not had so far, joined by commas. */
+  get awaited(): string {
+    if (this.#isClosed || this.#error !== undefined) return '';
+    return this.addresses.filter((host) => !host.includes(':') && !this.#sockets.has(host)).join();
+  }
+
   /** Tries to bind the port. The outcome is in `error`. @param addresses lists the machine's interface addresses */
   async bind(addresses: () => readonly string[]): Promise<void> {
     try {

@@ -21,6 +21,8 @@ import { PortListener, type BoundSocket, type Listen } from './port-listener.ts'
 
 /** Backoff before a failed port bind is retried. */
 const bindBackoff = { firstMs: 250, maxMs: 10_000 };
+/** How soon a port opens on a floating address that arrives for the first time. The socket outlasts later moves. */
+const addressPollMs = 250;
 
 export interface PortTableParts {
   readonly clock: Clock;
@@ -151,13 +153,31 @@ export class PortTable {
     return (await Promise.all(changes)).includes(true);
   }
 
+  /** Sleeps for `durationMs`, or until an awaited address arrives. One port tests each address for all. */
+  async #pause(
+    ports: readonly PortListener[],
+    durationMs: number,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { clock } = this.#parts;
+    const samples = new Map(ports.map((port) => [port.awaited, port]));
+    samples.delete('');
+    const stepMs = samples.size === 0 ? durationMs : addressPollMs;
+    for (let sleptMs = 0; sleptMs < durationMs; sleptMs += stepMs) {
+      await clock.sleep(stepMs, signal);
+      const unbound = [...samples.values()].filter((port) => !port.isSettled);
+      if (await this.#bind(unbound)) this.#parts.failuresChanged();
+      if (samples.entries().some(([awaited, port]) => port.awaited !== awaited)) return;
+    }
+  }
+
   /** One job retries all ports of a plan, so that a whole range is reported in one message. */
   #retryLater(ports: readonly PortListener[]): void {
     if (ports.length === 0) return;
     this.#parts.group.spawn('bind', async (signal) => {
       let waiting = ports;
       for (let retries = 0; waiting.length > 0; retries += 1) {
-        await this.#parts.clock.sleep(backoffMs(bindBackoff, retries), signal);
+        await this.#pause(waiting, backoffMs(bindBackoff, retries), signal);
         waiting = waiting.filter((port) => !port.isSettled);
         if (await this.#bind(waiting)) this.#parts.failuresChanged();
       }

@@ -21,7 +21,12 @@ import {
 } from '../../proposer/submit.ts';
 import { addressInfo, reasonsOf, whyAbsent } from '../../reports/problems/addresses.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { floatingAddresses, floatingReport } from '../../specs/floating.ts';
+import {
+  floatingAddresses,
+  floatingReport,
+  hostModeAddresses,
+  hostModeRefusal,
+} from '../../specs/floating.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { putOp, readOf } from '../../store/ops.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -154,6 +159,12 @@ function admit(
     throw refusal(`${address} lies in the subnet of network ${network.spec.name}`);
   const known = floatingAddresses(view).find((one) => one.address === address);
   if (known === undefined) {
+    const specs = view.services().map(({ current }) => current.spec);
+    const bound = specs.find(({ endpoint }) =>
+      hostModeAddresses(endpoint?.ports).includes(address),
+    );
+    if (bound !== undefined)
+      throw refusal(`service ${bound.name} has a port on ${address}, and ${hostModeRefusal}`);
     if (floatingAddresses(view).length < addressesMax) return undefined;
     throw refusal(`a cluster has at most ${addressesMax} floating addresses`);
   }

@@ -5,6 +5,7 @@ import { parsePortAddress, type PortAddress } from '../../../common/pure/port-ad
 import { portProtocolName, type PortConfig, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { hasAddress } from '../../scheduler/filters/port-addresses.ts';
 import { behaviourEntries } from '../../specs/behaviours.ts';
+import { hostModeAddresses, hostModeRefusal, isFloating } from '../../specs/floating.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeNameOf } from '../../reports/timeline/names.ts';
 
@@ -42,13 +43,16 @@ export function withPortAddresses(
       throw labelValueError(label, key, `a port has at most ${addressesPerPortMax} addresses`);
     return { ...port, addresses };
   });
+  const floating = hostModeAddresses(ports).find((address) => isFloating(view, address));
+  if (floating !== undefined) throw labelValueError(label, floating, hostModeRefusal);
   return spec.endpoint === undefined ? spec : { ...spec, endpoint: { ...spec.endpoint, ports } };
 }
 
-/** Warns of each IPv4 address of a port that no node reports. It may yet arrive, as a floating address does. */
+/** Warns of each IPv4 address of a port that no node reports, other than a floating address. It may yet arrive. */
 export function portAddressWarnings(view: StoreView, spec: ServiceSpec): readonly string[] {
   return [...new Set(spec.endpoint?.ports.flatMap(({ addresses }) => addresses))]
     .filter((address) => !address.includes(':') && !address.startsWith('127.'))
+    .filter((address) => !isFloating(view, address))
     .filter((address) => !view.nodes().some((node) => hasAddress(node, address)))
     .map(
       (address) => `no node reports the address ${address}: its ports stay closed until one has it`,

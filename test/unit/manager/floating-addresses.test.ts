@@ -164,3 +164,20 @@ test('after a restore, a new node is no member until the address is added again'
   await add();
   expect(members()).toEqual(['n1', 'n2', 'n9']);
 });
+
+const publishing = (mode) => ({
+  db: { ports: [{ host_ip: address, published: '81', target: 80, mode }] },
+});
+
+test('a port on the address is accepted in ingress mode, and refused in host mode', async () => {
+  const { rig, add } = setUp();
+  await add();
+  expect(await rig.plan(publishing('ingress'))).toMatchObject({ Errors: [], Warnings: [] });
+  expect((await rig.plan(publishing('host'))).Errors[0].Message).toContain('in ingress mode');
+});
+
+test('the address of a host-mode port cannot be added', async () => {
+  const { rig, add } = setUp();
+  await rig.deploy(publishing('host'));
+  await expect(add()).rejects.toThrow(/db has a port on .*in ingress mode/);
+});
