@@ -163,7 +163,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   const planned = deadBackends.planned.bind(deadBackends);
   let addressError = '';
   const hooks = { statusChanged, planned, addressError: () => addressError };
-  const { guard, networks, ports } = newDataPlane(parts, journal, hooks, deadBackends);
+  const { guard, networks, ports } = newDataPlane(parts, journal, hooks, deadBackends, () => agent);
   await networks.probe(new AbortController().signal);
   const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor }));
   const { pulledImages, imageCollector } = await newImageCare(parts, journal, servers, () => agent);
@@ -397,6 +397,7 @@ function newDataPlane(
   journal: Journal,
   hooks: Pick<NodeNetworksParts, 'statusChanged' | 'planned' | 'addressError'>,
   deadBackends: DeadBackends,
+  agent: () => Agent,
 ): { readonly guard: SubnetGuard; readonly networks: NodeNetworks; readonly ports: IngressPorts } {
   const guard = new SubnetGuard(parts.hostNetworks, () => {
     const { topology, mark } = journal.content;
@@ -420,6 +421,7 @@ function newDataPlane(
     kernel: networks,
     state: () => journal.content,
     reaches: (id) => deadBackends.reaches(id),
+    hasManager: () => agent().hasSession && !agent().lacksManager,
     reservedPorts: () => reservedPorts(parts.managerPort?.(), journal.content.topology),
   });
   return { guard, networks, ports };

@@ -10,13 +10,16 @@ import type { NodeNetworks } from '../network/node-networks.ts';
 import { Serial } from '../network/serial.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
 import { openPorts, type OpenPort } from '../dataplane/firewall/openings.ts';
-import { isCutOff, proxyHealth } from '../dataplane/node-health.ts';
+import { isolationOf, proxyHealth, type Isolation } from '../dataplane/node-health.ts';
 import { boundPorts, proxyShare, type ReservedPort } from '../dataplane/proxy-share.ts';
 import type { EndpointServer } from './port-sink.ts';
 import type { NetworkState } from './sink-feeder.ts';
 
 /** Interval at which a node checks whether the proxy has bound or lost a published port. */
 export const boundPortsPollMs = 1000;
+
+/** Within this time, managers withdraw the endpoints of a dead node, and an agent notices dead managers. */
+const peersAliveAfterMs = 35_000;
 
 export interface IngressPortsParts {
   readonly nodeId: string;
@@ -31,6 +34,7 @@ export interface IngressPortsParts {
   readonly state: () => NetworkState;
   /** False once the path to a node is known to carry no traffic. */
   readonly reaches: (nodeId: string) => boolean;
+  readonly hasManager: () => boolean;
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -53,6 +57,8 @@ export class IngressPorts implements EndpointServer {
    * that it failed to bind.
    */
   #sent = { unreachable: '', failures: '' };
+  /** Since when the node has been cut off while it has a manager. */
+  #isolatedSinceMs: number | undefined;
   #hasApplied = false;
   #openPorts: readonly OpenPort[] = [];
   #haveRoutesChanged = false;
@@ -80,10 +86,11 @@ export class IngressPorts implements EndpointServer {
     );
   }
 
-  /** Whether clients should be sent to this node. It is the verdict of the health path, and also exists without routes. */
+  /** Whether this node should hold a floating address. It is stricter than the health path, because the address stays if all nodes fail. */
   get health(): NodeHealth {
     const health = this.#daemonHealth();
     if (health !== NodeHealth.serving) return health;
+    if (this.#isolation() !== 'none') return NodeHealth.cutOff;
     if (!this.#hasApplied) return NodeHealth.starting;
     if (this.#confirmedHttp === undefined) return health;
     const { running, hasCertificates = false, failures } = this.#parts.proxy.status();
@@ -141,13 +148,22 @@ export class IngressPorts implements EndpointServer {
     }
   }
 
+  /** A node that still serves something may be the last survivor, so it fails only once the managers show that its peers live. */
   #daemonHealth(): NodeHealth {
+    const { nodeId, state, clock, hasManager } = this.#parts;
+    const [isolation, nowMs] = [this.#isolation(), clock.nowMs()];
+    this.#isolatedSinceMs =
+      isolation !== 'none' && hasManager() ? (this.#isolatedSinceMs ?? nowMs) : undefined;
+    if (state().topology?.drainedNodes.includes(nodeId) === true) return NodeHealth.drained;
+    const arePeersAlive = nowMs - (this.#isolatedSinceMs ?? nowMs) >= peersAliveAfterMs;
+    return isolation === 'total' || arePeersAlive ? NodeHealth.cutOff : NodeHealth.serving;
+  }
+
+  #isolation(): Isolation {
     const { nodeId, kernel, state } = this.#parts;
-    const { topology, endpoints } = state();
-    if (topology?.drainedNodes.includes(nodeId) === true) return NodeHealth.drained;
     const reaches = (endpoint: Endpoint): boolean =>
       this.#parts.reaches(endpoint.nodeId) && kernel.hasRoute(endpoint.address);
-    return isCutOff(nodeId, endpoints.values(), reaches) ? NodeHealth.cutOff : NodeHealth.serving;
+    return isolationOf(nodeId, state().endpoints.values(), reaches);
   }
 
   #isOutdated(): boolean {

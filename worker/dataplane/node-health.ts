@@ -12,32 +12,37 @@ export const healthTexts: Readonly<Record<NodeHealth, string>> = {
   [NodeHealth.portClosed]: 'the node cannot listen on a port of the routes',
 };
 
+/** Whether a node that is cut off still serves some services from its own tasks (`partial`), or nothing (`total`). */
+export type Isolation = 'none' | 'partial' | 'total';
+
 /**
- * True when a node reaches no backend on any other node, and has lost a service by that. A node with backends of its own must have
+ * A node is cut off when it reaches no backend on any other node, and has lost a service by that. A node with backends of its own must have
  * lost at least two peers: a single peer has more likely died, and the survivor must stay in service.
  */
-export function isCutOff(
+export function isolationOf(
   nodeId: string,
   sets: Iterable<EndpointSet>,
   reaches: (endpoint: Endpoint) => boolean,
-): boolean {
+): Isolation {
   const lostPeers = new Set<string>();
   let [hasOwnBackend, hasLostService] = [false, false];
   for (const { endpoints } of sets) {
     const remote = endpoints.filter((endpoint) => endpoint.nodeId !== nodeId);
-    if (remote.some(reaches)) return false;
+    if (remote.some(reaches)) return 'none';
     for (const endpoint of remote) lostPeers.add(endpoint.nodeId);
     if (remote.length < endpoints.length) hasOwnBackend = true;
     else if (remote.length > 0) hasLostService = true;
   }
-  return hasLostService && (!hasOwnBackend || lostPeers.size > 1);
+  if (!hasLostService) return 'none';
+  if (!hasOwnBackend) return 'total';
+  return lostPeers.size > 1 ? 'partial' : 'none';
 }
 
-/** Adds what only the proxy knows to the daemon's verdict in `http`. */
+/** Adds what only the proxy knows to the daemon's verdict in `http`. The health path gives no `failures`: a check speaks for the port on which it arrives. */
 export function proxyHealth(
   { health, routes }: ProxyHttp,
   hasCertificates: boolean,
-  failures: readonly PortFailure[],
+  failures: readonly PortFailure[] = [],
 ): NodeHealth {
   if (health !== NodeHealth.serving) return health;
   if (failures.some(({ protocol }) => protocol === 'http' || protocol === 'https'))

@@ -79,7 +79,7 @@ export class HttpProxy implements ConnectionHost {
       traffic,
       meter,
       router,
-      health: () => proxyHealth(this.#http, router.certificates.isLoaded, this.failures),
+      health: () => proxyHealth(this.#http, router.certificates.isLoaded),
       guards: new Guards(router, platform.passwords, clock, capacity),
       held: new HeldRequests(clock, group),
       backends: new Backends({

@@ -42,10 +42,16 @@ function makeNode() {
     bound: [] as string[][],
     started: Promise.resolve(),
   };
-  const network = { endpoints: new Map(), topology: newTopology(), isReachable: true };
+  const network = {
+    endpoints: new Map(),
+    topology: newTopology(),
+    isReachable: true,
+    hasManager: true,
+  };
   const ports = new IngressPorts({
     state: () => network,
     reaches: () => network.isReachable,
+    hasManager: () => network.hasManager,
     nodeId: 'node1',
     hostname: 'alpha',
     clock,
@@ -162,6 +168,20 @@ describe('HTTP routes', () => {
     network.isReachable = false;
     await clock.advance(boundPortsPollMs);
     expect(proxy).toMatchObject({ http: { health: NodeHealth.cutOff } });
+  });
+
+  it('stay healthy on a last survivor, until managers show that its peers live', async () => {
+    const { network, clock, proxy, ports } = makeNode();
+    Object.assign(network, { isReachable: false, hasManager: false });
+    network.endpoints.set('shop', shop).set('lost', { ...shop, endpoints: endpoints.slice(1) });
+    await ports.apply(1, [shop], new AbortController().signal, newRouteSettings({ httpPort: 80 }));
+    await clock.advance(60_000);
+    expect([proxy.http.health, ports.health]).toEqual([NodeHealth.serving, NodeHealth.cutOff]);
+    network.hasManager = true;
+    await clock.advance(30_000);
+    expect(proxy.http.health).toBe(NodeHealth.serving);
+    await clock.advance(10_000);
+    expect(proxy.http.health).toBe(NodeHealth.cutOff);
   });
 
   it('reach the proxy with the reachable tasks, and follow the settings', async () => {

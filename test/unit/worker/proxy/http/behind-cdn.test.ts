@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { newProxyCertificates, NodeHealth } from '../../../../../proto/gen/node.ts';
 import { newRouteGuards } from '../../../../../proto/gen/specs.ts';
 import { head, route, Stage, statuses } from './stage.ts';
@@ -20,6 +21,15 @@ describe('the health path', () => {
     const client = await stage.send(request);
     expect(client.text).toMatch(/^HTTP\/1.1 200 .*Cache-Control: no-store/s);
     expect(await stage.proxy.stats(signal)).toEqual(before);
+  });
+
+  it('passes on the HTTP port while another program holds the HTTPS port', async () => {
+    await using stage = await Stage.start(1);
+    stage.platform.listenTls = () => Promise.reject(new ShoalError('unavailable', 'in use'));
+    await stage.route([route([1], { tls: true })]);
+    stage.proxy.setCertificates(newProxyCertificates());
+    expect(stage.proxy.status().failures).toMatchObject([{ port: 443 }]);
+    expect(statuses(await stage.send(head(`GET ${path}`)))).toEqual([200]);
   });
 
   it('fails until the certificates arrive, and while a drained node still serves', async () => {

@@ -44,6 +44,7 @@ export class Stage implements AsyncDisposable {
   readonly clock: VirtualClock = new VirtualClock();
   readonly network: MemoryNetwork = new MemoryNetwork({ clock: this.clock });
   readonly accessLog: string[] = [];
+  readonly platform = memoryHttpPlatform(this.accessLog);
   readonly proxy: Proxy;
   readonly arrivals: Arrival[] = [];
   /** What the tasks do when a request head arrives. */
@@ -53,7 +54,7 @@ export class Stage implements AsyncDisposable {
     this.proxy = new Proxy({
       net: this.network.host('node', ['192.168.0.1']),
       datagrams: new MemoryDatagrams(),
-      http: memoryHttpPlatform(this.accessLog),
+      http: this.platform,
       clock: this.clock,
       random: seededRandom(1),
       log: new KeptLog(),
