@@ -14,6 +14,7 @@ import { type CommandContext, usageError } from '../context.ts';
 import { adviseOnOutage } from '../outage.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
+import { warnOfMissingCertificates } from './certificates.ts';
 import { followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
 import { importLargeData, planLargeData } from './large-data.ts';
@@ -99,10 +100,7 @@ export async function runDeploy(
     signal,
   );
   if (consent === undefined) return plan;
-  const accepted = {
-    name,
-    body: { ...body, ...consent, Basis: plan.Basis },
-  };
+  const accepted = { name, body: { ...body, ...consent, Basis: plan.Basis } };
   const started = await callRoute(
     context,
     'POST /shoal/stacks/:name/releases',
@@ -111,6 +109,7 @@ export async function runDeploy(
   ).catch(adviseOnOutage(`The release may have started: see "shoal stack history ${name}".`));
   await followRelease(context, { plan: started.Plan, number: started.Release }, flags, signal);
   await offer.afterRelease(known.Volumes, signal);
+  if (flags.detach !== true) await warnOfMissingCertificates(context, started.Plan, signal);
   return plan;
 }
 

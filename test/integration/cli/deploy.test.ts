@@ -256,3 +256,10 @@ test('large data is imported on the planned node before the release, and only on
   ]);
   expect(new Set(daemon.seen(route).map(({ query }) => query.source)).size).toBe(1);
 });
+
+test('ends with the hosts that lack a certificate, and still succeeds', async () => {
+  const Certificates = [{ Host: 'a.test', Source: 'auto', State: 'pending', Error: 'no CA' }];
+  daemon.answer('GET /shoal/routes', { json: [{ Service: 'shop_web', Certificates }] });
+  const err = expect.stringMatching(/no valid certificate for a.test.*no CA\n$/);
+  expect(await deploy('')).toMatchObject({ code: 0, err });
+});
