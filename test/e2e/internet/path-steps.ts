@@ -87,7 +87,7 @@ export function pathSteps(cluster: Cluster): void {
         await host.kill();
         await host.startDaemon();
       }
-      await cluster.swarm.agreedLeader();
+      await cluster.swarm.agreedLeader(cluster.bed.hosts.slice(0, 3));
     });
     await expectServing(cluster, worker);
   });
