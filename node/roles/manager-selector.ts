@@ -29,6 +29,9 @@ const formerAddressesMax = 16;
 /** A manager has caught up when it reports ready within this time. */
 const caughtUpMs = 500;
 
+/** Managers that stall together also answer together, so that of the session gets this long after another has answered. */
+const lastChanceMs = 20;
+
 /** Backoff between the rounds of a search for a manager to replace a silent one. */
 const searchBackoff = { firstMs: 200, maxMs: 6_000 };
 
@@ -85,6 +88,7 @@ export class ManagerSelector implements AsyncDisposable {
     try {
       for (let retries = 0; this.#dialed === silent; retries += 1) {
         const found = await this.#probeUnlessRefused(this.#addresses(), signal);
+        if (found !== undefined) await clock.sleep(lastChanceMs, signal);
         signal.throwIfAborted();
         if (this.#dialed !== silent) return;
         if (found !== undefined) return this.#disconnect();
