@@ -468,7 +468,8 @@ function withFeatures(
 ): NodeDescription {
   const overlayError = networks.overlayError || addressErrorOf(description);
   const overlay = overlayError === '' ? [Capability.overlay] : [];
-  const encryptionError = overlayError || networks.encryption.error;
+  const { error, silentTunnels } = networks.encryption;
+  const encryptionError = overlayError || error;
   const encryption = encryptionError === '' ? [Capability.encryption] : [];
   return {
     ...description,
@@ -484,6 +485,7 @@ function withFeatures(
     wireguardKey: networks.encryption.publicKey,
     encryptionError,
     mesh: networks.mesh,
+    paths: description.paths && { ...description.paths, silentTunnels },
     overlayError,
     localIngressOnly: networks.localIngressOnly,
   };

@@ -73,6 +73,22 @@ export function brokenPaths(view: StoreView): readonly BrokenPath[] {
   );
 }
 
+/**
+ * Lists each tunnel of encrypted networks that has no session, once. Both ends must report it,
+ * because a node without a WireGuard device is silent too.
+ */
+export function brokenTunnels(view: StoreView): readonly BrokenPath[] {
+  const ends = provingNodes(view)
+    .map((node) => ({ node, silent: new Set(node.status.description?.paths?.silentTunnels) }))
+    .filter(({ silent }) => silent.size > 0);
+  const paths = ends.flatMap(({ node, silent }) =>
+    ends
+      .filter((end) => node.id < end.node.id && silent.has(end.node.id) && end.silent.has(node.id))
+      .map((end) => ({ node, peer: end.node, mtuBytes: 0, wasProven: false })),
+  );
+  return withBlame(paths);
+}
+
 /** Blames the end with more broken paths, and between equals the junior one. */
 function withBlame(paths: readonly BrokenPath[]): readonly BrokenPath[] {
   const ends = Map.groupBy(

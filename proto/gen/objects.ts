@@ -1936,6 +1936,11 @@ export interface PathReport {
   readonly tested: boolean;
   /** In order of node id. */
   readonly faults: readonly PathFault[];
+  /**
+   * The peers with which the node has no WireGuard session, including those that run no WireGuard.
+   * Empty unless the node is at `MESH_CLEAR` and has an encrypted network.
+   */
+  readonly silentTunnels: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1945,6 +1950,7 @@ export function newPathReport(fields: Partial<PathReport> = {}): PathReport {
   const value: PathReport = {
     tested: fields.tested ?? false,
     faults: fields.faults ?? noItems,
+    silentTunnels: fields.silentTunnels ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1968,15 +1974,17 @@ export function writePathReport(writer: Writer, value: PathReport): void {
     writePathFault(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.silentTunnels) writer.string(26, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const pathReportFields: readonly number[] = [1, 2];
+const pathReportFields: readonly number[] = [1, 2, 3];
 
 export function readPathReport(reader: Reader): PathReport {
   const value: Draft<PathReport> = {
     tested: false,
     faults: noItems,
+    silentTunnels: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1991,6 +1999,9 @@ export function readPathReport(reader: Reader): PathReport {
         reader.leave(outerEnd);
         break;
       }
+      case 26:
+        value.silentTunnels = reader.added('silentTunnels', value.silentTunnels, reader.string('silentTunnels'));
+        break;
       default:
         unknown = reader.skip(tag, pathReportFields, unknown);
     }

@@ -207,6 +207,28 @@ test('nothing leaks while WireGuard is down, and the daemon brings it back', asy
   expect(wire).not.toContain('Z'.repeat(16));
 });
 
+test('shoal status names a closed WireGuard port until it opens', async () => {
+  const status = async () => (await manager.shoal('status')).stdout;
+  const rule = 'INPUT -p udp --dport 4790 -j DROP';
+  expect(await status()).not.toContain('does not pass');
+  await sh(worker, `iptables -I ${rule}`);
+  try {
+    // New devices have no session; the old one would take three minutes to expire.
+    for (const host of bed.hosts) await endWireGuard(host);
+    await expect
+      .poll(status, { timeout: 75_000, interval: 2000 })
+      .toContain(
+        `node ${worker.name} exchanges no traffic of encrypted networks with ${manager.name}`,
+      );
+    expect(await status()).toContain('allow 4790/udp');
+    expect(await ask('plain', 'plain-web')).toContain('plain-server');
+  } finally {
+    await sh(worker, `iptables -D ${rule}`);
+  }
+  await expect.poll(status, soon).not.toContain('does not pass');
+  await expect.poll(() => ask('vault', 'vault-web'), soon).toContain('vault-server');
+}, 180_000);
+
 test('published ports work for a task on an encrypted network, also from that network', async () => {
   await docker(manager, 'service update -d --publish-add 8080:80 vault-web');
   await expect.poll(() => bed.curl(manager, 8080), soon).toContain('vault-server');

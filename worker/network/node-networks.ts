@@ -72,7 +72,7 @@ export interface NodeNetworksParts {
   readonly guard: Pick<SubnetGuard, 'refusal' | 'warnings'>;
   /** Why the node has no address for overlay traffic; empty when it has one. */
   readonly addressError?: () => string;
-  /** Called when `overlayError`, `localIngressOnly`, `mesh` or the key or error of `encryption` has changed. */
+  /** Called when `overlayError`, `localIngressOnly`, `mesh` or the key, error or silent tunnels of `encryption` has changed. */
   readonly statusChanged: () => void;
   /** Called when `hasRoute` may have changed. */
   readonly routesChanged?: () => void;
@@ -604,8 +604,8 @@ export class NodeNetworks implements NetworkSink {
   }
 
   #reportStatus(): void {
-    const { publicKey, error } = this.encryption;
-    const status = `${this.localIngressOnly} ${this.#overlayError} ${publicKey} ${error} ${JSON.stringify(this.mesh)}`;
+    const { publicKey, error, silentTunnels } = this.encryption;
+    const status = `${this.localIngressOnly} ${this.#overlayError} ${publicKey} ${error} ${silentTunnels.join()} ${JSON.stringify(this.mesh)}`;
     if (status !== this.#reportedStatus) this.#parts.statusChanged();
     this.#reportedStatus = status;
   }

@@ -5,6 +5,7 @@ import { nodeList, strandingPaths } from '../../specs/path-warning.ts';
 import {
   addressOf,
   brokenPaths,
+  brokenTunnels,
   deviceOf,
   isClosed,
   seemsBehindNat,
@@ -30,6 +31,7 @@ export function pathFindings({ view }: ProblemSources): readonly Finding[] {
       ...(narrow.length > 0 ? [losesLargePackets(node, narrow)] : []),
     ];
   });
+  findings.push(...withoutTunnels(view));
   return expected.size === 0 ? findings : [...findings, ...stranded(view, [...expected])];
 }
 
@@ -50,6 +52,16 @@ function unreachable(view: StoreView, node: NodeRow, paths: readonly BrokenPath[
   }
   const cause = `${what}: ${port}/udp (${isEncrypted ? 'WireGuard' : 'VXLAN'}) does not pass`;
   return { ...about, cause, remedy: `${portRemedy(port)}; if it is open, run "shoal doctor"` };
+}
+
+function withoutTunnels(view: StoreView): readonly Finding[] {
+  const port = wireGuardPort(dataPathPortOf(view));
+  return [...Map.groupBy(brokenTunnels(view), ({ node }) => node)].map(([node, paths]) => ({
+    kind: 'node-unreachable',
+    subject: nodeSubject(node),
+    cause: `node ${nodeName(node)} exchanges no traffic of encrypted networks with ${nodeList(paths.map(({ peer }) => peer))}: ${port}/udp (WireGuard) does not pass`,
+    remedy: `${portRemedy(port)}; if it is open, run "shoal doctor"`,
+  }));
 }
 
 function losesLargePackets(node: NodeRow, paths: readonly BrokenPath[]): Finding {

@@ -139,7 +139,7 @@ export class DeciderRig {
           hostname: id,
           engineAvailable: true,
           capabilities: Object.values(Capability),
-          paths: { tested: true, faults: [] },
+          paths: { tested: true, silentTunnels: [], faults: [] },
           nanoCpus: 4_000_000_000,
           memoryBytes: 1024 * 1024 * 1024,
           ...description,

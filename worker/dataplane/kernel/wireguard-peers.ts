@@ -43,8 +43,8 @@ export function readWireGuard(output: string): WireGuardListing {
 }
 
 /**
- * The arguments of the `wg` calls that bring the device's peers to the plan. A peer that is added gets a keepalive at least for a moment, which
- * starts a handshake: after a restart of this end, the peer would otherwise use its old session for 15 seconds.
+ * The arguments of the `wg` calls that bring the device's peers to the plan. Every peer gets a keepalive, which starts a handshake at once,
+ * holds stateful firewalls open, and renews the session of an idle tunnel, as `SilentTunnels` requires.
  */
 export function peerCalls(
   plan: WireGuardPlan,
@@ -59,9 +59,7 @@ export function peerCalls(
     .map((key) => ['peer', key, 'remove']);
   const addresses = plan.peers.flatMap((peer) => [peer.dataPathAddress, peer.tunnelAddress]);
   const uses = Map.groupBy(addresses, (address) => address);
-  const keepalive = plan.isPersistent ? keepaliveSeconds : 'off';
   const additions: string[][] = [];
-  const keepalivesOff: string[][] = [];
   for (const [key, { dataPathAddress, tunnelAddress }] of wanted) {
     const found = listing.peers.get(key);
     const endpoint = `${dataPathAddress}:${plan.port}`;
@@ -76,16 +74,15 @@ export function peerCalls(
       .join();
     const isKept =
       found !== undefined &&
-      (found.endpoint === endpoint || (plan.isPersistent && isLearned(found, plan.port, wallMs)));
+      (found.endpoint === endpoint || (plan.allowsRoaming && isLearned(found, plan.port, wallMs)));
     const settings = [
       ...(isKept ? [] : ['endpoint', endpoint]),
       ...(found?.allowed.join() === allowed ? [] : ['allowed-ips', allowed]),
     ];
-    if (settings.length === 0 && found?.keepalive === keepalive) continue;
+    if (settings.length === 0 && found?.keepalive === keepaliveSeconds) continue;
     additions.push(['peer', key, ...settings, 'persistent-keepalive', keepaliveSeconds]);
-    if (!plan.isPersistent) keepalivesOff.push(['peer', key, 'persistent-keepalive', 'off']);
   }
-  return [removals, additions, keepalivesOff].flatMap((clauses) =>
+  return [removals, additions].flatMap((clauses) =>
     Array.from({ length: Math.ceil(clauses.length / peersPerCall) }, (_, call) =>
       ['set', plan.device].concat(...clauses.slice(call * peersPerCall, (call + 1) * peersPerCall)),
     ),
@@ -95,5 +92,9 @@ export function peerCalls(
 /** True for the endpoint of a live session, unless it is the peer's former data path address, which is still among the allowed ones. */
 function isLearned(peer: ListedPeer, port: number, wallMs: number): boolean {
   const isFormer = peer.allowed.some((cidr) => cidr.replace('/32', `:${port}`) === peer.endpoint);
-  return !isFormer && peer.handshakeAtMs > 0 && wallMs - peer.handshakeAtMs < sessionLifeMs;
+  return !isFormer && hasSession(peer, wallMs);
+}
+
+export function hasSession(peer: ListedPeer, wallMs: number): boolean {
+  return peer.handshakeAtMs > 0 && wallMs - peer.handshakeAtMs < sessionLifeMs;
 }

@@ -17,8 +17,8 @@ export interface WireGuardPlan {
   /** The MTU of the WireGuard device. */
   readonly mtuBytes: number;
   readonly peers: readonly Peer[];
-  /** True when the tunnels stay open without traffic and follow a peer's packets, as a peer behind NAT needs. */
-  readonly isPersistent: boolean;
+  /** True when the tunnels follow a peer's packets, as a peer behind NAT needs. */
+  readonly allowsRoaming: boolean;
   /** True while the echoes of `TunnelTest` need their route. */
   readonly isTested: boolean;
 }
@@ -37,7 +37,7 @@ export function planWireGuard(plan: NodePlan): WireGuardPlan | undefined {
     vxlanPort: tunnel.port,
     mtuBytes: tunnel.mtuBytes + vxlanOverheadBytes - wireGuardOverheadBytes,
     peers: [...peers.values()].filter(({ wireguardKey }) => isWireGuardKey(wireguardKey)),
-    isPersistent: hasMesh(plan),
+    allowsRoaming: hasMesh(plan),
     isTested: isSwitching(plan),
   };
 }

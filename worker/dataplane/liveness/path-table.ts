@@ -48,7 +48,7 @@ export class PathTable {
   get report(): PathReport | undefined {
     const faults = this.#faults().slice(0, reportedFaultsMax);
     const isEmpty = this.#peers.size === 0 || (!this.#isTested && faults.length === 0);
-    return isEmpty ? undefined : { tested: this.#isTested, faults };
+    return isEmpty ? undefined : { tested: this.#isTested, faults, silentTunnels: [] };
   }
 
   wasProven(nodeId: string): boolean {

@@ -8,6 +8,7 @@ import { planWireGuard } from '../../dataplane/kernel/wireguard-plan.ts';
 import type { CountRepairs } from '../metrics.ts';
 import { Serial } from '../serial.ts';
 import { WireGuardKeyFile, type WireGuardKeyFileParts } from './key-file.ts';
+import { SilentTunnels } from './silent-tunnels.ts';
 import { WireGuardDevices } from './wireguard-devices.ts';
 
 /** Interval at which a node with encrypted networks checks that its WireGuard device exists. */
@@ -42,6 +43,8 @@ export interface EncryptionStatus {
   readonly failure: string;
   /** The UDP port on which WireGuard listens; undefined while it does not run. */
   readonly port: number | undefined;
+  /** See `PathReport.silentTunnels`. */
+  readonly silentTunnels: readonly string[];
 }
 
 /**
@@ -52,6 +55,7 @@ export class Encryption {
   readonly #parts: EncryptionParts;
   readonly #devices: WireGuardDevices;
   readonly #keyFile: WireGuardKeyFile;
+  readonly #silent: SilentTunnels;
   readonly #serial = new Serial();
   readonly #requested = new Wakeup();
   #publicKey = '';
@@ -66,11 +70,19 @@ export class Encryption {
     this.#parts = parts;
     this.#devices = new WireGuardDevices(parts.commands, parts.nodeId);
     this.#keyFile = new WireGuardKeyFile(parts);
+    this.#silent = new SilentTunnels(parts.clock);
   }
 
   get status(): EncryptionStatus {
     const port = this.#running?.port;
-    return { publicKey: this.#publicKey, error: this.#error, failure: this.#failure, port };
+    const silentTunnels = port === undefined ? [] : this.#silent.nodeIds;
+    return {
+      publicKey: this.#publicKey,
+      error: this.#error,
+      failure: this.#failure,
+      port,
+      silentTunnels,
+    };
   }
 
   /** Warnings about encrypted networks, shown by `docker info`. */
@@ -159,6 +171,7 @@ export class Encryption {
     this.requireCapable();
     const running = this.#running;
     const isUp = running !== undefined && (await this.#devices.isListening(running.port, signal));
+    await this.#checkSessions(plan, isUp, signal);
     if (isUp && running.plan === plan) return;
     if (!isUp && running !== undefined) {
       log.at('warn', 'the WireGuard device is gone; creating it again');
@@ -170,6 +183,12 @@ export class Encryption {
     if (hasChanged || this.#failure !== '') changed();
     this.#running = { plan, port: wanted.port };
     this.#failure = '';
+  }
+
+  /** Skips the tunnels of a mesh, which the path tests cover. */
+  async #checkSessions(plan: NodePlan, isUp: boolean, signal: AbortSignal): Promise<void> {
+    const listing = isUp && !hasMesh(plan) ? await this.#devices.list(signal) : undefined;
+    this.#silent.update([...plan.peers.values()], listing);
   }
 
   async #remove(signal: AbortSignal): Promise<void> {

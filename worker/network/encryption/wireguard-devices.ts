@@ -71,7 +71,7 @@ export class WireGuardDevices {
     const tools = this.#tools;
     let links = await tools.links(signal);
     const exists = links.some(({ name }) => name === this.#device);
-    let listing = exists ? await this.#list(signal) : undefined;
+    let listing = exists ? await this.list(signal) : undefined;
     if (listing === undefined) {
       await this.#create(links, signal);
       links = [];
@@ -184,7 +184,8 @@ export class WireGuardDevices {
     await tools.script('ip', lines.ip, signal);
   }
 
-  async #list(signal: AbortSignal): Promise<WireGuardListing | undefined> {
+  /** Returns undefined when the device does not exist. */
+  async list(signal: AbortSignal): Promise<WireGuardListing | undefined> {
     const output = await this.#show('dump', signal);
     return output === undefined ? undefined : readWireGuard(output);
   }

@@ -4,7 +4,12 @@ import { beforeEach, expect, test } from 'vitest';
 import { explainService } from '../../../../manager/reports/explain/explain-service.ts';
 import { pathFindings } from '../../../../manager/reports/problems/paths.ts';
 import { homeOf, putOp } from '../../../../manager/store/ops.ts';
-import { MeshStage, newHostNetwork, newMeshState } from '../../../../proto/gen/objects.ts';
+import {
+  MeshStage,
+  newHostNetwork,
+  newMeshState,
+  NodeState,
+} from '../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../proto/gen/specs.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
 import { parseServiceSpec } from '../../../lib/deciders/decider-words.ts';
@@ -28,7 +33,7 @@ function report(pairs, fault = {}) {
     const faults = peers.map((nodeId) =>
       Object.assign({ nodeId, mtuBytes: 0, wasProven: false }, fault),
     );
-    rig.nodeDescription(id, { paths: { tested: true, faults } });
+    rig.nodeDescription(id, { paths: { tested: true, silentTunnels: [], faults } });
   }
 }
 
@@ -69,10 +74,34 @@ test.each([
 
 test('a report that no peer confirms changes nothing', async () => {
   rig.nodeDescription('n1', {
-    paths: { tested: true, faults: [{ nodeId: 'n3', mtuBytes: 0, wasProven: true }] },
+    paths: {
+      tested: true,
+      silentTunnels: [],
+      faults: [{ nodeId: 'n3', mtuBytes: 0, wasProven: true }],
+    },
   });
   await rig.deploy({ web: three });
   expect([nodesOfWeb(), findings()]).toEqual(['n1 n2 n3', []]);
+});
+
+test('a silent tunnel is a problem while both ends are ready and report it', async () => {
+  const silent = (id, silentTunnels) =>
+    rig.nodeDescription(id, { paths: { tested: true, faults: [], silentTunnels } });
+  silent('n1', ['n2', 'n3']);
+  silent('n2', ['n3']);
+  expect(findings()).toEqual([]);
+  silent('n3', ['n1', 'n2']);
+  expect(findings()).toMatchObject([
+    {
+      cause:
+        'node n3 exchanges no traffic of encrypted networks with n1, n2: 4790/udp (WireGuard) does not pass',
+      remedy: expect.stringContaining('allow 4790/udp'),
+    },
+  ]);
+  await rig.deploy({ web: three });
+  expect(nodesOfWeb()).toBe('n1 n2 n3');
+  rig.nodeState('n3', NodeState.nodeDown);
+  expect(findings()).toEqual([]);
 });
 
 test('a task without an overlay network runs anywhere', () => {

@@ -109,6 +109,24 @@ test('WireGuard runs only while the node has the bridge of an encrypted network'
   expect(kernel.traces()).toEqual(before);
 });
 
+test('a tunnel is silent while it has no session and the node has the device', async () => {
+  const { kernel, clock, networks, apply } = await serving();
+  const peer = kernel.wireGuard.device('shwg-node1').peers.get(fakeKey('B'));
+  const silentAfter = async (durationMs) => {
+    await clock.advance(durationMs);
+    return networks.encryption.silentTunnels;
+  };
+  expect(peer.get('persistent-keepalive')).toBe('25');
+  expect(await silentAfter(15_000)).toEqual([]);
+  expect(await silentAfter(10_000)).toEqual(['node2']);
+  peer.set('handshake', String(Math.floor(clock.wallMs() / 1000)));
+  expect(await silentAfter(wireGuardPollMs + 500)).toEqual([]);
+  expect(await silentAfter(180_000)).toEqual([]);
+  expect(await silentAfter(25_000)).toEqual(['node2']);
+  await apply({ topology: topology([front]) });
+  expect(networks.encryption.silentTunnels).toEqual([]);
+});
+
 test('peers follow their keys', async () => {
   const { apply, routes, peers } = await serving();
   await apply({ topology: topology([front, vault], [fakeKey('P'), '', fakeKey('C')]) });

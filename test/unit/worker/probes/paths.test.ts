@@ -137,7 +137,7 @@ test('paths are proven before any task exists, and are only a last resort until 
   expect([one.rotation(), one.rotation(onlyOnThree)]).toEqual(['t11', 't23']);
   await clock.advance(500);
   expect(one.rotation()).toBe(all);
-  expect(one.backends.pathReport).toEqual({ tested: true, faults: [] });
+  expect(one.backends.pathReport).toEqual({ tested: true, silentTunnels: [], faults: [] });
 });
 
 test.each([
