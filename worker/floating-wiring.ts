@@ -38,6 +38,7 @@ export function newFloating(
       ports.openPorts.flatMap(({ port, protocol, address }) =>
         protocol === 'udp' && address === '' ? port : [],
       ),
+    routePorts: () => ports.routePorts,
     hasManager: () => agent().hasSession && !agent().lacksManager,
     reportChanged: () => {
       agent().describeAgain();

@@ -1833,6 +1833,7 @@ export interface FloatingReport {
   /** The holder's `--address-program` has not succeeded yet. */
   readonly programPending: boolean;
   readonly programError: string;
+  readonly probes: readonly PortProbe[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1849,6 +1850,7 @@ export function newFloatingReport(fields: Partial<FloatingReport> = {}): Floatin
     rival: fields.rival ?? '',
     programPending: fields.programPending ?? false,
     programError: fields.programError ?? '',
+    probes: fields.probes ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1875,10 +1877,15 @@ export function writeFloatingReport(writer: Writer, value: FloatingReport): void
   if (value.rival !== '') writer.string(58, value.rival);
   if (value.programPending) writer.bool(64, value.programPending);
   if (value.programError !== '') writer.string(74, value.programError);
+  for (const item of value.probes) {
+    const mark = writer.begin(82);
+    writePortProbe(writer, item);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const floatingReportFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+const floatingReportFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10];
 
 export function readFloatingReport(reader: Reader): FloatingReport {
   const value: Draft<FloatingReport> = {
@@ -1891,6 +1898,7 @@ export function readFloatingReport(reader: Reader): FloatingReport {
     rival: '',
     programPending: false,
     programError: '',
+    probes: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1923,8 +1931,81 @@ export function readFloatingReport(reader: Reader): FloatingReport {
       case 74:
         value.programError = reader.string('programError');
         break;
+      case 82: {
+        const outerEnd = reader.enter('probes');
+        value.probes = reader.added('probes', value.probes, readPortProbe(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, floatingReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Whether another member accepts this node's connections on a route port. A brief failure is left out. */
+export interface PortProbe {
+  readonly nodeId: string;
+  readonly port: number;
+  readonly answers: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PortProbe of `fields`, with defaults for the rest. */
+export function newPortProbe(fields: Partial<PortProbe> = {}): PortProbe {
+  const value: PortProbe = {
+    nodeId: fields.nodeId ?? '',
+    port: fields.port ?? 0,
+    answers: fields.answers ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePortProbe(value: PortProbe): Uint8Array {
+  const writer = new Writer();
+  writePortProbe(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePortProbe(bytes: Uint8Array): PortProbe {
+  return readPortProbe(new Reader(bytes, 'PortProbe'));
+}
+
+export function writePortProbe(writer: Writer, value: PortProbe): void {
+  if (value.nodeId !== '') writer.string(10, value.nodeId);
+  if (value.port !== 0) writer.uint32(16, value.port, 'PortProbe.port');
+  if (value.answers) writer.bool(24, value.answers);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const portProbeFields: readonly number[] = [1, 2, 3];
+
+export function readPortProbe(reader: Reader): PortProbe {
+  const value: Draft<PortProbe> = {
+    nodeId: '',
+    port: 0,
+    answers: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 16:
+        value.port = reader.uint32('port');
+        break;
+      case 24:
+        value.answers = reader.bool('answers');
+        break;
+      default:
+        unknown = reader.skip(tag, portProbeFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

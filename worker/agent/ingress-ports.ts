@@ -10,6 +10,7 @@ import type { NodeNetworks } from '../network/node-networks.ts';
 import { Serial } from '../network/serial.ts';
 import type { PublishedPorts } from '../proxy/port.ts';
 import { openPorts, type OpenPort } from '../dataplane/firewall/openings.ts';
+import { httpListenPorts } from '../dataplane/http/listen-ports.ts';
 import { isolationOf, proxyHealth, type Isolation } from '../dataplane/node-health.ts';
 import { boundPorts, proxyShare, type ReservedPort } from '../dataplane/proxy-share.ts';
 import type { EndpointServer } from './port-sink.ts';
@@ -76,6 +77,10 @@ export class IngressPorts implements EndpointServer {
   /** The ports that only the proxy serves. */
   get openPorts(): readonly OpenPort[] {
     return this.#openPorts;
+  }
+
+  get routePorts(): readonly number[] {
+    return httpListenPorts(this.#confirmedHttp).map(({ port }) => port);
   }
 
   /** One warning for each published port that this node does not serve, shown by `docker info`. */

@@ -18,6 +18,7 @@ import {
   type Placement,
 } from '../dataplane/floating/placement.ts';
 import { AddressTools, type ToolParts } from './address-tools.ts';
+import { portPollMs, PortWatch } from './port-watch.ts';
 import type { VrrpInstance } from './port.ts';
 import { ProviderProgram } from './provider-program.ts';
 
@@ -42,6 +43,7 @@ export interface KeeperParts extends ToolParts {
   readonly fault: () => string;
   /** The UDP ports that only the proxy serves. */
   readonly udpPorts: () => readonly number[];
+  readonly routePorts: () => readonly number[];
   readonly hasManager: () => boolean;
   readonly reportChanged: () => void;
 }
@@ -65,6 +67,7 @@ export class AddressKeeper {
   readonly #instance: VrrpInstance;
   readonly #tools: AddressTools;
   readonly #program: ProviderProgram;
+  readonly #ports: PortWatch;
   readonly #adoptedUntilMs: number;
   #placement: Placement | string = '';
   #report = newFloatingReport();
@@ -85,6 +88,7 @@ export class AddressKeeper {
     this.#instance = parts.host.instance(group.address);
     this.#tools = new AddressTools(parts, group.address);
     this.#program = new ProviderProgram(parts, group.address, this.#instance);
+    this.#ports = new PortWatch(parts.host, parts.nodeId);
     this.#adoptedUntilMs = this.#instance.isRunning()
       ? parts.clock.nowMs() + adoptionMs
       : -Infinity;
@@ -103,6 +107,9 @@ export class AddressKeeper {
     };
     repeat('priority', keeperPollMs, () => this.#refresh());
     repeat('keepalived', keeperPollMs, () => this.#reconcile(jobs.signal));
+    repeat('ports', portPollMs, () =>
+      this.#ports.probe(this.group.members, this.#parts.routePorts(), jobs.signal),
+    );
     if (this.group.provider)
       repeat('program', keeperPollMs / 4, () => this.#program.runIfDue(jobs.signal));
     else repeat('rivals', rivalPollMs, () => this.#findRival(jobs.signal));
@@ -158,6 +165,7 @@ export class AddressKeeper {
       rival: this.#rival,
       programPending: this.#program.isPending,
       programError: this.#program.error,
+      probes: this.#ports.probes,
     });
   }
 

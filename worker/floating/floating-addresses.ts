@@ -105,7 +105,10 @@ export class FloatingAddresses implements AddressChecksServer {
     if (typeof placement === 'string') return { ...check, obstacle: placement };
     if (provider) {
       const refusal = 'another machine serves a website on it: unassign it at the provider first';
-      return (await host.servesWeb(address, signal)) ? { ...check, refusal } : check;
+      const answers = await Promise.all(
+        [80, 443].map((port) => host.accepts(address, port, signal)),
+      );
+      return answers.includes(true) ? { ...check, refusal } : check;
     }
     const other = await new AddressTools(this.#parts, address).answeredBy(placement.device, signal);
     return other === ''

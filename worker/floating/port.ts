@@ -25,8 +25,8 @@ export interface FloatingHost {
   instanceAddresses(): readonly string[];
   /** The router ids in the configuration of the host's own keepalived. */
   foreignRouterIds(): readonly number[];
-  /** True when the address accepts a connection on port 80 or 443. */
-  servesWeb(address: string, signal: AbortSignal): Promise<boolean>;
+  /** True when the address accepts a TCP connection on the port. */
+  accepts(address: string, port: number, signal: AbortSignal): Promise<boolean>;
   /** Runs `--address-program`. @returns how it failed, or empty */
   runAddressProgram(address: string, signal: AbortSignal): Promise<string>;
 }

@@ -21,18 +21,24 @@ interface Candidate extends AddressNode {
   readonly fitness: number;
 }
 
+/** Without a remedy of its own, a trouble gets the general one. */
+interface Trouble {
+  readonly cause: string;
+  readonly remedy?: string;
+}
+
 export function addressFindings({ view, nowMs }: ProblemSources): readonly Finding[] {
   return floatingAddresses(view).flatMap((spec) => {
     const isRestored = spec.onlyNodeIds.length > 0;
     if (isRestored && isRehearsal(view)) return [];
-    const { Errors, Warnings } = addressInfo(view, spec, nowMs);
+    const { errors, warnings } = troublesOf(candidatesOf(view, spec, nowMs), spec);
     const remedy = isRestored
       ? `once the original cluster is off, run "shoal address add ${spec.provider ? '--provider ' : ''}${spec.address}"`
       : '"shoal address ls" shows the state of each node';
     const common = { subject: clusterSubject, remedy };
     return [
-      ...Errors.map((cause): Finding => ({ ...common, kind: 'address-failing', cause })),
-      ...Warnings.map((cause): Finding => ({ ...common, kind: 'address-at-risk', cause })),
+      ...errors.map((one): Finding => ({ ...common, kind: 'address-failing', ...one })),
+      ...warnings.map((one): Finding => ({ ...common, kind: 'address-at-risk', ...one })),
     ];
   });
 }
@@ -42,21 +48,18 @@ export function addressInfo(
   spec: FloatingAddress,
   nowMs: number,
 ): FloatingAddressInfo {
-  const reported = view.nodes().map((node) => candidateOf(node, spec));
-  const nodes = withoutFormerHolders(reported, nowMs).toSorted((left, right) =>
-    compareText(left.Name, right.Name),
-  );
+  const nodes = candidatesOf(view, spec, nowMs);
   const isLeaving = ({ report, fitness }: Candidate): boolean =>
     report.programPending || inState(nodes, 'standby').some((one) => one.fitness > fitness);
-  const subject = `the floating address ${spec.address}`;
+  const { errors, warnings } = troublesOf(nodes, spec);
   return {
     Address: spec.address,
     Provider: spec.provider,
     RouterID: spec.routerId,
     Moving: inState(nodes, 'holder').some(isLeaving),
     Nodes: nodes.map(({ ID, Name, State, Reason }) => ({ ID, Name, State, Reason })),
-    Errors: errorsOf(nodes, subject),
-    Warnings: warningsOf(nodes, subject),
+    Errors: errors.map(({ cause }) => cause),
+    Warnings: warnings.map(({ cause }) => cause),
   };
 }
 
@@ -67,6 +70,13 @@ export function whyAbsent({ status }: NodeRow): string {
   return status.description.capabilities.includes(Capability.floating)
     ? ''
     : 'it runs an older release of Shoal';
+}
+
+function candidatesOf(view: StoreView, spec: FloatingAddress, nowMs: number): Candidate[] {
+  const reported = view.nodes().map((node) => candidateOf(node, spec));
+  return withoutFormerHolders(reported, nowMs).toSorted((left, right) =>
+    compareText(left.Name, right.Name),
+  );
 }
 
 function candidateOf(node: NodeRow, spec: FloatingAddress): Candidate {
@@ -98,6 +108,60 @@ function withoutFormerHolders(nodes: readonly Candidate[], nowMs: number): reado
     return nodes;
   const Reason = `it has not reported since ${newest.Name} took over`;
   return nodes.map((one) => (older.includes(one) ? { ...one, State: 'starting', Reason } : one));
+}
+
+function troublesOf(
+  nodes: readonly Candidate[],
+  { address }: FloatingAddress,
+): Record<'errors' | 'warnings', Trouble[]> {
+  const subject = `the floating address ${address}`;
+  return {
+    errors: [
+      ...errorsOf(nodes, subject).map((cause) => ({ cause })),
+      ...closedPorts(nodes, 'holder', `holds ${subject}`),
+    ],
+    warnings: [
+      ...warningsOf(nodes, subject).map((cause) => ({ cause })),
+      ...closedPorts(nodes, 'standby', `stands by for ${subject}`),
+      ...missingPackages(nodes, subject),
+    ],
+  };
+}
+
+/** A port counts only if it answers on another member: a firewall that admits only a CDN closes it on all. */
+function closedPorts(
+  nodes: readonly Candidate[],
+  state: AddressNode['State'],
+  role: string,
+): Trouble[] {
+  const members = [...inState(nodes, 'holder'), ...inState(nodes, 'standby')];
+  const probes = members.flatMap(({ report }) => report.probes);
+  const open = Map.groupBy(
+    probes.filter(({ answers }) => answers),
+    ({ port }) => port,
+  );
+  return inState(nodes, state).flatMap(({ ID, Name, report }) => {
+    const closed = probes
+      .filter(({ nodeId }) => nodeId === ID)
+      .map(({ port }) => port)
+      .filter((port) => open.get(port)?.every(({ nodeId }) => nodeId !== ID) === true);
+    if (closed.length === 0 || report.fault !== '') return [];
+    const numbers = [...new Set(closed)];
+    const ports = `TCP ${numbers.length > 1 ? 'ports' : 'port'} ${numbers.join(' and ')}`;
+    return {
+      cause: `${Name} ${role}, but does not answer on ${ports}, while another node does`,
+      remedy: `allow ${ports} in the firewall of ${Name} ("iptables -S" and "nft list ruleset" there show its rules), and in its provider's`,
+    };
+  });
+}
+
+function missingPackages(nodes: readonly Candidate[], subject: string): Trouble[] {
+  return inState(nodes, 'excluded')
+    .filter(({ Reason }) => Reason.includes(' is not installed'))
+    .map(({ Name, Reason }) => ({
+      cause: `${Name} cannot take over ${subject}: ${Reason}`,
+      remedy: `run "shoal cluster up HOST" with the ssh destination of ${Name}, or install the package there`,
+    }));
 }
 
 function errorsOf(nodes: readonly Candidate[], subject: string): string[] {

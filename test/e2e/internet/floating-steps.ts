@@ -121,7 +121,27 @@ export function floatingSteps(cluster: Cluster): void {
     ).toEqual([]);
   });
 
+  firewallStep(cluster);
   faultSteps(cluster);
+}
+
+function firewallStep(cluster: Cluster): void {
+  const { holder, settled, expectServed } = observers(cluster);
+
+  test("a firewall that closes the holder's route port is a problem, and moves nothing", async () => {
+    const { name, engine } = await holder();
+    const rule = 'INPUT ! -i lo -p tcp --dport 80 -j DROP'.split(' ');
+    const cause = `${name} holds the floating address ${address}, but does not answer on TCP port 80`;
+    await engine.exec('iptables', ['-I', ...rule]);
+    try {
+      await cluster.expectProblem('address-failing', cause);
+      expect((await holder()).name).toBe(name);
+    } finally {
+      await engine.exec('iptables', ['-D', ...rule]);
+    }
+    await settled();
+    await expectServed();
+  });
 }
 
 function faultSteps(cluster: Cluster): void {

@@ -8,7 +8,7 @@ import { addressFindings } from '../../../manager/reports/problems/addresses.ts'
 import { floatingGroups, isSameMember } from '../../../manager/specs/floating.ts';
 import { minLevelOf } from '../../../manager/store/min-level.ts';
 import { newAddressCheck } from '../../../proto/gen/floating.ts';
-import { newFloatingReport, NodeState } from '../../../proto/gen/objects.ts';
+import { newFloatingReport, newPortProbe, NodeState } from '../../../proto/gen/objects.ts';
 import { context } from '../../lib/manager/control-rig.ts';
 import { markRehearsal } from '../../lib/manager/rehearsal.ts';
 import { ReleasesRig } from '../../lib/manager/releases-rig.ts';
@@ -47,7 +47,7 @@ function setUp(check = {}) {
   };
   const problems = () =>
     addressFindings({ view: rig.view, nowMs })
-      .map(({ kind, cause }) => `${kind}: ${cause}`)
+      .map(({ kind, cause, remedy }) => `${kind}: ${cause}; ${remedy}`)
       .join();
   report('n1', held);
   report('n2');
@@ -107,6 +107,30 @@ test.each([
   report(id, fields);
   expect(await add()).toMatch(cause);
   expect(problems()).toMatch(cause);
+});
+
+const saw = (nodeId, answers) => ({ probes: [newPortProbe({ nodeId, port: 80, answers })] });
+
+test.each([
+  [false, true, /^address-failing: n1 holds .*TCP port 80.*firewall of n1/],
+  [true, false, /^address-at-risk: n2 stands by .*TCP port 80.*firewall of n2/],
+  [false, false, /^$/],
+  [true, true, /^$/],
+])('a route port answers on the holder: %s, on the standby: %s', async (first, second, text) => {
+  const { rig, add, report, problems } = setUp();
+  await add();
+  report('n1', { ...held, ...saw('n2', second) });
+  report('n2', saw('n1', first));
+  expect(problems()).toMatch(text);
+  rig.nodeState('n2', NodeState.nodeDown);
+  expect(problems()).not.toContain('TCP');
+});
+
+test('a node without keepalived is a problem of its own', async () => {
+  const { add, report, problems } = setUp();
+  await add();
+  report('n2', { source: '', error: 'keepalived is not installed' });
+  expect(problems()).toMatch(/n2 cannot take over .*not installed; run "shoal cluster up /);
 });
 
 test('the holder learns that a standby is down', async () => {

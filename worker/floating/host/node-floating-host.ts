@@ -69,13 +69,12 @@ export class NodeFloatingHost implements FloatingHost {
     return Array.from(text.matchAll(/virtual_router_id\s+(\d+)/g), ([, id]) => Number(id));
   }
 
-  async servesWeb(host: string, signal: AbortSignal): Promise<boolean> {
-    const attempts = [80, 443].map(async (port) => {
-      const socket = connect({ host, port, timeout: probeMs });
-      socket.once('timeout', () => socket.destroy(new Error('no answer')));
-      await once(socket, 'connect', { signal }).finally(() => socket.destroy());
-    });
-    return (await Promise.allSettled(attempts)).some(({ status }) => status === 'fulfilled');
+  async accepts(host: string, port: number, signal: AbortSignal): Promise<boolean> {
+    const socket = connect({ host, port, timeout: probeMs });
+    socket.once('timeout', () => socket.destroy(new Error('no answer')));
+    const [{ status }] = await Promise.allSettled([once(socket, 'connect', { signal })]);
+    socket.destroy();
+    return status === 'fulfilled';
   }
 
   runAddressProgram(address: string, signal: AbortSignal): Promise<string> {

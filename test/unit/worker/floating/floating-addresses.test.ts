@@ -45,6 +45,7 @@ function start({ provider = false, isClaimed = false, ...facts } = {}) {
       own,
       ...(node.holds ? [{ label: 'eth0:shoal', address, cidr: `${address}/32` }] : []),
     ],
+    accepts: async (ip, port) => node.closed !== `${ip}:${port}`,
     lacks: () => '',
     instance: () => instance,
     instanceAddresses: () => [],
@@ -62,6 +63,7 @@ function start({ provider = false, isClaimed = false, ...facts } = {}) {
     log: new KeptLog(),
     topology: () => topology,
     fault: () => node.fault,
+    routePorts: () => [80, 443],
     udpPorts: () => [],
     hasManager: () => node.hasManager,
     reportChanged: () => undefined,
@@ -117,6 +119,19 @@ test.each([false, true])(
     expect(node).toMatchObject({ running: false, calls: 0 });
   },
 );
+
+test("a peer's closed route port is reported once it lasts, and changes no priority", async () => {
+  const { node, clock, floating } = start({ ...holding, closed: '192.168.1.2:80' });
+  const after = async (ms) => {
+    await clock.advance(ms);
+    return floating.reports[0].probes.map((one) => `${one.nodeId} ${one.port} ${one.answers}`);
+  };
+  expect(await after(12_000)).toEqual(['n2 443 true']);
+  expect(await after(5000)).toEqual(['n2 80 false', 'n2 443 true']);
+  expect(node.priority).toBe(250);
+  node.closed = '';
+  expect(await after(5000)).toEqual(['n2 80 true', 'n2 443 true']);
+});
 
 test('of two holders, the one without a manager gives way', async () => {
   const { node, clock } = start({ ...holding, rival: true });
