@@ -21,6 +21,14 @@ const acmeRequestMs = 30_000;
 /** How often a request is sent while the server rejects its nonce. */
 const nonceAttempts = 10;
 
+const untrustedCodes: ReadonlySet<unknown> = new Set([
+  'DEPTH_ZERO_SELF_SIGNED_CERT',
+  'SELF_SIGNED_CERT_IN_CHAIN',
+  'UNABLE_TO_GET_ISSUER_CERT',
+  'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
+  'UNABLE_TO_VERIFY_LEAF_SIGNATURE',
+]);
+
 interface AcmeClientParts {
   readonly platform: HttpsPlatform;
   readonly clock: Clock;
@@ -162,5 +170,7 @@ function encodeJson(value: object): string {
 /** A connection that failed on several addresses has one error for each, and no message of its own. */
 function causeOf(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(causeOf).join(', ');
+  if (error instanceof Error && 'code' in error && untrustedCodes.has(error.code))
+    return 'its certificate is not trusted: give the root of a private CA with "shoal route config --acme-ca FILE", or trust the public roots with "--acme-ca none"';
   return error instanceof Error ? error.message : String(error);
 }

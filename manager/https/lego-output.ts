@@ -7,18 +7,22 @@ const releases = 'https://github.com/go-acme/lego/releases';
 const errorCharsMax = 700;
 /** A shorter value is hidden only as a whole word, and a shorter part of a value is not hidden. */
 const distinctChars = 8;
+/** lego's check of the record failed. It looks up a name server with a final dot, unlike a provider's API. */
+const failedCheck = /propagation|time limit exceeded|lookup \S+\.[ :]/;
+const waitHint = `; if the manager cannot look up or reach the zone's name servers, repeat "shoal route dns set" with --propagation-wait 2m`;
 
 export const legoMissing: string = `lego is not installed: run "apt-get install lego", or get it from ${releases}`;
 
 /** Returns the error with which lego ended, as one line without credentials. */
-export function legoError(output: string, { name, variables }: DnsProvider): string {
+export function legoError(output: string, { name, variables, waitSeconds }: DnsProvider): string {
   if (/unrecognized DNS provider/i.test(output))
     return `the installed lego has no provider ${name}: check the name, or install lego from ${releases}, because Debian's build lacks many providers`;
   const line = withoutCredentials(lastEntry(output.trim()), variables)
     .replaceAll(/[\s\p{Cc}]+/gu, ' ')
     .replace(/^.*one or more domains had a problem: /, '')
     .trim();
-  return `lego: ${line.slice(0, errorCharsMax).toWellFormed()}`;
+  const hint = waitSeconds === 0 && failedCheck.test(line) ? waitHint : '';
+  return `lego: ${line.slice(0, errorCharsMax).toWellFormed()}${hint}`;
 }
 
 /** lego 5 logs a line of JSON. An entry of lego 4 starts with the time, and may have several lines. */

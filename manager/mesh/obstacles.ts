@@ -46,7 +46,8 @@ export function faultOf(node: NodeRow): Obstacle | undefined {
   if (!canEncrypt(node))
     return {
       cause: `${subject} cannot use WireGuard (${description.encryptionError})`,
-      remedy: 'install what is missing there, which the node notices within 30 seconds',
+      remedy:
+        'install what is missing there, by hand or with "shoal cluster up HOST", which the node notices within 30 seconds',
     };
   if (!description.mesh?.error) return undefined;
   return {

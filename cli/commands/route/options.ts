@@ -17,6 +17,10 @@ import {
 /** Adds the verbs about HTTP routes. The `shoal.http.*` labels of a service create and change the routes themselves. */
 export function addRouteVerbs(program: Command, { run, lazy }: VerbPorts): void {
   const route = program.command('route').description('show HTTP routes and change their settings');
+  route.addHelpText(
+    'after',
+    '\nA load balancer can check each node with GET /.well-known/shoal/health on the\nroute ports: 200 means that the node should get clients, and 503 says why not.',
+  );
   lazy.add(program, route, () => {
     addVerbs(route, run);
     addSettingsVerbs(route, run);

@@ -31,17 +31,16 @@ function stuckSwitch({ view, nowMs }: ProblemSources): readonly Finding[] {
   ];
 }
 
-/** The command that asked for the switch may have ended before it could say so. */
+/** The command that asked for the switch may have ended before it could say so. A cluster that stays encrypted has no problem. */
 function failedSwitch({ view }: ProblemSources): readonly Finding[] {
   const { wanted, failure, remedy, sinceMs } = meshOf(view);
-  if (failure === '') return [];
-  const [asked, kept] = wanted ? ['off', 'on'] : ['on', 'off'];
+  if (failure === '' || wanted) return [];
   return [
     {
       kind: 'encryption-switch-failed',
       subject: clusterSubject,
-      cause: `encryption could not be turned ${asked}: ${failure}`,
-      remedy: `${remedy}. Run "shoal encryption ${asked}" to try again, or "shoal encryption ${kept}" to leave it ${kept}`,
+      cause: `encryption could not be turned on: ${failure}`,
+      remedy: `${remedy}. Run "shoal encryption on" to try again, or "shoal encryption off" to leave it off`,
       sinceMs,
     },
   ];

@@ -20,6 +20,7 @@ import {
   type Observation,
   type Verdict,
 } from './observation.ts';
+import { lacksWireGuard } from './tunnels.ts';
 
 const mebibyte = 1024 * 1024;
 const diskWarnBytes = 1024 * mebibyte;
@@ -47,7 +48,8 @@ const restartEngine = 'restart the Docker Engine, for example "systemctl restart
 
 export function judgeKernels(seen: Observation): Finding[] {
   const hasEncrypted = seen.scope.kind === 'cluster' && seen.scope.wireGuardPort !== undefined;
-  return eachNode(seen, (facts, { encryptionError }) => {
+  return eachNode(seen, (facts, node) => {
+    const { encryptionError } = node;
     const { kernelError, overlayError, missingPrograms } = facts;
     if (kernelError !== '') return [skip(kernelError)];
     const optional = missingPrograms.map((name) =>
@@ -58,7 +60,13 @@ export function judgeKernels(seen: Observation): Finding[] {
       return [fail(message, overlayFix(facts)), ...optional];
     }
     if (!hasEncrypted || encryptionError === '') return optional;
-    const fix = 'install wireguard-tools, and wireguard-go where the kernel has no WireGuard';
+    const fix =
+      'install wireguard-tools, and wireguard-go where the kernel has no WireGuard, by hand or with "shoal cluster up HOST"';
+    if (lacksWireGuard(seen.scope, node))
+      return [
+        fail(`the node exchanges no container traffic: ${encryptionError}`, fix),
+        ...optional,
+      ];
     return [warn(`the node cannot run encrypted networks: ${encryptionError}`, fix), ...optional];
   });
 }

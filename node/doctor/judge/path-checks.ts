@@ -18,7 +18,7 @@ import {
   type Verdict,
 } from './observation.ts';
 import { networkMtuRemedy, portRemedy } from '../../../common/pure/path-diagnosis.ts';
-import { hasTunnel, isSpareTunnel, reportedMtu } from './tunnels.ts';
+import { hasTunnel, isSpareTunnel, lacksWireGuard, noWireGuard, reportedMtu } from './tunnels.ts';
 import { probedSizeUpTo } from './mtu-ladder.ts';
 
 /** What one sender's probes showed at one receiver. */
@@ -63,9 +63,12 @@ export function judgeManagerPorts(seen: Observation): Finding[] {
 export function judgeDataPorts({ scope, nodes }: Observation): Finding[] {
   if (scope.kind !== 'cluster') return [onCluster(localOnly(scope))];
   const { vxlanPort, wireGuardPort } = scope;
+  const capable = nodes.filter((node) => !lacksWireGuard(scope, node));
   if (scope.isEncrypted === true && wireGuardPort !== undefined)
     return nodes.flatMap((node) => [
-      ...deadTunnels(node, nodes, wireGuardPort),
+      ...(lacksWireGuard(scope, node)
+        ? [on(node.name, noWireGuard)]
+        : deadTunnels(node, capable, wireGuardPort)),
       ...[...ownPortVerdicts(node, vxlanPort), ...gaps(node, nodes)].map((one) =>
         on(node.name, one),
       ),

@@ -15,7 +15,7 @@ import {
   type Observation,
   type Verdict,
 } from './observation.ts';
-import { isSpareTunnel, stageOn } from './tunnels.ts';
+import { isSpareTunnel, lacksWireGuard, noWireGuard, stageOn } from './tunnels.ts';
 
 /** A probe that did not arrive. */
 interface Loss {
@@ -53,6 +53,7 @@ export function judgeOverlay({ scope, nodes }: Observation): Finding[] {
       const receiver = byId.get(probe.nodeId);
       const traffic = receiver?.traffic?.value;
       if (receiver === undefined || traffic === undefined) return [];
+      if (lacksWireGuard(scope, sender) || lacksWireGuard(scope, receiver)) return [];
       return probe.network === '' && traffic.trialError !== '' ? [] : [{ sender, receiver, probe }];
     }),
   );
@@ -66,7 +67,7 @@ export function judgeOverlay({ scope, nodes }: Observation): Finding[] {
   });
   const tested = new Set(paths.map(({ receiver }) => receiver));
   const untested = nodes.flatMap((node) => {
-    const own = gaps(node);
+    const own = lacksWireGuard(scope, node) ? [noWireGuard] : gaps(node);
     const isAlone = own.length === 0 && !tested.has(node);
     return (isAlone ? [skip('no other node could send probes to it')] : own).map((one) =>
       on(node.name, one),

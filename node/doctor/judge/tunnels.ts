@@ -1,6 +1,13 @@
 // Judges the WireGuard tunnels of an encrypted cluster by what passes through them. A probe from outside never reaches a node behind NAT.
 import { TraceStage, type TrafficProbe } from '../../../proto/gen/diagnosis.ts';
-import type { NodeObservation } from './observation.ts';
+import { skip, type NodeObservation, type Observation, type Verdict } from './observation.ts';
+
+export const noWireGuard: Verdict = skip('the node cannot use WireGuard: see the check "kernel"');
+
+/** Such a node has no tunnels, so its lost probes say nothing about firewalls or routes. */
+export function lacksWireGuard(scope: Observation['scope'], node: NodeObservation): boolean {
+  return scope.kind === 'cluster' && scope.isEncrypted === true && node.encryptionError !== '';
+}
 
 export function hasTunnel(one: NodeObservation, other: NodeObservation): boolean {
   const tests = [crosses(one, other), crosses(other, one)].filter((test) => test !== undefined);

@@ -51,6 +51,7 @@ test('help lists every command under a heading of its group', async () => {
 test.each([
   ['--help', 'for data, see "shoal volume backup"'],
   ['backup --help', 'but no volumes'],
+  ['route --help', 'GET /.well-known/shoal/health'],
   ['restore --help', 'AWS_SECRET_ACCESS_KEY'],
   ['volume repository set --help', 'AWS_SECRET_ACCESS_KEY'],
 ])('%s says: %s', async (line, text) => {

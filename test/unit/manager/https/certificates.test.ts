@@ -221,6 +221,19 @@ describe('shoal.http.tls=auto', () => {
     expect(await problems(rig)).toEqual([expect.stringContaining('no ACME CA is chosen')]);
   });
 
+  test('names --acme-ca if the directory is not trusted', async () => {
+    await using rig = await start();
+    rig.request = async () => {
+      throw Object.assign(new Error('try --use-system-ca'), {
+        code: 'DEPTH_ZERO_SELF_SIGNED_CERT',
+      });
+    };
+    await rig.lead();
+    await failures(rig, 1);
+    expect(rig.status('shop.test').Error).toContain('shoal route config --acme-ca FILE');
+    expect(rig.status('shop.test').Error).not.toContain('--use-system-ca');
+  });
+
   test('stores its backoff for the next leader, and ends it on request', async () => {
     await using rig = await start();
     await rig.lead();

@@ -166,3 +166,13 @@ test.each([
   );
   expect(legoError(output, newDnsProvider({ variables }))).toBe(`lego: ${expected}`);
 });
+
+test.each([
+  ['lookup ns.example.test. on 127.0.0.53:53: server misbehaving', 0, true],
+  ['propagation: time limit exceeded: last error: i/o timeout', 0, true],
+  ['propagation: time limit exceeded: last error: i/o timeout', 60, false],
+  ['lookup api.example.test on 127.0.0.53:53: no such host', 0, false],
+])('%j with a wait of %d s names --propagation-wait: %s', (output, waitSeconds, isNamed) => {
+  const error = legoError(output, newDnsProvider({ waitSeconds }));
+  expect(error.includes('--propagation-wait')).toBe(isNamed);
+});

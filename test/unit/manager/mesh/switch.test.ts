@@ -225,6 +225,7 @@ describe('encryption off', () => {
     rig.noClear = ['n1 n3'];
     await expect(rig.off()).rejects.toThrow(/stays on.*4789.udp. does not pass between n1 and n3/);
     expect([rig.stages, await rig.state()]).toEqual([[3, 2, 3], 'on']);
+    expect(rig.problems()).toEqual([]);
     rig.kill('n2');
     await expect(rig.off()).rejects.toThrow(/n2 is down.*--force/);
     await rig.off({ force: true });

@@ -412,6 +412,17 @@ describe('in an encrypted cluster whose workers get no probes from outside', () 
     expect(judged({})).toEqual([]);
   });
 
+  test('a node without WireGuard is the only failure', () => {
+    const nodes = { 2: { encryptionError: 'no wg' } };
+    expect(judged({ nodes, stages: { 2: { in: TraceStage.traceUnseen } } })).toEqual([
+      'skipped data-ports n2',
+      'skipped overlay n2',
+      // Only n2 sends probes to it.
+      'skipped overlay n3',
+      'fail kernel n2',
+    ]);
+  });
+
   const nat = { isBehindNat: true };
 
   test.each([
