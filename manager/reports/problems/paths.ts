@@ -1,5 +1,6 @@
 import { wireGuardPort } from '../../../common/pure/data-plane.ts';
 import { natRemedy, networkMtuRemedy, portRemedy } from '../../../common/pure/path-diagnosis.ts';
+import { faultOf } from '../../mesh/obstacles.ts';
 import { dataPathPortOf } from '../../specs/mesh.ts';
 import { nodeList, strandingPaths } from '../../specs/path-warning.ts';
 import {
@@ -22,7 +23,7 @@ import { nodeSubject, type Finding, type ProblemSources } from './finding.ts';
 export function pathFindings({ view }: ProblemSources): readonly Finding[] {
   const all = brokenPaths(view);
   const expected = sparePaths(view, all);
-  const faults = all.filter((path) => !expected.has(path));
+  const faults = all.filter((path) => !expected.has(path) && !hasFailingEnd(view, path));
   const findings = [...Map.groupBy(faults, ({ node }) => node)].flatMap(([node, paths]) => {
     const cut = paths.filter(({ mtuBytes }) => mtuBytes === 0);
     const narrow = paths.filter(({ mtuBytes }) => mtuBytes > 0);
@@ -33,6 +34,11 @@ export function pathFindings({ view }: ProblemSources): readonly Finding[] {
   });
   findings.push(...withoutTunnels(view));
   return expected.size === 0 ? findings : [...findings, ...stranded(view, [...expected])];
+}
+
+/** A node that cannot encrypt is a problem of its own, which names the cause. */
+function hasFailingEnd(view: StoreView, { node, peer }: BrokenPath): boolean {
+  return sendsEncrypted(view) && (faultOf(node) ?? faultOf(peer)) !== undefined;
 }
 
 function unreachable(view: StoreView, node: NodeRow, paths: readonly BrokenPath[]): Finding {

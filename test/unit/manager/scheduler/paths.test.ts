@@ -202,3 +202,12 @@ test.each([
     expect(findings()).toHaveLength(count);
   },
 );
+
+test('the firewall is not blamed for a node that lacks WireGuard', () => {
+  encrypt();
+  report(['n1 n3', 'n2 n3']);
+  expect(findings()).toHaveLength(1);
+  const all = rig.view.node('n3').status.description.capabilities;
+  rig.nodeDescription('n3', { capabilities: all.filter((one) => one !== 'encryption') });
+  expect(findings()).toEqual([]);
+});
