@@ -9,6 +9,7 @@ import { isStopped, replicasOf } from '../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../store/rows.ts';
 import { isTerminal, taskError, isPlaced, isRestarting } from '../store/task-state.ts';
 import type { StoreView } from '../store/view.ts';
+import { engineDoubt } from '../reports/timeline/engine-outage.ts';
 import { counted } from '../reports/timeline/names.ts';
 import { isStoppedForReboot, lastExitOf, upSinceMs } from '../specs/exits.ts';
 import { exitsSince } from '../../common/pure/restart-rules.ts';
@@ -23,6 +24,7 @@ import {
   hasHealthCheck,
   isServing,
   isWorking,
+  lacksEngine,
   mustStayUp,
   repeats,
   steadyMs,
@@ -63,6 +65,8 @@ export interface Watch {
   readonly sinceMs?: number;
   /** Another service depends on this one, so its tasks must stay up. */
   readonly isRequired?: boolean;
+  /** A task whose engine is unavailable does not count as running. */
+  readonly needsEngine?: boolean;
   /** Asked only about a crash loop. Without it, no exit is excused. */
   readonly patience?: (() => Patience) | undefined;
   readonly nowMs: number;
@@ -123,9 +127,11 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (service.lifecycle !== undefined && (openCanary(service.lifecycle)?.sinceMs ?? 0) > 0)
     return starting('canary', service.lifecycle.message, []);
   const fresh = heads.filter((task) => isFresh(task) && !completed.includes(task));
-  const running = fresh.filter((task) =>
-    watch.isRequired ? isServing(view, task) : isWorking(view, task, watch.nowMs),
-  );
+  const running = fresh
+    .filter((task) => !(watch.needsEngine && lacksEngine(view, task)))
+    .filter((task) =>
+      watch.isRequired ? isServing(view, task) : isWorking(view, task, watch.nowMs),
+    );
   const missing = wanted - completed.length;
   if (running.length >= missing && stale.length === 0) return steadiness(service, running, watch);
   const others = [...new Set(fresh).difference(new Set(running))];
@@ -276,6 +282,7 @@ type Obstacle = readonly [cause: ConditionCause, text: string];
 function obstacleOf(view: StoreView, [task]: readonly TaskRow[]): Obstacle {
   if (task === undefined) return ['starting', ''];
   if (isPlaced(task) && isDown(view.node(task.nodeId))) return ['node-down', 'its node is down'];
+  if (lacksEngine(view, task)) return ['node-down', `a task ${engineDoubt(view, task)}`];
   const hold = volumeHoldOf(view, task);
   if (hold?.kind === 'vanished') return ['volume', hold.reason];
   const unready = unreadinessOf(task);

@@ -8,7 +8,7 @@ import { isWanted } from '../orchestrator/slot/slot.ts';
 import { newsCode } from '../orchestrator/update/update-status.ts';
 import { isDeployed } from '../specs/deployed.ts';
 import { isStoppedForReboot } from '../specs/exits.ts';
-import { isWorking, keepsExiting } from '../specs/serving.ts';
+import { isKnownToWork, keepsExiting } from '../specs/serving.ts';
 import { taskCode } from '../specs/task-code.ts';
 import { isJobSpec } from '../store/job.ts';
 import { replicasOf } from '../store/replicas.ts';
@@ -30,7 +30,7 @@ export function serviceCondition(
   const wanted = tasks.filter(
     (task) => isWanted(task) && !isParked(view, task) && !isOfStopped(view, task),
   );
-  const working = wanted.filter((task) => isWorking(view, task, nowMs));
+  const working = wanted.filter((task) => isKnownToWork(view, task, nowMs));
   const freshness = new Freshness(view, service);
   return {
     ID: service.id,
@@ -58,7 +58,11 @@ export function isFinishedOneShot(view: StoreView, service: ServiceRow, nowMs: n
 
 /** Without a release whose crashes could be counted, the backoff shows a crash loop. */
 function currentCondition(view: StoreView, service: ServiceRow, nowMs: number): Condition {
-  const condition = conditionOf(view, service, { sinceRevision: Infinity, nowMs });
+  const condition = conditionOf(view, service, {
+    sinceRevision: Infinity,
+    needsEngine: true,
+    nowMs,
+  });
   const { state, cause } = condition;
   if (cause === 'not-run') return { ...ready, cause };
   if (service.job !== undefined || state === 'failed') return condition;

@@ -44,6 +44,8 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     ({ spec: { action } }) =>
       action !== PartAction.partUnchanged && action !== PartAction.partOrphan,
   );
+  // An engine restart must not roll changes back.
+  const needsEngine = changed.length === 0;
   const patienceOf = patienceIn(view, parts);
   const judged = new Map<string, PartProgress>();
   for (const part of parts) {
@@ -58,7 +60,7 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     // An update has an old version to return to, so it fails fast.
     const patience = action === PartAction.partUpdate ? undefined : () => patienceOf(part);
     const judgement = hasSpec
-      ? judge(view, { part, service, runsJobs, isRequired, patience, nowMs })
+      ? judge(view, { part, service, runsJobs, isRequired, needsEngine, patience, nowMs })
       : undefined;
     const condition =
       isWritten && isUndone(part, service)
@@ -116,6 +118,7 @@ interface Subject {
   readonly service: ServiceRow | undefined;
   readonly runsJobs: boolean;
   readonly isRequired?: boolean;
+  readonly needsEngine?: boolean;
   readonly patience?: (() => Patience) | undefined;
   readonly nowMs: number;
 }

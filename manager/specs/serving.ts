@@ -2,6 +2,7 @@
 import { policyDelayMs } from '../../common/pure/restart-rules.ts';
 import { NodeState, TaskState, type TaskRestart } from '../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
+import { awaitsEngine } from '../store/node-status.ts';
 import type { TaskRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
 import { isStoppedForReboot, lastExitOf } from './exits.ts';
@@ -33,6 +34,19 @@ export function isServing(view: StoreView, task: TaskRow): boolean {
 /** True for a task that serves, or that repeats and is between two runs. */
 export function isWorking(view: StoreView, task: TaskRow, nowMs: number): boolean {
   return isServing(view, task) || (isBetweenRuns(task, nowMs) && hasLiveNode(view, task));
+}
+
+/**
+ * True for a task that ran when its engine became unavailable. Reports do not count it, but it keeps
+ * its traffic and its slot, because its container may have outlived the engine.
+ */
+export function lacksEngine(view: StoreView, { reportedState, nodeId }: TaskRow): boolean {
+  return reportedState === TaskState.running && awaitsEngine(view.node(nodeId)?.status);
+}
+
+/** `isWorking` for reports. */
+export function isKnownToWork(view: StoreView, task: TaskRow, nowMs: number): boolean {
+  return isWorking(view, task, nowMs) && !lacksEngine(view, task);
 }
 
 /** A task that exits with 0 has not crashed: some services use the restart delay as a timer. */

@@ -2,6 +2,17 @@ import { newNodeStatus, NodeState } from '../../proto/gen/objects.ts';
 import type { NodeStatus } from '../../proto/gen/objects.ts';
 
 /**
+ * How long a node's Docker Engine may be unavailable before its tasks are rescheduled. Longer
+ * than an engine restart or upgrade.
+ */
+export const engineAwayMs = 300_000;
+
+/** True while a connected node keeps its tasks although its engine is unavailable. */
+export function awaitsEngine(status: NodeStatus | undefined): boolean {
+  return status?.state === NodeState.nodeReady && status.description?.engineAvailable === false;
+}
+
+/**
  * Returns a node's status as the API shows it. A connected node whose engine is unavailable cannot
  * start tasks, so it is shown as down, as in swarm mode.
  */

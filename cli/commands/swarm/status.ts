@@ -8,7 +8,16 @@ import type { Sparse } from '../../../proto/http/sparse.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { renderStatus } from './render/status.ts';
 import { printable } from '../../render/text.ts';
-import { readInfo, readNode, readService, readTask, type InfoView } from '../../render/views.ts';
+import {
+  isJob,
+  readInfo,
+  readNode,
+  readService,
+  readTask,
+  type InfoView,
+  type ServiceView,
+} from '../../render/views.ts';
+import { askConditions } from '../conditions.ts';
 import { CliError, type CommandContext, DaemonError } from '../context.ts';
 import { askList, isNotFound, printJson, getDocker } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -79,7 +88,7 @@ export async function runStatus(
   } else {
     const views = {
       nodes: nodes.map(readNode),
-      services: services.map(readService),
+      services: await shownServices(context, { nodes, services }, signal),
       tasks: tasks.map(readTask),
       isRehearsal,
       encryption,
@@ -141,6 +150,25 @@ async function askSwarm(
   const filters = json || service.length > filterServicesMax ? {} : { service };
   const tasks = await askList(context, '/tasks', filters, signal);
   return { nodes, services, tasks, volumeProblems };
+}
+
+/** The Docker API still counts the tasks of a node that is down only for lack of its engine. */
+async function shownServices(
+  context: CommandContext,
+  { nodes, services }: Pick<Lists, 'nodes' | 'services'>,
+  signal: AbortSignal,
+): Promise<readonly ServiceView[]> {
+  const views = services.map(readService);
+  if (!nodes.some((node) => readNode(node).state === 'down')) return views;
+  const conditions = await orRefusal(askConditions(context, {}, signal));
+  if (conditions === undefined || conditions instanceof DaemonError) return views;
+  const working = new Map(conditions.map(({ ID, Working }) => [ID, Working]));
+  return views.map((service) => {
+    const { id, status } = service;
+    if (status === undefined || isJob(service)) return service;
+    const running = Math.min(status.running, working.get(id) ?? Infinity);
+    return { ...service, status: { ...status, running } };
+  });
 }
 
 /** Undefined if the daemon cannot list them, which changes no exit code. */

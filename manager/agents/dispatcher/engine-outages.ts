@@ -1,12 +1,7 @@
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
+import { engineAwayMs } from '../../store/node-status.ts';
 import type { NodeRow } from '../../store/rows.ts';
-
-/**
- * How long a node's Docker Engine may be unavailable before its tasks are rescheduled. Longer
- * than an engine restart or upgrade.
- */
-export const engineAwayMs = 300_000;
 
 /** Tracks since when the Docker Engine of each ready node has been unavailable. Not replicated. */
 export class EngineOutages {

@@ -8,6 +8,8 @@ import type { RouteCertificate, RouteSummary, RouteTraffic } from '../../../prot
 import { endpointSetOf } from '../../agents/dispatcher/endpoint-set.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { certificateProblems } from '../../https/status.ts';
+import { engineDoubt } from '../../reports/timeline/engine-outage.ts';
+import { lacksEngine } from '../../specs/serving.ts';
 import { guardLabelsOf } from '../../specs/guard-labels.ts';
 import { tlsLabelValue } from '../../specs/route-labels.ts';
 import { routeOwner, routeSettingsOf } from '../../specs/routes.ts';
@@ -24,7 +26,11 @@ export function routeSummary(
 ): RouteSummary {
   const tlsHosts = route.tls === RouteTls.off ? [] : route.hosts;
   const Certificates = tlsHosts.flatMap((host) => certificates?.get(host) ?? []);
-  const tasks = endpointSetOf(view, row.id, view.revision)?.endpoints.length ?? 0;
+  const endpoints = endpointSetOf(view, row.id, view.revision)?.endpoints ?? [];
+  const doubts = endpoints.flatMap(({ taskId }) => {
+    const task = view.task(asId<'task'>(taskId));
+    return task && lacksEngine(view, task) ? `a task ${engineDoubt(view, task)}` : [];
+  });
   const taken = route.hosts.flatMap((host) => {
     const owner = routeOwner(view, host, route.path);
     if (owner === undefined || owner === row.id) return [];
@@ -32,7 +38,7 @@ export function routeSummary(
     return `service ${name} has taken ${host}${route.path}`;
   });
   const holds = row.current.spec.scaling?.min === 0;
-  const isIdle = tasks === 0 && !holds && taken.length < route.hosts.length;
+  const isIdle = endpoints.length === 0 && !holds && taken.length < route.hosts.length;
   return {
     ServiceID: row.id,
     Service: row.current.spec.name,
@@ -44,10 +50,11 @@ export function routeSummary(
     Sticky: route.sticky ? 'cookie' : 'none',
     TLS: tlsLabelValue(route),
     ...(route.guards && { Guards: guardTexts(row.current.spec.labels) }),
-    Tasks: tasks,
+    Tasks: endpoints.length - doubts.length,
     Certificates,
     Problems: [
       ...taken,
+      ...new Set(doubts),
       ...(isIdle ? ['no healthy task: requests get 503'] : []),
       ...(route.guards ? [] : guardLabelsOf(row.current.spec.labels).map(dormantLabelWarning)),
       ...guardProblems(view, route),

@@ -283,7 +283,8 @@ function checkUnchanged(
 ): boolean {
   const down = members.flatMap(({ name, action, before }) => {
     if (action !== 'unchanged' || before === undefined || before.job !== undefined) return [];
-    const { isUp, message } = conditionOf(stored, before, { sinceRevision: Infinity, nowMs });
+    const watch = { sinceRevision: Infinity, needsEngine: true, nowMs };
+    const { isUp, message } = conditionOf(stored, before, watch);
     return isUp ? [] : { Service: name, Message: `it is unchanged, but not ready: ${message}` };
   });
   draft.warnings.push(...down);

@@ -27,7 +27,7 @@ import {
 } from './waits.ts';
 import { maxExplainGroups, maxExplainTasks } from './limits.ts';
 import { isParked } from '../../volumes/rules/in-place.ts';
-import { isWorking, servesTraffic } from '../../specs/serving.ts';
+import { isKnownToWork, isWorking, servesTraffic } from '../../specs/serving.ts';
 import { serviceCondition } from '../../releases/current-condition.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { nodeList, pathWarning } from '../../specs/path-warning.ts';
@@ -195,7 +195,7 @@ function progressOf(
   if (!isJobSpec(spec)) {
     const wanted = replicasOf(service) ?? slots.length;
     const running = count(
-      (task) => isWorking(view, task, clusterMs) && volumeWait(view, task) === undefined,
+      (task) => isKnownToWork(view, task, clusterMs) && volumeWait(view, task) === undefined,
     );
     return { isDone: running === wanted, text: `${running} of ${counted(wanted, 'task')} running` };
   }

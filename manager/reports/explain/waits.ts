@@ -22,6 +22,8 @@ import { awaitsRestart, isStoppedForReboot, lastExitOf } from '../../specs/exits
 import { isDown } from '../../volumes/rules/copies.ts';
 import { restartsInPlace } from '../../volumes/rules/in-place.ts';
 import { unreadinessOf } from '../../specs/readiness.ts';
+import { lacksEngine } from '../../specs/serving.ts';
+import { engineDoubt } from '../timeline/engine-outage.ts';
 
 export type Wait = Pick<WaitingTasks, 'Cause' | 'Blocked' | 'Message'>;
 
@@ -90,8 +92,10 @@ export function volumeWait(view: StoreView, task: TaskRow): Wait | undefined {
   };
 }
 
-/** Describes a task that keeps its container on a node that is down. */
+/** Describes a task that keeps its container on a node that is down or without its engine. */
 export function nodeWait(view: StoreView, task: TaskRow): Wait | undefined {
+  if (lacksEngine(view, task))
+    return { Cause: 'restart', Blocked: true, Message: engineDoubt(view, task) };
   if (!isDown(view.node(task.nodeId)) || !restartsInPlace(view, task)) return undefined;
   const Message = `waits for its node ${nodeNameOf(view, task.nodeId)}, which is down`;
   return { Cause: 'restart', Blocked: true, Message };

@@ -2,6 +2,7 @@ import { boundedWarnings } from '../../../common/pure/node-warnings.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
+import { engineMoveHint } from '../timeline/engine-outage.ts';
 import { reviveNode } from '../explain/remedies.ts';
 import { isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { asksForReboot } from '../../volumes/rules/reboot.ts';
@@ -44,14 +45,14 @@ export function quorumFindings(sources: ProblemSources): readonly Finding[] {
 
 /** Nodes that are not ready, and the warnings of nodes. */
 export function nodeFindings(sources: ProblemSources): readonly Finding[] {
-  const { view, nowMs, nodeId, warnings } = sources;
+  const { view, nodeId, warnings } = sources;
   const nodes = view.nodes();
   const readyNames = new Set(
     nodes.filter(({ status }) => status.state === NodeState.nodeReady).map(nodeName),
   );
   const hint = movedManagerHint(nodes);
   return nodes.flatMap((node) => [
-    ...notReady(node, nowMs, readyNames, hint),
+    ...notReady(node, sources, readyNames, hint),
     ...drainedForReboot(node),
     // This manager knows its own warnings sooner, and also while it cannot write.
     ...warned(node, node.id === nodeId ? warnings : reportedWarnings(node)),
@@ -86,7 +87,7 @@ function movedManagerHint(nodes: readonly NodeRow[]): string {
 
 function notReady(
   node: NodeRow,
-  nowMs: number,
+  { view, nowMs }: ProblemSources,
   readyNames: ReadonlySet<string>,
   hint: string,
 ): readonly Finding[] {
@@ -111,7 +112,7 @@ function notReady(
   const cause = `${isDrained ? 'drained ' : ''}node ${name} is ${what}${message === '' ? '' : `: ${message}`}`;
   const isSilent =
     node.status.state !== NodeState.nodeReady && node.lifecycle.role === NodeRole.worker;
-  const remedy = `${reviveNode(node).description}, or, if it is gone for good, remove it with "shoal node rm"${isSilent ? hint : ''}`;
+  const remedy = `${reviveNode(node).description}, or, if it is gone for good, remove it with "shoal node rm"${isSilent ? hint : engineMoveHint(view, node)}`;
   return [{ ...about, cause, remedy }];
 }
 

@@ -25,7 +25,7 @@ import { serviceSubject, type Finding, type ProblemSources } from './finding.ts'
 import { seeExplain, stuckTasks, suggestedChange, type StuckScope } from './stuck-tasks.ts';
 import { lastExitOf } from '../../specs/exits.ts';
 import { isParked } from '../../volumes/rules/in-place.ts';
-import { hasCrashed, isWorking } from '../../specs/serving.ts';
+import { hasCrashed, isKnownToWork } from '../../specs/serving.ts';
 import { isInCrashLoop } from '../../orchestrator/restart/backoff.ts';
 import { isFinishedOneShot } from '../../releases/current-condition.ts';
 
@@ -110,7 +110,7 @@ function missingReplicas(scope: StuckScope): ServiceFinding | undefined {
   const tasks = view.tasksOfService(service.id);
   const served = new Set(
     tasks
-      .filter((task) => isWorking(view, task, clusterMs) && !isInCrashLoop(task, clusterMs))
+      .filter((task) => isKnownToWork(view, task, clusterMs) && !isInCrashLoop(task, clusterMs))
       .map(slotOf),
   );
   const replicas = replicasOf(service);

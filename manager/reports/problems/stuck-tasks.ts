@@ -10,7 +10,7 @@ import { nodeNameOf, taskName } from '../timeline/names.ts';
 import type { Finding } from './finding.ts';
 import { isStoppedForReboot, lastExitOf } from '../../specs/exits.ts';
 import { taskCode } from '../../specs/task-code.ts';
-import { hasCrashed, keepsExiting } from '../../specs/serving.ts';
+import { hasCrashed, keepsExiting, lacksEngine } from '../../specs/serving.ts';
 
 /** How long a task may take to run, when nothing has failed. */
 const patienceMs = 300_000;
@@ -75,7 +75,7 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
     ? task.appliedAtMs
     : (lastExitOf(task)?.appliedAtMs ?? task.createdAtMs);
   const sinceMs =
-    node !== undefined && isDown(node)
+    node !== undefined && (isDown(node) || lacksEngine(view, task))
       ? node.updatedAtMs
       : Math.min(waitsSinceMs, failures[0]?.updatedAtMs ?? Infinity);
   const stuck = (text: string, remedy = seeExplain(scope)): StuckTask => ({

@@ -281,6 +281,17 @@ test('status lists the problems of volumes with their copies and remedies', asyn
   expect(JSON.parse(json.out).VolumeProblems).toEqual(problems);
 });
 
+test('status does not count the task of a node without its engine', async () => {
+  const ServiceStatus = { RunningTasks: 1, DesiredTasks: 1 };
+  const { out } = await run((context) => runStatus(context, {}, signal), {
+    '/info': [infoJson()],
+    '/nodes': [[{ ID: 'n1', Status: { State: 'down' } }]],
+    '/services': [[{ ID: 's1', Spec: { Name: 'web' }, ServiceStatus }]],
+    '/shoal/conditions': [[{ ID: 's1', Working: 0 }]],
+  });
+  expect(out).toMatch(/web +replicated +0\/1/);
+});
+
 describe('node drain', () => {
   const task = { ID: 't1', Name: 'db.1', StopsFirst: 'volume pg', State: 'active' };
   const replaced = (State, Error = '') => [

@@ -40,7 +40,7 @@ import { putValue, StoreFixture } from '../../../../lib/manager/store-fixture.ts
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import { nodeId } from '../../../../lib/manager/store-proposer.ts';
 import {} from '../../../../lib/fakes/virtual-clock.ts';
-import { engineAwayMs } from '../../../../../manager/agents/dispatcher/engine-outages.ts';
+import { engineAwayMs } from '../../../../../manager/store/node-status.ts';
 
 let rig: DispatcherRig;
 let one: NodeClient;

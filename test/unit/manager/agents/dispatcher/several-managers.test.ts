@@ -34,7 +34,7 @@ import { managersHandlers } from '../../../../../proto/rpc/managers.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import type { Reader } from '../../../../lib/manager/dispatcher-rig.ts';
 import { nodeId } from '../../../../lib/manager/store-proposer.ts';
-import { engineAwayMs } from '../../../../../manager/agents/dispatcher/engine-outages.ts';
+import { engineAwayMs } from '../../../../../manager/store/node-status.ts';
 
 const running = newTaskStatus({ state: TaskState.running });
 const slowWarning = 'node did not acknowledge endpoints in time';
