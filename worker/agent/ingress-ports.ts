@@ -93,10 +93,11 @@ export class IngressPorts implements EndpointServer {
 
   /** Whether this node should hold a floating address. It is stricter than the health path, because the address stays if all nodes fail. */
   get health(): NodeHealth {
-    const health = this.#daemonHealth();
-    if (health !== NodeHealth.serving) return health;
+    // This is first read before the agent exists, so it must not call `hasManager`.
+    if (this.#isDrained()) return NodeHealth.drained;
     if (this.#isolation() !== 'none') return NodeHealth.cutOff;
     if (!this.#hasApplied) return NodeHealth.starting;
+    const health = NodeHealth.serving;
     if (this.#confirmedHttp === undefined) return health;
     const { running, hasCertificates = false, failures } = this.#parts.proxy.status();
     if (!running) return NodeHealth.starting;
@@ -155,13 +156,18 @@ export class IngressPorts implements EndpointServer {
 
   /** A node that still serves something may be the last survivor, so it fails only once the managers show that its peers live. */
   #daemonHealth(): NodeHealth {
-    const { nodeId, state, clock, hasManager } = this.#parts;
+    const { clock, hasManager } = this.#parts;
     const [isolation, nowMs] = [this.#isolation(), clock.nowMs()];
     this.#isolatedSinceMs =
       isolation !== 'none' && hasManager() ? (this.#isolatedSinceMs ?? nowMs) : undefined;
-    if (state().topology?.drainedNodes.includes(nodeId) === true) return NodeHealth.drained;
+    if (this.#isDrained()) return NodeHealth.drained;
     const arePeersAlive = nowMs - (this.#isolatedSinceMs ?? nowMs) >= peersAliveAfterMs;
     return isolation === 'total' || arePeersAlive ? NodeHealth.cutOff : NodeHealth.serving;
+  }
+
+  #isDrained(): boolean {
+    const { nodeId, state } = this.#parts;
+    return state().topology?.drainedNodes.includes(nodeId) === true;
   }
 
   #isolation(): Isolation {
