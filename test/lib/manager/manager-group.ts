@@ -234,6 +234,7 @@ export class ManagerGroup {
     const identity = this.#identityOf(member);
     const own = new OwnAddress({
       identity,
+      moved: () => undefined,
       advertise: '',
       managersAt: at.managersAt ?? [],
       interfaces: () => ({ eth0: [{ ...ethernet, address: member.host }] }),
