@@ -170,6 +170,14 @@ describe('HTTP routes', () => {
     expect(proxy).toMatchObject({ http: { health: NodeHealth.cutOff } });
   });
 
+  it('have a verdict after a reboot, before the agent exists', () => {
+    const { network, ports } = makeNode();
+    Object.defineProperty(network, 'hasManager', { get: () => expect.unreachable() });
+    network.isReachable = false;
+    network.endpoints.set('shop', shop).set('lost', { ...shop, endpoints: endpoints.slice(1) });
+    expect(ports.health).toBe(NodeHealth.cutOff);
+  });
+
   it('stay healthy on a last survivor, until managers show that its peers live', async () => {
     const { network, clock, proxy, ports } = makeNode();
     Object.assign(network, { isReachable: false, hasManager: false });
