@@ -1,4 +1,4 @@
-import { beforeAll, describe, expect, test } from 'vitest';
+import { beforeAll, describe, expect, test, vi } from 'vitest';
 
 import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
 import { outsideAddress } from '../../integration/testbed/network.ts';
@@ -55,7 +55,11 @@ export function kernelSteps(servers: SharedServers): void {
     }, limitMs);
 
     test('joins, and needs no wireguard-go', async () => {
-      await shoal('cluster up --yes --context s1', machine.destination);
+      // Under emulation, loading the kernel's modules and joining can outlast their deadlines. The next run continues.
+      await vi.waitFor(() => shoal('cluster up --yes --context s1', machine.destination), {
+        timeout: limitMs,
+        interval: 5000,
+      });
       expect(await machine.must('ip -o link show type wireguard')).toContain('shwg-');
       expect((await machine.sh('command -v wireguard-go')).stdout).toBe('');
     });
