@@ -46,9 +46,7 @@ function observers(cluster: Cluster) {
   return { holder, settled, expectServed, traffic };
 }
 
-export function floatingSteps(cluster: Cluster): void {
-  const { holder, settled, expectServed, traffic } = observers(cluster);
-
+function withServices(cluster: Cluster): void {
   beforeAll(async () => {
     const create = (name: string, port: number, flags: string): Promise<string> =>
       cluster.must(
@@ -65,6 +63,12 @@ export function floatingSteps(cluster: Cluster): void {
     );
     for (const host of cluster.bed.hosts) await untilRemoved(host);
   });
+}
+
+export function floatingSteps(cluster: Cluster): void {
+  const { holder, settled, expectServed, traffic } = observers(cluster);
+
+  withServices(cluster);
 
   test('an address that is not free is refused', async () => {
     const refusal = (ip: string): Promise<string> => cluster.refusal(`shoal address add ${ip}`);

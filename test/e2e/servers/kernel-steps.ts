@@ -16,6 +16,14 @@ const site = `mkdir -p /www/cgi-bin
   echo; echo "$REMOTE_ADDR"; yes ${marker} | head -n ${lines}' >/www/cgi-bin/page
   chmod +x /www/cgi-bin/page; exec httpd -f -p 0.0.0.0:80 -h /www`;
 
+async function loadImage(bed, server, machine) {
+  await loadBusyboxImage(server.engineSocket);
+  const copy = `ssh root@$1 docker save $3 | ssh root@$2 docker load`;
+  outputOf(
+    await bed.laptop('sh', '-ec', copy, 'copy', server.address, machine.address, busyboxImage),
+  );
+}
+
 /** Adds a virtual machine to the encrypted cluster, and removes it. */
 export function kernelSteps(servers: SharedServers): void {
   const shoal = (line, ...more) => shoalOn(servers.bed, ...line.split(' '), ...more);
@@ -66,19 +74,7 @@ export function kernelSteps(servers: SharedServers): void {
 
     test("serves with the client's address, and sends nothing in clear", async () => {
       const server = servers.bed.server(2);
-      await loadBusyboxImage(server.engineSocket);
-      const copy = `ssh root@$1 docker save $3 | ssh root@$2 docker load`;
-      outputOf(
-        await servers.bed.laptop(
-          'sh',
-          '-ec',
-          copy,
-          'copy',
-          server.address,
-          machine.address,
-          busyboxImage,
-        ),
-      );
+      await loadImage(servers.bed, server, machine);
       for (const [name, port, node] of [
         ['on-machine', 8181, machine],
         ['on-server', 8182, server],
