@@ -1,6 +1,6 @@
 import type { AddressRequest, FloatingAddressInfo } from '../../../proto/http/addresses.ts';
 import { printable } from '../../render/text.ts';
-import { CliError, type CommandContext } from '../context.ts';
+import { CliError, type CommandContext, type OutputFlags } from '../context.ts';
 import { printJson } from '../resources.ts';
 import { needsUpgrade } from '../risk/risks.ts';
 import { callRoute } from '../shoal-api.ts';
@@ -70,14 +70,14 @@ function untilSettled(
 /** `address ls` */
 export async function runAddressLs(
   context: CommandContext,
-  flags: { readonly json?: boolean },
+  flags: OutputFlags,
   signal: AbortSignal,
 ): Promise<void> {
   const addresses = await callRoute(context, 'GET /shoal/addresses', {}, signal).catch(
     needsUpgrade,
   );
   if (flags.json === true) return printJson(context, addresses);
-  context.out(renderAddresses(addresses));
+  context.out(renderAddresses(addresses, flags.format));
   for (const text of addresses.flatMap(({ Errors, Warnings }) => [...Errors, ...Warnings]))
     context.err(`Warning: ${printable(text)}\n`);
 }

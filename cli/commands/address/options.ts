@@ -1,6 +1,7 @@
 import type { Command } from 'commander';
 
-import { jsonOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+import { jsonOption, listFormatOption, type RunBody, type VerbPorts } from '../../verbs.ts';
+import type { OutputFlags } from '../context.ts';
 
 /** Adds `address`. */
 export function addAddressVerbs(program: Command, { run, lazy }: VerbPorts): void {
@@ -29,7 +30,8 @@ function addVerbs(group: Command, run: RunBody): void {
     .alias('list')
     .description('list the floating addresses, with the state of each node')
     .addOption(jsonOption())
-    .action(async (flags: { readonly json?: boolean }) => {
+    .addOption(listFormatOption())
+    .action(async (flags: OutputFlags) => {
       const { runAddressLs } = await import('./addresses.ts');
       await run((context, signal) => runAddressLs(context, flags, signal));
     });

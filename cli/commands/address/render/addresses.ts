@@ -1,6 +1,6 @@
 import type { AddressNode, FloatingAddressInfo } from '../../../../proto/http/addresses.ts';
 import { shortList } from '../../../../proto/http/doctor-report.ts';
-import { renderTable } from '../../../render/table.ts';
+import { renderList } from '../../../render/format.ts';
 
 /** Such as `10.0.0.50 on web1 (standby: web2, web3)`. */
 export function addressLine({ Address, Nodes }: FloatingAddressInfo): string {
@@ -9,14 +9,17 @@ export function addressLine({ Address, Nodes }: FloatingAddressInfo): string {
   return `${Address} on ${names('holder') || 'no node'} (standby: ${names('standby') || 'none'})`;
 }
 
-export function renderAddresses(addresses: readonly FloatingAddressInfo[]): string {
+export function renderAddresses(
+  addresses: readonly FloatingAddressInfo[],
+  format?: string,
+): string {
   const rows = addresses.flatMap(({ Address, Provider, Nodes }) =>
     Nodes.map(({ Name, State, Reason }) => [
-      Provider ? `${Address} (provider)` : Address,
+      Provider && format === undefined ? `${Address} (provider)` : Address,
       Name,
       State,
       Reason,
     ]),
   );
-  return renderTable(['ADDRESS', 'NODE', 'STATE', 'REASON'], rows);
+  return renderList(['Address', 'Node', 'State', 'Reason'], rows, format);
 }
