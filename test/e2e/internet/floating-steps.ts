@@ -95,12 +95,8 @@ export function floatingSteps(cluster: Cluster): void {
   test('a daemon restart, and a node that joins and leaves, fail no request', async () => {
     const before = await holder();
     await using load = traffic();
-    const stoppedAtMs = performance.now();
     await before.stop();
     await before.startDaemon();
-    await settled();
-    // On a busy machine, the restart can outlast the daemon's lease of 15 s.
-    const kept = performance.now() - stoppedAtMs < 14_000 ? before : await holder();
     const extra = await cluster.bed.addHost();
     await cluster.swarm.join(extra, 'worker', cluster.bed.host(1));
     await settled(3);
@@ -111,7 +107,7 @@ export function floatingSteps(cluster: Cluster): void {
     await cluster.bed.removeHost(extra);
     await settled();
     expect((await load.stop()).failures).toEqual([]);
-    expect((await holder()).name).toBe(kept.name);
+    expect((await holder()).name).toBe(before.name);
   });
 
   test('it moves ahead of a drain, and does not move back', async () => {
