@@ -1,4 +1,5 @@
 import type { ApiRole } from '../pure/api-roles.ts';
+import type { StackScope } from '../pure/stack-scope.ts';
 import type { Actor } from './identity.ts';
 
 /** The context of an API request: its caller, its trace id for the logs, and its abort signal. */
@@ -6,6 +7,8 @@ export interface RequestContext {
   readonly actor: Actor;
   /** The caller's role, for checks that depend on stored state. Without it, such a check refuses. */
   readonly role?: ApiRole;
+  /** Set for a stack token. */
+  readonly scope?: StackScope | undefined;
   readonly traceId: string;
   /** Aborts when the client is gone or the request's deadline passed. */
   readonly signal: AbortSignal;

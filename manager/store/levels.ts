@@ -141,6 +141,14 @@ export const featureLevel = {
   floatingAddresses: 4,
   /** DNS-01 challenges, and the CA's renewal hints. */
   dnsChallenges: 4,
+  /** Tokens that are limited to stacks, and the owners of what they upload. */
+  stackTokens: 4,
+  /** A pushed image records the inputs of its build. */
+  buildKeys: 4,
+  /** Stacks that expire. */
+  previews: 4,
+  /** Nodes report memory pressure. */
+  memoryPressure: 4,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

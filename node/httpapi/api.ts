@@ -72,7 +72,8 @@ async function answer(
     const held = hold.pending(match, request.signal);
     if (held !== undefined) await held;
     return await withRouteDeadline(parts, request.signal, route, async (signal) => {
-      const context = { actor: caller.actor, role: caller.role, traceId: caller.traceId, signal };
+      const { actor, role, scope, traceId } = caller;
+      const context = { actor, role, scope, traceId, signal };
       const call: Call = { request, caller, params, minor, context };
       const response = await route.handle(call);
       if (response === undefined) requireRole(caller, 'admin', engineAction);

@@ -1,5 +1,6 @@
 import type { ByteStream } from '../../common/ports/streams.ts';
 import type { ApiRole } from '../../common/pure/api-roles.ts';
+import type { StackScope } from '../../common/pure/stack-scope.ts';
 import type { Actor, PeerIdentity } from '../../common/ports/identity.ts';
 
 /** HTTP headers with lower-case names. The values of a repeated header are joined. */
@@ -41,6 +42,8 @@ export interface Caller {
   readonly actor: Actor;
   /** `admin` on the unix socket; the token's role on the remote API. */
   readonly role: ApiRole;
+  /** Set for a stack token. */
+  readonly scope?: StackScope | undefined;
   readonly peer: PeerIdentity | undefined;
   readonly traceId: string;
   /** The daemon makes this exec itself, to end the process of a terminal that the caller has closed. */
