@@ -4056,6 +4056,10 @@ export interface ImageVersion {
   readonly pushedAtMs: number;
   /** Ids of the nodes that reported a copy. */
   readonly holders: readonly string[];
+  /** The stack that it was pushed for, if any. Needs the feature `stackTokens`, as does `is_confined`. */
+  readonly stack: string;
+  /** A stack token has pushed it, so the tag means this version only in that stack. */
+  readonly isConfined: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -4068,6 +4072,8 @@ export function newImageVersion(fields: Partial<ImageVersion> = {}): ImageVersio
     sizeBytes: fields.sizeBytes ?? 0,
     pushedAtMs: fields.pushedAtMs ?? 0,
     holders: fields.holders ?? noItems,
+    stack: fields.stack ?? '',
+    isConfined: fields.isConfined ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -4094,10 +4100,12 @@ export function writeImageVersion(writer: Writer, value: ImageVersion): void {
   if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'ImageVersion.sizeBytes');
   if (value.pushedAtMs !== 0) writer.uint64(32, value.pushedAtMs, 'ImageVersion.pushedAtMs');
   for (const item of value.holders) writer.string(42, item);
+  if (value.stack !== '') writer.string(1042, value.stack);
+  if (value.isConfined) writer.bool(1048, value.isConfined);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const imageVersionFields: readonly number[] = [1, 2, 3, 4, 5];
+const imageVersionFields: readonly number[] = [1, 2, 3, 4, 5, 130, 131];
 
 export function readImageVersion(reader: Reader): ImageVersion {
   const value: Draft<ImageVersion> = {
@@ -4106,6 +4114,8 @@ export function readImageVersion(reader: Reader): ImageVersion {
     sizeBytes: 0,
     pushedAtMs: 0,
     holders: noItems,
+    stack: '',
+    isConfined: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -4128,6 +4138,12 @@ export function readImageVersion(reader: Reader): ImageVersion {
         break;
       case 42:
         value.holders = reader.added('holders', value.holders, reader.string('holders'));
+        break;
+      case 1042:
+        value.stack = reader.string('stack');
+        break;
+      case 1048:
+        value.isConfined = reader.bool('isConfined');
         break;
       default:
         unknown = reader.skip(tag, imageVersionFields, unknown);
@@ -10037,6 +10053,8 @@ export interface FileTreeSpec {
   /** The root is a file. */
   readonly isFile: boolean;
   readonly seeds: readonly Seed[];
+  /** The stacks and patterns of the stack tokens that have uploaded it. Needs the feature `stackTokens`. */
+  readonly uploaders: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -10049,6 +10067,7 @@ export function newFileTreeSpec(fields: Partial<FileTreeSpec> = {}): FileTreeSpe
     hasSetId: fields.hasSetId ?? false,
     isFile: fields.isFile ?? false,
     seeds: fields.seeds ?? noItems,
+    uploaders: fields.uploaders ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -10075,10 +10094,11 @@ export function writeFileTreeSpec(writer: Writer, value: FileTreeSpec): void {
     writeSeed(writer, item);
     writer.finish(mark);
   }
+  for (const item of value.uploaders) writer.string(1042, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fileTreeSpecFields: readonly number[] = [1, 2, 3, 4, 5];
+const fileTreeSpecFields: readonly number[] = [1, 2, 3, 4, 5, 130];
 
 export function readFileTreeSpec(reader: Reader): FileTreeSpec {
   const value: Draft<FileTreeSpec> = {
@@ -10087,6 +10107,7 @@ export function readFileTreeSpec(reader: Reader): FileTreeSpec {
     hasSetId: false,
     isFile: false,
     seeds: noItems,
+    uploaders: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -10110,6 +10131,9 @@ export function readFileTreeSpec(reader: Reader): FileTreeSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 1042:
+        value.uploaders = reader.added('uploaders', value.uploaders, reader.string('uploaders'));
+        break;
       default:
         unknown = reader.skip(tag, fileTreeSpecFields, unknown);
     }
@@ -10123,6 +10147,8 @@ export interface Seed {
   readonly volume: string;
   /** See `TreeMount.keeps_set_id`. */
   readonly keepsSetId: boolean;
+  /** The stacks and patterns of the stack token that has sent it. Needs the feature `stackTokens`. */
+  readonly stacks: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -10132,6 +10158,7 @@ export function newSeed(fields: Partial<Seed> = {}): Seed {
   const value: Seed = {
     volume: fields.volume ?? '',
     keepsSetId: fields.keepsSetId ?? false,
+    stacks: fields.stacks ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -10151,15 +10178,17 @@ export function decodeSeed(bytes: Uint8Array): Seed {
 export function writeSeed(writer: Writer, value: Seed): void {
   if (value.volume !== '') writer.string(10, value.volume);
   if (value.keepsSetId) writer.bool(16, value.keepsSetId);
+  for (const item of value.stacks) writer.string(1042, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const seedFields: readonly number[] = [1, 2];
+const seedFields: readonly number[] = [1, 2, 130];
 
 export function readSeed(reader: Reader): Seed {
   const value: Draft<Seed> = {
     volume: '',
     keepsSetId: false,
+    stacks: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -10170,6 +10199,9 @@ export function readSeed(reader: Reader): Seed {
         break;
       case 16:
         value.keepsSetId = reader.bool('keepsSetId');
+        break;
+      case 1042:
+        value.stacks = reader.added('stacks', value.stacks, reader.string('stacks'));
         break;
       default:
         unknown = reader.skip(tag, seedFields, unknown);
