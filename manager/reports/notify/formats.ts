@@ -12,6 +12,8 @@ import { clipped } from './text.ts';
 const slackBytesMax = 1600;
 const ntfyBytesMax = 3600;
 const lineBytesMax = 700;
+/** The webhook paths of Discord and of Mattermost. Both ignore `mrkdwn: false`, and Slack would show their escapes. */
+const markdownHooks = /\/webhooks\/[^/]+\/[^/]+\/slack\b|[^/]\/hooks\/\w{26}\b/;
 
 /** Builds the request of one attempt to deliver a message. */
 export function webhookRequest(
@@ -30,7 +32,8 @@ export function webhookRequest(
   // A title consists of counts and the notifier's name, so it is ASCII and safe in a header.
   const title = `Shoal (${data.Notifier}): ${data.Title}`;
   if (type === 'slack') {
-    const text = [title, ...linesOf(data, slackBytesMax, inertInChat)].join('\n');
+    const escape = markdownHooks.test(url) ? inertInMarkdown : inertInSlack;
+    const text = [escape(title), ...linesOf(data, slackBytesMax, escape)].join('\n');
     const plain = { mrkdwn: false, parse: 'none', unfurl_links: false, unfurl_media: false };
     return post(JSON.stringify({ text, ...plain }));
   }
@@ -76,16 +79,21 @@ function linesOf(
   ];
 }
 
-/**
- * Escapes Slack's control characters. A zero-width space also breaks the mentions and links that
- * Mattermost and Discord find in plain text.
- */
-function inertInChat(line: string): string {
-  return withoutLinks(line)
-    .replaceAll(/@(?!sha256:)|<|\](?=[(:[])/gi, '$&\u200B')
+function inertInSlack(line: string): string {
+  return withoutMentions(line)
     .replaceAll('&', '&amp;')
     .replaceAll('<', '&lt;')
     .replaceAll('>', '&gt;');
+}
+
+/** Escapes inline markup, formulas and emoji codes. Users' text never starts a line, so it can form no block. */
+function inertInMarkdown(line: string): string {
+  return withoutMentions(line).replaceAll(/[\\*_~`|[\]<>&#$]|:(?=[\w+-]+:)/g, String.raw`\$&`);
+}
+
+/** A zero-width space breaks the mentions and links that chats find in plain text. */
+function withoutMentions(line: string): string {
+  return withoutLinks(line).replaceAll(/@(?!sha256:)|<|\](?=[(:[])/gi, '$&\u200B');
 }
 
 /** Breaks the URLs that chats and ntfy's apps would turn into links. */

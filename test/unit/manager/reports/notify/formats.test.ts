@@ -5,9 +5,9 @@ import { expect, test } from 'vitest';
 
 import { NotifyRig, problem } from '../../../../lib/manager/notify-rig.ts';
 
-async function sent(Type, problems) {
+async function sent(Type, problems, more = {}) {
   const rig = new NotifyRig();
-  const { SigningSecret } = await rig.add('ops', { Type, Hold: '0s' });
+  const { SigningSecret } = await rig.add('ops', { Type, Hold: '0s', ...more });
   rig.problems = problems;
   await rig.pass(40);
   expect(rig.requests).toHaveLength(1);
@@ -48,6 +48,17 @@ test('a Slack message has no mention, link or extra line of a user', async () =>
   ]);
   expect(options).toMatchObject({ mrkdwn: false, unfurl_links: false });
   expect(secret).toBeUndefined();
+});
+
+test.each([
+  'https://discord.test/api/webhooks/1/a-b/slack?wait=true',
+  `https://chat.test/hooks/${'x'.repeat(26)}`,
+])('a message to %s escapes Markdown', async (URL) => {
+  const cause = '__init__.py * * `a` ||b|| ~c~ \\* $x$ a&b /a:x:ro @here';
+  const { body } = await sent('slack', [problem('service-down', 'web', cause)], { URL });
+  expect(JSON.parse(body).text.replaceAll('\u200B', '·').split('\n')[1]).toBe(
+    String.raw`Critical: \_\_init\_\_.py \* \* \`a\` \|\|b\|\| \~c\~ \\\* \$x\$ a\&b /a\:x:ro @·here`,
+  );
 });
 
 test("an ntfy message has users' text in its body only", async () => {
