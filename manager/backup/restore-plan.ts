@@ -3,6 +3,7 @@ import { humanBytes } from '../../common/pure/byte-size.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
 import { belongsToSystem } from '../../common/pure/system-paths.ts';
 import { showsHost } from '../../common/pure/volume-options.ts';
+import { shellQuote } from '../../common/pure/shell-quote.ts';
 import type { BackupSnapshot } from '../../proto/gen/backups.ts';
 import { Table } from '../../proto/gen/objects.ts';
 import { MountType, NodeRole, type Mount } from '../../proto/gen/specs.ts';
@@ -216,7 +217,8 @@ function volumeWarnings(
 ): readonly string[] {
   const [what, newest] = [describeVolume(row.id), snapshots.at(-1)];
   if (chosen === undefined || newest === undefined) return [];
-  const other = (id: string): string => `run "shoal volume restore ${row.id} ${id}" afterwards`;
+  const other = (id: string): string =>
+    `run "shoal volume restore ${shellQuote(row.id)} ${id}" afterwards`;
   const shrunk = shrinkWarning(row.id, snapshots, chosen);
   const known = row.backups?.success;
   const isLatestGone =

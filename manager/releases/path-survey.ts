@@ -1,4 +1,5 @@
 // Decides from the nodes' answers where host paths without a home may be placed.
+import { shellQuote } from '../../common/pure/shell-quote.ts';
 import type { CopyDetails } from '../../proto/gen/volumes.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type { PlannedPath } from '../../proto/http/stacks.ts';
@@ -82,7 +83,7 @@ function doubtAbout(
   holders: readonly NodeRow[],
   suits: PathGroup['suits'],
 ): string | undefined {
-  const adopt = `"shoal volume adopt ${path} NODE"`;
+  const adopt = `"shoal volume adopt ${shellQuote(path)} NODE"`;
   const allowed = holders.filter(suits);
   if (allowed.length === 0)
     return `host path ${path} has its data on ${namesOf(holders)}, which the constraints exclude: change them, or copy or create the path on another node and run ${adopt}`;

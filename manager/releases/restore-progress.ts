@@ -2,6 +2,7 @@
 import { Capability } from '../../common/pure/capabilities.ts';
 import { taskCode } from '../specs/task-code.ts';
 import { formatRfc3339 } from '../../common/pure/rfc3339.ts';
+import { shellQuote } from '../../common/pure/shell-quote.ts';
 import {
   RestoreStage,
   Table,
@@ -132,7 +133,7 @@ export function volumeVerdict(view: StoreView, entry: RestoredVolume): Verdict {
     return done(`restored on ${home} from snapshot ${operation.snapshot.slice(0, 8)}`);
   if (entry.wasEmpty) return done(`had no data, and is now on ${home}`);
   const instead = isRestorable(entry)
-    ? `, not the backup; if that copy is older, run "shoal volume restore ${row.id}"`
+    ? `, not the backup; if that copy is older, run "shoal volume restore ${shellQuote(row.id)}"`
     : '';
   return done(`uses the copy on ${home}${instead}`);
 }

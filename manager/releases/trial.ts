@@ -1,5 +1,6 @@
 // The scheduling trial of a plan. It packs the tasks greedily, and the scheduler may choose other nodes.
 import { asId } from '../../common/pure/ids.ts';
+import { shellQuote } from '../../common/pure/shell-quote.ts';
 import type { ServiceSpec } from '../../proto/gen/specs.ts';
 import { adoptionOf } from '../volumes/rules/adoption.ts';
 import { isReporting, nodeName } from '../volumes/rules/copies.ts';
@@ -270,7 +271,7 @@ function dataOf(
     if (holders.length > 1) {
       const choose = isHostPath(name)
         ? 'add a constraint that names a node'
-        : `scale the service to 0 and run "shoal volume adopt ${name} NODE"`;
+        : `scale the service to 0 and run "shoal volume adopt ${shellQuote(name)} NODE"`;
       error = `${subject} has separate data on ${holders.map(nodeName).toSorted().join(' and ')}: to keep it so, set x-shoal.volumes to per-node; to use one copy, ${choose}`;
       return [];
     }

@@ -1,5 +1,6 @@
 import type { ApiRole } from '../../../common/pure/api-roles.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';
 import { type CommandContext, type OutputFlags, usageError } from '../context.ts';
@@ -46,7 +47,7 @@ export async function runTokenCreate(
     throw error;
   }
   if (quiet) return;
-  if (bundle !== undefined) context.out(bundleHelp(printable(bundle)));
+  if (bundle !== undefined) context.out(bundleHelp(shellQuote(printable(bundle))));
   else context.err(`Token ${name} has the ${role} role. It cannot be shown again.\n`);
 }
 

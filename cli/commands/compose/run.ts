@@ -1,6 +1,7 @@
 // `shoal compose run`: starts the missing dependencies, and creates the one-off.
 import { containerPathOf } from '../../../common/pure/image-volumes.ts';
 import { disposableLabel } from '../../../common/pure/labels.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { OneOffCreated } from '../../../proto/http/one-offs.ts';
 import type { Stack } from '../../../proto/http/stacks.ts';
 import { withDependencies } from '../../../proto/http/stop-start.ts';
@@ -237,7 +238,7 @@ function fetchHint({ project, prepared, service }: Loaded): string {
   return (project.model.services[service]?.volumes ?? [])
     .filter((mount) => mount.read_only !== true && prepared.isInProject(service, mount))
     .map(({ target }) => {
-      const fetch = `"shoal compose cp ${service}:${target} DIRECTORY" fetches it`;
+      const fetch = `"shoal compose cp ${service}:${shellQuote(target)} DIRECTORY" fetches it`;
       return `${printable(`Note: what the command writes to ${target} stays in the cluster; ${fetch}`)}\n`;
     })
     .join('');

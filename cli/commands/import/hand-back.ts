@@ -1,4 +1,5 @@
 // Undoes an import. Every step can be repeated, so an interrupted run continues from the start.
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { Node, Service } from '../../../proto/http/docker-objects.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { printable } from '../../render/text.ts';
@@ -73,7 +74,7 @@ function* volumeObstacles(seen: Survey, record: MoveRecord): Generator<string> {
       yield `a ${Operation.Kind} of volume ${name} has not ended`;
     if (Home === undefined) yield `volume ${name} was removed`;
     else if (Home.NodeID !== home.shoal)
-      yield `volume ${name} has moved to ${Home.Node}: first run "shoal volume move ${name} ${home.hostname}"`;
+      yield `volume ${name} has moved to ${Home.Node}: first run "shoal volume move ${shellQuote(name)} ${home.hostname}"`;
   }
 }
 

@@ -1,5 +1,6 @@
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { EmptyVolume, StackPlan } from '../../../proto/http/stacks.ts';
 import type { VolumeSnapshot } from '../../../proto/http/volume-backups.ts';
 import { operationName } from '../../../proto/http/volumes.ts';
@@ -244,8 +245,9 @@ function isRestorable({ snapshot }: Offer): boolean {
 function remedy({ Name, Held, snapshot }: Offer): string {
   const id = shortSnapshot(snapshot.ID);
   if (snapshot.Content === 'command')
-    return `load the output of "shoal volume dump ${Name} ${id}" into the service`;
-  if (Held) return `run "shoal volume recover ${Name} --to NODE --from backup --snapshot ${id}"`;
+    return `load the output of "shoal volume dump ${shellQuote(Name)} ${id}" into the service`;
+  if (Held)
+    return `run "shoal volume recover ${shellQuote(Name)} --to NODE --from backup --snapshot ${id}"`;
   const first = Name.startsWith('/') ? 'stop its services, move the directory away and ' : '';
-  return `${first}run "shoal volume restore ${Name} ${id}"`;
+  return `${first}run "shoal volume restore ${shellQuote(Name)} ${id}"`;
 }

@@ -1,3 +1,4 @@
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import { operationName, type ClusterVolume } from '../../../proto/http/volumes.ts';
 import { printable } from '../../render/text.ts';
@@ -27,7 +28,7 @@ export function followVolumeOperation(
     if (operation?.ID !== operationId)
       throw new CliError(
         printable(
-          `the operation on ${name} was withdrawn or replaced: see "shoal volume inspect ${name}"`,
+          `the operation on ${name} was withdrawn or replaced: see "shoal volume inspect ${shellQuote(name)}"`,
         ),
       );
     const kind = operationName(operation);

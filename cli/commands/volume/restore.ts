@@ -1,3 +1,4 @@
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { RestoreResponse } from '../../../proto/http/volume-backups.ts';
 import type { UndoResponse } from '../../../proto/http/volume-restores.ts';
 import type { ClusterVolume, ReplacedContentInfo } from '../../../proto/http/volumes.ts';
@@ -46,7 +47,7 @@ export async function followRestore(
     return await followVolumeOperation(context, { name, operationId }, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
-    const text = `The restore of ${name} continues in the background. To stop it, run "shoal volume restore ${name} --cancel".`;
+    const text = `The restore of ${name} continues in the background. To stop it, run "shoal volume restore ${shellQuote(name)} --cancel".`;
     throw new CliError(printable(text), exitCodes.interrupted);
   }
 }
@@ -94,7 +95,9 @@ async function undo(
   const consequences = [
     `The data will be the replaced content ${describe(Content)}.`,
     ...Consequences,
-    ...(Others.length === 0 ? [] : [`"shoal volume restore ${name} --undo ID" chooses another:`]),
+    ...(Others.length === 0
+      ? []
+      : [`"shoal volume restore ${shellQuote(name)} --undo ID" chooses another:`]),
     ...Others.map((one) => `  ${describe(one)}`),
   ];
   const question = `Undo the restore of volume ${name} on ${Node}?`;
@@ -128,7 +131,7 @@ async function cancel(
   );
   const state = HasHome
     ? 'The volume is as it was.'
-    : `The volume has no data, and its services wait for "shoal volume recover ${name} --to NODE" with --from backup or --from empty.`;
+    : `The volume has no data, and its services wait for "shoal volume recover ${shellQuote(name)} --to NODE" with --from backup or --from empty.`;
   context.out(`${printable(`Cancelled the restore of ${name}. ${state}`)}\n`);
 }
 

@@ -1,5 +1,6 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { contentOf } from './classify.ts';
 import type { ProjectDisk } from './disk.ts';
 import type { PathScope } from './memory.ts';
@@ -29,7 +30,7 @@ export function checkLocalEdits(
   const use = writer ?? uses[0];
   if (use === undefined) return;
   const how = writer
-    ? `shoal compose cp ${memory.shown(use.source)}/FILE ${use.service}:${use.mount.target}`
+    ? `shoal compose cp ${shellQuote(memory.shown(use.source))}/FILE ${use.service}:${shellQuote(use.mount.target)}`
     : 'shoal compose cp, through a service that mounts it without :ro';
   use.place.changed(
     `local edits in ${memory.shown(source)} are not applied, because it is data: copy a file with ${how}`,

@@ -31,6 +31,7 @@ import { findNode } from '../nodes/node.ts';
 import { refused } from './checks.ts';
 import { checkVolumeName, planRestore } from './restore-plan.ts';
 import { databaseAtPath } from '../../../common/pure/databases.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 
 /**
  * A deploy, and a caller without the admin role, may import only where a seed would be accepted.
@@ -46,7 +47,10 @@ export function importNode(view: StoreView, query: ImportQuery, isAdmin: boolean
     );
   const row = volumeRow(view, name);
   if (activeOperation(row) !== undefined)
-    throw new ShoalError('conflict', `volume ${name} is busy: see "shoal volume inspect ${name}"`);
+    throw new ShoalError(
+      'conflict',
+      `volume ${name} is busy: see "shoal volume inspect ${shellQuote(name)}"`,
+    );
   const node = usable(row ? nodeOfHome(view, row, query) : firstHome(view, query));
   if (overwrite !== true && copyOn(node, name)?.empty === false)
     throw new ShoalError(

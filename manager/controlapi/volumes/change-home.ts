@@ -1,3 +1,4 @@
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
@@ -98,7 +99,7 @@ const checks: Readonly<Record<'adopt' | 'stale' | 'empty', (target: Target) => v
     if (copy?.State === 'stale') return;
     const [name, Node] = [survey.volume.Name, nodeName(node)];
     throw refused(
-      `the copy of ${describeVolume(name)} on node ${Node} is not stale, but has writes of its own: to use it, run "shoal volume adopt ${name} ${Node}"`,
+      `the copy of ${describeVolume(name)} on node ${Node} is not stale, but has writes of its own: to use it, run "shoal volume adopt ${shellQuote(name)} ${Node}"`,
     );
   },
   empty: ({ survey, node, copy }) => {
@@ -157,7 +158,7 @@ function homeChange(
     failOperation(
       view,
       row,
-      { code: 'cancelled', error: `cancelled by "shoal volume ${verb} ${name}"` },
+      { code: 'cancelled', error: `cancelled by "shoal volume ${verb} ${shellQuote(name)}"` },
       nowMs,
     ).slice(0, row.id === name ? 1 : undefined),
   );

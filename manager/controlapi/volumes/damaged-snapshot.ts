@@ -1,4 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import { isSnapshotDamaged } from '../../volumes/rules/backup-checks.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
@@ -22,6 +23,6 @@ export function refuseDamagedNewest(
       : `name the newest intact one instead, ${intact.id.slice(0, 8)}`;
   throw new ShoalError(
     'failedPrecondition',
-    `snapshot ${newest.id.slice(0, 8)} is damaged: ${advice} (see "shoal volume snapshots ${name}")`,
+    `snapshot ${newest.id.slice(0, 8)} is damaged: ${advice} (see "shoal volume snapshots ${shellQuote(name)}")`,
   );
 }

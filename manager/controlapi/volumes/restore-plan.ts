@@ -1,5 +1,6 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { hasIdPrefix } from '../../../common/pure/snapshot-id.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { BackupSnapshot } from '../../../proto/gen/backups.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
 import {
@@ -57,7 +58,10 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   if (!isHostPath(name)) checkVolumeName(name);
   const row = volumeRow(view, name);
   if (activeOperation(row) !== undefined)
-    throw new ShoalError('conflict', `volume ${name} is busy: see "shoal volume inspect ${name}"`);
+    throw new ShoalError(
+      'conflict',
+      `volume ${name} is busy: see "shoal volume inspect ${shellQuote(name)}"`,
+    );
   const node = destination(view, target);
   if (!isReporting(node)) refuse(`node ${nodeName(node)} or its Docker Engine is not available`);
   const slots = slotsUsing(view, name);
@@ -119,7 +123,7 @@ export function checkVolumeName(name: string): void {
 
 function destination(view: StoreView, { name, to, ownNodeId }: RestoreTarget): NodeRow {
   if (to !== '') return findNode(view, to);
-  const recover = `run "shoal volume recover ${name} --to NODE --from backup"`;
+  const recover = `run "shoal volume recover ${shellQuote(name)} --to NODE --from backup"`;
   const row = volumeRow(view, name);
   if (row !== undefined) {
     const home = homeNode(view, row);
@@ -142,19 +146,19 @@ function recoveryConsequences(
   if (row === undefined) {
     if (copy?.empty !== false) return lines;
     refuse(
-      `node ${to} has one of several copies of volume ${name}: choose another node, or run "shoal volume adopt ${name} ${to}" and then "shoal volume restore ${name}"`,
+      `node ${to} has one of several copies of volume ${name}: choose another node, or run "shoal volume adopt ${shellQuote(name)} ${to}" and then "shoal volume restore ${shellQuote(name)}"`,
     );
   }
   const from = homeName(view, row);
   const isGone = hasVanished(view, row);
   if (isReporting(homeNode(view, row)) && !isGone) {
     refuse(
-      `the home of volume ${name}, ${from}, is available: use "shoal volume restore ${name}" or "shoal volume move ${name} ${to}"`,
+      `the home of volume ${name}, ${from}, is available: use "shoal volume restore ${shellQuote(name)}" or "shoal volume move ${shellQuote(name)} ${to}"`,
     );
   }
   if (copy?.empty === false && standingOf(row, copy) === 'diverged') {
     refuse(
-      `node ${to} has a diverged copy of volume ${name}, which may hold newer data than the backup: choose another node, or remove it with "shoal volume rm ${name} --node ${to}"`,
+      `node ${to} has a diverged copy of volume ${name}, which may hold newer data than the backup: choose another node, or remove it with "shoal volume rm ${shellQuote(name)} --node ${to}"`,
     );
   }
   if (copy?.empty === false)
@@ -233,8 +237,8 @@ export function findSnapshot(
   const offer = older ? `; or name an older snapshot, such as ${snapshotText(older)}` : '';
   return refuse(
     content === 'files'
-      ? `the snapshot holds the output of a command, not the volume's files: get it with "shoal volume dump ${name}", and load it into the service${offer}`
-      : `the snapshot holds the volume's files, not the output of a command: use "shoal volume restore ${name}"${offer}`,
+      ? `the snapshot holds the output of a command, not the volume's files: get it with "shoal volume dump ${shellQuote(name)}", and load it into the service${offer}`
+      : `the snapshot holds the volume's files, not the output of a command: use "shoal volume restore ${shellQuote(name)}"${offer}`,
   );
 }
 

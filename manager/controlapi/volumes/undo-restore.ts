@@ -1,6 +1,7 @@
 // The two ways back from a restore: cancelling it while it runs, and undoing it afterwards.
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import type {
   CancelledRestore,
@@ -33,7 +34,7 @@ export async function undoRestore(
   const { Home, Copies } = survey.volume;
   if (Home === undefined)
     throw refused(
-      `volume ${name} has no home: choose a copy with "shoal volume adopt ${name} NODE"`,
+      `volume ${name} has no home: choose a copy with "shoal volume adopt ${shellQuote(name)} NODE"`,
     );
   const target = { name, to: '', ownNodeId: '' };
   const { node, consequences } = planRestore(parts.proposer.view, target);
@@ -76,10 +77,10 @@ function notAtHome({ Name, Copies }: ClusterVolume, id: string | undefined): Sho
   if (holder === undefined)
     return new ShoalError(
       'notFound',
-      `volume ${Name} has no replaced content ${id}: see "shoal volume inspect ${Name}"`,
+      `volume ${Name} has no replaced content ${id}: see "shoal volume inspect ${shellQuote(Name)}"`,
     );
   return refused(
-    `the replaced content ${id} of volume ${Name} has stayed on ${holder.Node}: first run "shoal volume move ${Name} ${holder.Node}"`,
+    `the replaced content ${id} of volume ${Name} has stayed on ${holder.Node}: first run "shoal volume move ${shellQuote(Name)} ${holder.Node}"`,
   );
 }
 
@@ -97,7 +98,7 @@ export function cancelRestore(
       const home = homeNode(view, row);
       const undo =
         home && canUndo(view, home)
-          ? `: when it has ended, run "shoal volume restore ${name} --undo"`
+          ? `: when it has ended, run "shoal volume restore ${shellQuote(name)} --undo"`
           : '';
       throw refused(
         `the restore of volume ${name} is already swapping the content, and cannot be cancelled${undo}`,

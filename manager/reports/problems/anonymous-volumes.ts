@@ -8,6 +8,7 @@ import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { isAnonymousName } from '../../../common/pure/image-volumes.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { lastPlaced } from '../../specs/succession.ts';
 import { nodeNameOf } from '../timeline/names.ts';
 
@@ -84,7 +85,7 @@ function abandonedData(
       kind: 'volume-anonymous',
       subject: { Type: 'service', ID: id, Name: name },
       cause: `service ${name} got a new task before the upgrade was complete, and started without its data in ${volume.target}`,
-      remedy: `fetch the earlier data with "docker cp -a ${place} DIRECTORY" on ${nodeNameOf(view, former.nodeId)}, or declare the path disposable in x-shoal.mounts; this problem ends after a day`,
+      remedy: `fetch the earlier data with "docker cp -a ${shellQuote(place)} DIRECTORY" on ${nodeNameOf(view, former.nodeId)}, or declare the path disposable in x-shoal.mounts; this problem ends after a day`,
       sinceMs: task.createdAtMs,
     };
   }

@@ -1,5 +1,6 @@
 import { BackupLabel } from '../../../common/pure/labels.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { Table, type BackupState } from '../../../proto/gen/objects.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { backupSettingsOf } from '../../volumes/rules/backup-labels.ts';
@@ -38,7 +39,7 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
     const about = { Volume: id, Services: namesOf(own) };
     if (repository === undefined)
       return own[0]?.schedule ? [{ ...about, ...withoutRepository(id) }] : [];
-    const Remedy = `remove the cause, then run "shoal volume backup ${id}"`;
+    const Remedy = `remove the cause, then run "shoal volume backup ${shellQuote(id)}"`;
     const findings = findingsOf(backups, describeVolume(id), nowMs);
     return [...checkFindings(view, id), ...findings].map((finding) => ({
       ...about,

@@ -1,3 +1,4 @@
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { Table, VolumeOperationKind, VolumeOperationState } from '../../../proto/gen/objects.ts';
 import { VolumePolicy } from '../../../proto/gen/specs.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
@@ -119,7 +120,7 @@ function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly 
   const Message = `the ${verb} of ${describeVolume(id)} failed: ${error}`;
   const Remedy =
     failureCode(operation) === 'damaged'
-      ? `run "shoal volume verify ${id}" to find the damage, and restore a snapshot that "shoal volume snapshots ${id}" does not mark as damaged; if there is none, "shoal volume repair ${id}" backs up the present data. The failed restore changed no data, and this problem ends an hour after it, or with the next restore`
+      ? `run "shoal volume verify ${shellQuote(id)}" to find the damage, and restore a snapshot that "shoal volume snapshots ${shellQuote(id)}" does not mark as damaged; if there is none, "shoal volume repair ${shellQuote(id)}" backs up the present data. The failed restore changed no data, and this problem ends an hour after it, or with the next restore`
       : `repeat the ${verb}`;
   return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
 }
@@ -139,7 +140,7 @@ function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
       Kind: 'diverged',
       Volume: id,
       Message: `${describeVolume(id)} has a diverged copy on ${nodeName(node)}, which may hold writes that its home ${homeName(view, row)} lacks`,
-      Remedy: `save what you need from it, then run "shoal volume rm ${id} --node ${nodeName(node)}"; to use that copy instead, run "shoal volume adopt ${id} ${nodeName(node)}"`,
+      Remedy: `save what you need from it, then run "shoal volume rm ${shellQuote(id)} --node ${nodeName(node)}"; to use that copy instead, run "shoal volume adopt ${shellQuote(id)} ${nodeName(node)}"`,
     }));
 }
 

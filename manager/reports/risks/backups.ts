@@ -120,10 +120,13 @@ function volumeRemedy(view: StoreView, coverage: Coverage): string {
   const repository = backupRepository(view);
   if (repository === undefined) return scheduleRemedy(view);
   const { defaultSchedule } = repository.spec;
-  const name = shellQuote(volume.id);
+  const name = volume.id;
   if (!isLeftOut(coverage))
-    return schedule || defaultSchedule ? `run "shoal volume backup ${name}"` : scheduleRemedy(view);
-  if (service === undefined) return `if you no longer need it, run "shoal volume rm ${name}"`;
+    return schedule || defaultSchedule
+      ? `run "shoal volume backup ${shellQuote(name)}"`
+      : scheduleRemedy(view);
+  if (service === undefined)
+    return `if you no longer need it, run "shoal volume rm ${shellQuote(name)}"`;
   return labelRemedy(view, service.current.spec, {
     [BackupLabel.schedule]: defaultSchedule || nightly,
   });

@@ -1,5 +1,6 @@
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { RestoreVolumeJob } from '../../../proto/gen/backups.ts';
 import { VolumeOperationState } from '../../../proto/gen/objects.ts';
@@ -95,13 +96,14 @@ async function adviceAfterDamage(
       return [];
     });
   const damaged = all.find(({ id }) => id === job.snapshot);
-  if (damaged === undefined) return `Choose another from "shoal volume snapshots ${job.name}"`;
+  if (damaged === undefined)
+    return `Choose another from "shoal volume snapshots ${shellQuote(job.name)}"`;
   const before = snapshotsBefore(all, damaged).at(-1);
   if (before === undefined) return 'The repository has no earlier snapshot';
   const verb = job.recover
     ? `recover ${job.name} --to ${nodeName} --from backup --snapshot`
     : `restore ${job.name}`;
-  return `Try the snapshot before, ${snapshotText(before)}, with "shoal volume ${verb} ${before.id.slice(0, 8)}"`;
+  return `Try the snapshot before, ${snapshotText(before)}, with "shoal volume ${verb} ${shellQuote(before.id.slice(0, 8))}"`;
 }
 
 async function discard(

@@ -1,4 +1,5 @@
 // What is damaged in the backups, and what users can do about it.
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { BackupChecks, CheckedRepository } from '../../../proto/gen/objects.ts';
 import { checkedRepository, isDamaged, isLatestDamaged } from './backup-checks.ts';
 import { backupRepository, clusterTarget } from './backups.ts';
@@ -29,7 +30,7 @@ function findingsOf({ damage, loss, affectsLatest }: CheckedRepository): readonl
 
 /** The argument of `shoal volume verify` and `repair`. */
 export function targetArgument(target: string): string {
-  return target === clusterTarget ? '--cluster' : target;
+  return target === clusterTarget ? '--cluster' : shellQuote(target);
 }
 
 export function damageRemedy(checks: BackupChecks | undefined, target: string): string {

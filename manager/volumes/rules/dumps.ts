@@ -1,5 +1,6 @@
 // The outputs of backup commands that the restore of the cluster has yet to load.
 import { BackupLabel } from '../../../common/pure/labels.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { DumpLoad, RestoredVolume } from '../../../proto/gen/objects.ts';
 import { clusterRestore } from '../../store/cluster-restore.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -95,8 +96,8 @@ export function dumpGap(
   const successor = row && successorOf(view, row);
   const giveUp =
     load.isOwnCopy && row
-      ? `keep the data as it is with "shoal volume adopt ${name} ${homeName(view, row)}"`
-      : `start without the data with "shoal volume recover ${name} --to ${successor ? nodeName(successor) : 'NODE'} --from empty"`;
+      ? `keep the data as it is with "shoal volume adopt ${shellQuote(name)} ${homeName(view, row)}"`
+      : `start without the data with "shoal volume recover ${shellQuote(name)} --to ${successor ? nodeName(successor) : 'NODE'} --from empty"`;
   if (command === '') {
     const isPostgres = /\bpg_dumpall\b[^|]*$/.test(
       backupLabel(dump.service.current.spec, BackupLabel.command),

@@ -1,4 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import type { NodeRow, ServiceRow, TaskRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -140,7 +141,7 @@ function splitHold(view: StoreView, rows: readonly VolumeRow[]): VolumeHold | un
       volume: moving.id,
       kind: 'waiting',
       reason: `${where(staying)}, but ${where(moving)}`,
-      remedy: `run "shoal volume ${verb} ${moving.id} ${homeName(view, staying)}"`,
+      remedy: `run "shoal volume ${verb} ${shellQuote(moving.id)} ${homeName(view, staying)}"`,
     }
   );
 }

@@ -1,5 +1,6 @@
 import { asId } from '../../../common/pure/ids.ts';
 import { keepVolumesLabel } from '../../../common/pure/labels.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import {
   CopyState,
   NodeState,
@@ -65,7 +66,7 @@ export function adoptionHold(volume: string, adoption: Adoption): VolumeHold | u
     case 'adopt':
       return transientHold(volume, `is being adopted on ${nodeName(adoption.node)}`);
     case 'choose': {
-      const remedy = `choose the copy to use with "shoal volume adopt ${volume} NODE"`;
+      const remedy = `choose the copy to use with "shoal volume adopt ${shellQuote(volume)} NODE"`;
       return { volume, kind: 'needs-adoption', reason: `${subject} ${adoption.why}`, remedy };
     }
     case 'busy':
@@ -107,13 +108,13 @@ export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   if (!hasVanished(view, row)) return undefined;
   const [{ id: volume }, home] = [row, homeName(view, row)];
   const recover = (node: string, from: string): string =>
-    `"shoal volume recover ${volume} --to ${node} --from ${from}"`;
+    `"shoal volume recover ${shellQuote(volume)} --to ${node} --from ${from}"`;
   const ofCopies = copiesOf(view, volume)
     .filter(({ copy }) => !copy.empty && standingOf(row, copy) !== 'partial')
     .map(({ node, copy }) =>
       standingOf(row, copy) === 'stale'
         ? `use an older copy with ${recover(nodeName(node), 'stale')}`
-        : `use the files that ${nodeName(node)} has now with "shoal volume adopt ${volume} ${nodeName(node)}"`,
+        : `use the files that ${nodeName(node)} has now with "shoal volume adopt ${shellQuote(volume)} ${nodeName(node)}"`,
     );
   const hasBackup = backupRepository(view) !== undefined;
   const remedy = [
@@ -122,7 +123,7 @@ export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     ...ofCopies,
     ...(isHostPath(volume) || hasBackup
       ? []
-      : [`load your own copy with "shoal volume import ${volume} PATH"`]),
+      : [`load your own copy with "shoal volume import ${shellQuote(volume)} PATH"`]),
     `start without the data with ${recover(home, 'empty')}`,
   ].join(', or ');
   return { volume, kind: 'vanished', reason: vanishedText(view, row), remedy };
@@ -132,7 +133,7 @@ function orAdoptTwin(view: StoreView, row: VolumeRow): string {
   const [twin] = twinsOfLostHome(view, row);
   if (twin === undefined) return '';
   const name = nodeName(twin.node);
-  return `, or, if ${name} is that machine and not a clone of it, run "shoal volume adopt ${row.id} ${name}"`;
+  return `, or, if ${name} is that machine and not a clone of it, run "shoal volume adopt ${shellQuote(row.id)} ${name}"`;
 }
 
 /** Describes a volume that the restore of the cluster has not brought back. */
@@ -167,7 +168,7 @@ function unrestoredHold(row: VolumeRow): VolumeHold {
     volume,
     kind: 'home-unavailable',
     reason: `${describeVolume(volume)} has no data yet, because its restore failed`,
-    remedy: `run "shoal volume recover ${volume} --to NODE --from backup" again, or start without data with --from empty`,
+    remedy: `run "shoal volume recover ${shellQuote(volume)} --to NODE --from backup" again, or start without data with --from empty`,
   };
 }
 
@@ -242,8 +243,8 @@ export function keepsVolumes({ spec }: NodeRow): boolean {
 /** The way out that takes the volume to another node. */
 export function orMove(volume: string): string {
   return isHostPath(volume)
-    ? `, or copy the directory yourself and run "shoal volume adopt ${volume} NODE"`
-    : `, or "shoal volume move ${volume} NODE"`;
+    ? `, or copy the directory yourself and run "shoal volume adopt ${shellQuote(volume)} NODE"`
+    : `, or "shoal volume move ${shellQuote(volume)} NODE"`;
 }
 
 function busyHold(volume: string, node: NodeRow, container: string): VolumeHold {
@@ -258,7 +259,7 @@ function busyHold(volume: string, node: NodeRow, container: string): VolumeHold 
 /** The way out that does not need the lost home. */
 function withoutHome(view: StoreView, row: VolumeRow): string {
   if (!holdsOnlyShipped(view, row)) return `give up its data with "${recoverCommand(row)}"`;
-  const recover = `replace that copy by the shipped files with "shoal volume recover ${row.id} --to NODE --from empty"`;
+  const recover = `replace that copy by the shipped files with "shoal volume recover ${shellQuote(row.id)} --to NODE --from empty"`;
   return slotsBoundTo(view, row.id).every((slot) => isTiedOnlyByShipped(view, slot))
     ? `${recover}; if the service only reads them, mounting them with :ro lets it run on any node`
     : recover;
@@ -266,10 +267,10 @@ function withoutHome(view: StoreView, row: VolumeRow): string {
 
 function recoverCommand({ id: volume, backups }: VolumeRow): string {
   if (isHostPath(volume) && backups?.success !== undefined)
-    return `shoal volume recover ${volume} --to NODE --from backup`;
+    return `shoal volume recover ${shellQuote(volume)} --to NODE --from backup`;
   return isHostPath(volume)
-    ? `shoal volume adopt ${volume} NODE`
-    : `shoal volume recover ${volume} --to NODE --from backup|stale|empty`;
+    ? `shoal volume adopt ${shellQuote(volume)} NODE`
+    : `shoal volume recover ${shellQuote(volume)} --to NODE --from backup|stale|empty`;
 }
 
 function participleOf(view: StoreView, { kind, toNodeId }: VolumeOperation): string {

@@ -1,5 +1,6 @@
 // Volumes whose home was lost with the cluster that this one was restored from.
 import { asId } from '../../../common/pure/ids.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { RestoreStage, type RestoredVolume } from '../../../proto/gen/objects.ts';
 import { clusterRestore, isRestoring } from '../../store/cluster-restore.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -53,7 +54,7 @@ export function restoreGap(
 ): { readonly reason: string; readonly remedy: string } {
   const { name, snapshot, isDump } = entry;
   const what = describeVolume(name);
-  const recover = `shoal volume recover ${name} --to ${node} --from`;
+  const recover = `shoal volume recover ${shellQuote(name)} --to ${node} --from`;
   if (isRestorable(entry)) {
     return {
       reason: `${what} was not restored: ${error || 'its node is not ready'}`,
@@ -63,18 +64,18 @@ export function restoreGap(
   if (isDump) {
     return {
       reason: `the backup of ${what} is the output of a command`,
-      remedy: `start it with "${recover} empty", and load "shoal volume dump ${name} ${snapshot.slice(0, 8)}" into the service`,
+      remedy: `start it with "${recover} empty", and load "shoal volume dump ${shellQuote(name)} ${snapshot.slice(0, 8)}" into the service`,
     };
   }
   if (entry.hasOthers) {
     return {
       reason: `no snapshot of the latest data of ${what} was found`,
-      remedy: `see "shoal volume snapshots ${name}" and run "${recover} backup --snapshot ID", or start without the data with --from empty`,
+      remedy: `see "shoal volume snapshots ${shellQuote(name)}" and run "${recover} backup --snapshot ID", or start without the data with --from empty`,
     };
   }
   const own = isHostPath(name)
-    ? `put the files there and run "shoal volume adopt ${name} ${node}"`
-    : `load your own copy with "shoal volume import --overwrite --node ${node} ${name} PATH"`;
+    ? `put the files there and run "shoal volume adopt ${shellQuote(name)} ${node}"`
+    : `load your own copy with "shoal volume import --overwrite --node ${node} ${shellQuote(name)} PATH"`;
   return {
     reason: `${what} has no backup`,
     remedy: `${own}, or start without the data with "${recover} empty"`,

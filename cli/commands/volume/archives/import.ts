@@ -1,4 +1,5 @@
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import { TaskGroup } from '../../../../common/run/task-group.ts';
 import type { ImportQuery, VolumeImport } from '../../../../proto/http/volume-archives.ts';
 import { printable } from '../../../render/text.ts';
@@ -67,7 +68,7 @@ export async function importVolume(
   ).catch(
     adviseOnOutage(
       printable(
-        `The upload was interrupted. Unless "shoal volume inspect ${name}" shows the import, run the command again.`,
+        `The upload was interrupted. Unless "shoal volume inspect ${shellQuote(name)}" shows the import, run the command again.`,
       ),
     ),
   );

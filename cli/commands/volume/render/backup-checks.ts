@@ -1,4 +1,5 @@
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import type { VerifyResult } from '../../../../proto/http/backup-checks.ts';
 import type { BackupVerification } from '../../../../proto/http/volume-backups.ts';
 import { printable } from '../../../render/text.ts';
@@ -34,7 +35,9 @@ export function renderBackupCheck(
   const lines = [
     ...(Damage === '' ? [] : [`WARNING: ${Damage}: see "shoal status"`]),
     ...(State === 'pending'
-      ? [`The snapshot is not verified yet: ${why}. "shoal volume verify ${name}" does it now.`]
+      ? [
+          `The snapshot is not verified yet: ${why}. "shoal volume verify ${shellQuote(name)}" does it now.`,
+        ]
       : []),
   ];
   return lines.map((line) => `${printable(line)}\n`).join('');

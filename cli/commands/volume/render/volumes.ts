@@ -1,5 +1,6 @@
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
 import { parseRfc3339 } from '../../../../common/pure/rfc3339.ts';
+import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import {
   operationName,
   replacedBytes,
@@ -140,7 +141,7 @@ export function replacedSize(contents: readonly ReplacedContentInfo[]): string {
 
 /** The line after a restore or an import that has replaced data. */
 export function undoHint(name: string): string {
-  return `The replaced content stays until "shoal volume prune". "shoal volume restore ${printable(name)} --undo" brings it back.\n`;
+  return `The replaced content stays until "shoal volume prune". "shoal volume restore ${shellQuote(printable(name))} --undo" brings it back.\n`;
 }
 
 function copyNote({ Unreachable, Container, Activity }: VolumeCopyInfo): string {
