@@ -1,5 +1,6 @@
 import { afterAll, beforeAll } from 'vitest';
 
+import type { ServerKind } from '../../integration/testbed/server.ts';
 import { Servers } from '../../integration/testbed/servers.ts';
 
 /** The first run builds the servers' files. */
@@ -10,11 +11,13 @@ export interface SharedServers {
   readonly bed: Servers;
 }
 
-/** Registers hooks that boot three fresh servers before the file's tests, and remove them afterwards. s2 has ufw, and s3 firewalld. */
-export function sharedServers(): SharedServers {
+/** Registers hooks that boot fresh servers before the file's tests, and remove them afterwards. By default s2 has ufw, and s3 firewalld. */
+export function sharedServers(
+  kinds: readonly ServerKind[] = [{}, { firewall: 'ufw' }, { firewall: 'firewalld' }],
+): SharedServers {
   const shared: { bed?: Servers } = {};
   beforeAll(async () => {
-    shared.bed = await Servers.start([{}, { firewall: 'ufw' }, { firewall: 'firewalld' }]);
+    shared.bed = await Servers.start(kinds);
   }, startLimitMs);
   afterAll(async () => {
     await shared.bed?.[Symbol.asyncDispose]();

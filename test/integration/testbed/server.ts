@@ -1,7 +1,7 @@
 import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { closeSync, existsSync, openSync } from 'node:fs';
-import { mkdir, readFile } from 'node:fs/promises';
+import { mkdir, readFile, rm, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
 import { outputOf, runCommand, type CommandResult } from '../../e2e/lib/clients.ts';
@@ -59,6 +59,12 @@ const personalize = `
 const removeGroup = `
   echo 1 >"$2/cgroup.kill"
   for try in $(seq 100); do find "$2" -depth -type d -exec rmdir {} + 2>/dev/null && break; sleep 0.1; done`;
+
+/** Drops every IP packet. ARP still works, so a peer gets no error and has to time out. */
+const dropAll = `table inet off {
+  chain arriving { type filter hook prerouting priority -500; policy drop; }
+  chain leaving { type filter hook postrouting priority 500; policy drop; }
+}`;
 
 /** A Debian 13 machine with systemd and sshd, under systemd-nspawn. Each boot gets a new network namespace, so a reboot loses all kernel state. */
 export class Server {
@@ -126,7 +132,27 @@ export class Server {
     await this.#booting;
   }
 
-  /** Cuts the power. */
+  /** Cuts the power: no connection is closed, and packets to the server are dropped. */
+  async powerOff(): Promise<void> {
+    await this.#booting;
+    await this.#namespaces?.exec('nft', [dropAll]);
+    await writeFile(join(cgroupRoot, this.#place.cgroup, 'cgroup.kill'), '1');
+    if (this.#nspawn !== undefined) await endOf(this.#nspawn, 10_000);
+  }
+
+  /** Boots after `powerOff`. */
+  async powerOn(): Promise<void> {
+    await (this.#booting = this.#boot(false));
+  }
+
+  /** After `powerOff`, boots a fresh machine with the same name and address. The laptop knows its new host key. */
+  async reinstall(): Promise<void> {
+    await this.#unplug();
+    await rm(this.#place.directory, { recursive: true });
+    await this.start();
+  }
+
+  /** Removes the server. */
   async close(): Promise<void> {
     await this.#booting.catch(() => undefined);
     this.#nspawn?.removeAllListeners('exit');
@@ -134,14 +160,18 @@ export class Server {
     if (this.#nspawn !== undefined) await endOf(this.#nspawn, 10_000);
   }
 
+  async #unplug(): Promise<void> {
+    if (this.#namespaces === undefined) return;
+    await this.#place.network.unplug(this.#place.number);
+    await this.#namespaces.end();
+    this.#namespaces = undefined;
+  }
+
   async #boot(isFirst: boolean): Promise<void> {
     const { number, network, directory, tree, keys, hasEngine, nat, firewall = '' } = this.#place;
     const root = join(directory, 'root');
     const group = join(cgroupRoot, this.#place.cgroup);
-    if (this.#namespaces !== undefined) {
-      await network.unplug(number);
-      await this.#namespaces.end();
-    }
+    await this.#unplug();
     const lower = (hasEngine ? ['engine', 'base'] : ['base']).map((name) => join(tree, name));
     const layers = `lowerdir=${lower.join(':')},upperdir=${directory}/upper,workdir=${directory}/scratch`;
     const namespaces = await Namespaces.hold(this.name, {
