@@ -132,6 +132,8 @@ export interface HostFacts {
   readonly conntrack: ConntrackFacts | undefined;
   /** `classic` or `containerd`; empty when it is not known. */
   readonly imageStore: string;
+  /** Empty where memory cannot be protected: without systemd, or without the memory controller of cgroup v2. */
+  readonly unitMemory: readonly UnitMemory[];
   /** The program or the kernel module whose absence `overlay_error` reports. */
   readonly overlayProgram: string;
   readonly overlayModule: string;
@@ -163,6 +165,7 @@ export function newHostFacts(fields: Partial<HostFacts> = {}): HostFacts {
     tracesTraffic: fields.tracesTraffic ?? false,
     conntrack: fields.conntrack,
     imageStore: fields.imageStore ?? '',
+    unitMemory: fields.unitMemory ?? noItems,
     overlayProgram: fields.overlayProgram ?? '',
     overlayModule: fields.overlayModule ?? '',
   };
@@ -231,12 +234,17 @@ export function writeHostFacts(writer: Writer, value: HostFacts): void {
     writer.finish(mark);
   }
   if (value.imageStore !== '') writer.string(370, value.imageStore);
+  for (const item of value.unitMemory) {
+    const mark = writer.begin(1122);
+    writeUnitMemory(writer, item);
+    writer.finish(mark);
+  }
   if (value.overlayProgram !== '') writer.string(2242, value.overlayProgram);
   if (value.overlayModule !== '') writer.string(2250, value.overlayModule);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45, 46, 280, 281];
+const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45, 46, 140, 280, 281];
 
 export function readHostFacts(reader: Reader): HostFacts {
   const value: Draft<HostFacts> = {
@@ -261,6 +269,7 @@ export function readHostFacts(reader: Reader): HostFacts {
     tracesTraffic: false,
     conntrack: undefined,
     imageStore: '',
+    unitMemory: noItems,
     overlayProgram: '',
     overlayModule: '',
   };
@@ -352,6 +361,12 @@ export function readHostFacts(reader: Reader): HostFacts {
       case 370:
         value.imageStore = reader.string('imageStore');
         break;
+      case 1122: {
+        const outerEnd = reader.enter('unitMemory');
+        value.unitMemory = reader.added('unitMemory', value.unitMemory, readUnitMemory(reader));
+        reader.leave(outerEnd);
+        break;
+      }
       case 2242:
         value.overlayProgram = reader.string('overlayProgram');
         break;
@@ -360,6 +375,89 @@ export function readHostFacts(reader: Reader): HostFacts {
         break;
       default:
         unknown = reader.skip(tag, hostFactsFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The memory of a systemd unit that runs the daemon or the engine. */
+export interface UnitMemory {
+  readonly unit: string;
+  readonly minBytes: number;
+  /** What the kernel cannot evict. Only the rest of `min_bytes` protects code. */
+  readonly fixedBytes: number;
+  readonly cacheBytes: number;
+  /** The `memory.min` of system.slice. */
+  readonly sliceMinBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A UnitMemory of `fields`, with defaults for the rest. */
+export function newUnitMemory(fields: Partial<UnitMemory> = {}): UnitMemory {
+  const value: UnitMemory = {
+    unit: fields.unit ?? '',
+    minBytes: fields.minBytes ?? 0,
+    fixedBytes: fields.fixedBytes ?? 0,
+    cacheBytes: fields.cacheBytes ?? 0,
+    sliceMinBytes: fields.sliceMinBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeUnitMemory(value: UnitMemory): Uint8Array {
+  const writer = new Writer();
+  writeUnitMemory(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeUnitMemory(bytes: Uint8Array): UnitMemory {
+  return readUnitMemory(new Reader(bytes, 'UnitMemory'));
+}
+
+export function writeUnitMemory(writer: Writer, value: UnitMemory): void {
+  if (value.unit !== '') writer.string(10, value.unit);
+  if (value.minBytes !== 0) writer.uint64(16, value.minBytes, 'UnitMemory.minBytes');
+  if (value.fixedBytes !== 0) writer.uint64(24, value.fixedBytes, 'UnitMemory.fixedBytes');
+  if (value.cacheBytes !== 0) writer.uint64(32, value.cacheBytes, 'UnitMemory.cacheBytes');
+  if (value.sliceMinBytes !== 0) writer.uint64(40, value.sliceMinBytes, 'UnitMemory.sliceMinBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const unitMemoryFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readUnitMemory(reader: Reader): UnitMemory {
+  const value: Draft<UnitMemory> = {
+    unit: '',
+    minBytes: 0,
+    fixedBytes: 0,
+    cacheBytes: 0,
+    sliceMinBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.unit = reader.string('unit');
+        break;
+      case 16:
+        value.minBytes = reader.uint64('minBytes');
+        break;
+      case 24:
+        value.fixedBytes = reader.uint64('fixedBytes');
+        break;
+      case 32:
+        value.cacheBytes = reader.uint64('cacheBytes');
+        break;
+      case 40:
+        value.sliceMinBytes = reader.uint64('sliceMinBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, unitMemoryFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -1536,6 +1536,8 @@ export interface NodeDescription {
   readonly paths: PathReport | undefined;
   /** One for each floating address in the node's topology. */
   readonly floating: readonly FloatingReport[];
+  /** Absent unless the node is short of memory, or has just been. */
+  readonly memoryPressure: MemoryPressure | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1572,6 +1574,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     mesh: fields.mesh,
     paths: fields.paths,
     floating: fields.floating ?? noItems,
+    memoryPressure: fields.memoryPressure,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1654,10 +1657,15 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writeFloatingReport(writer, item);
     writer.finish(mark);
   }
+  if (value.memoryPressure !== undefined) {
+    const mark = writer.begin(1122);
+    writeMemoryPressure(writer, value.memoryPressure);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -1690,6 +1698,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     mesh: undefined,
     paths: undefined,
     floating: noItems,
+    memoryPressure: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1809,8 +1818,90 @@ export function readNodeDescription(reader: Reader): NodeDescription {
         reader.leave(outerEnd);
         break;
       }
+      case 1122: {
+        const outerEnd = reader.enter('memoryPressure');
+        value.memoryPressure = readMemoryPressure(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, nodeDescriptionFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface MemoryPressure {
+  /** The kernel has killed a process because the host, not a cgroup, ran out of memory. */
+  readonly killed: boolean;
+  /** The service whose task ended that way, or empty. */
+  readonly killedServiceId: string;
+  /** The service that used the most memory during the shortage; empty if none was measured. */
+  readonly largestServiceId: string;
+  readonly largestBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A MemoryPressure of `fields`, with defaults for the rest. */
+export function newMemoryPressure(fields: Partial<MemoryPressure> = {}): MemoryPressure {
+  const value: MemoryPressure = {
+    killed: fields.killed ?? false,
+    killedServiceId: fields.killedServiceId ?? '',
+    largestServiceId: fields.largestServiceId ?? '',
+    largestBytes: fields.largestBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeMemoryPressure(value: MemoryPressure): Uint8Array {
+  const writer = new Writer();
+  writeMemoryPressure(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeMemoryPressure(bytes: Uint8Array): MemoryPressure {
+  return readMemoryPressure(new Reader(bytes, 'MemoryPressure'));
+}
+
+export function writeMemoryPressure(writer: Writer, value: MemoryPressure): void {
+  if (value.killed) writer.bool(8, value.killed);
+  if (value.killedServiceId !== '') writer.string(18, value.killedServiceId);
+  if (value.largestServiceId !== '') writer.string(26, value.largestServiceId);
+  if (value.largestBytes !== 0) writer.uint64(32, value.largestBytes, 'MemoryPressure.largestBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const memoryPressureFields: readonly number[] = [1, 2, 3, 4];
+
+export function readMemoryPressure(reader: Reader): MemoryPressure {
+  const value: Draft<MemoryPressure> = {
+    killed: false,
+    killedServiceId: '',
+    largestServiceId: '',
+    largestBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 8:
+        value.killed = reader.bool('killed');
+        break;
+      case 18:
+        value.killedServiceId = reader.string('killedServiceId');
+        break;
+      case 26:
+        value.largestServiceId = reader.string('largestServiceId');
+        break;
+      case 32:
+        value.largestBytes = reader.uint64('largestBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, memoryPressureFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
