@@ -2,6 +2,7 @@ import { type ErrorCodeName, isShoalError, type ShoalError } from '../../common/
 import { withDeadline } from '../../common/run/deadline.ts';
 import { responseFor } from './access/hidden-env.ts';
 import { requireRole } from './access/require-role.ts';
+import { requireRoute } from './access/require-route.ts';
 import type { Call, Route } from './call.ts';
 import { EngineCalls } from './engine-calls.ts';
 import { EngineProbe } from './engine-probe.ts';
@@ -68,7 +69,7 @@ async function answer(
       return undefined;
     }
     const { route, params } = match;
-    requireRole(caller, route.role, `${route.method} ${route.path}`);
+    requireRoute(caller, route, params);
     const held = hold.pending(match, request.signal);
     if (held !== undefined) await held;
     return await withRouteDeadline(parts, request.signal, route, async (signal) => {

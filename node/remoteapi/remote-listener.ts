@@ -202,10 +202,10 @@ export class RemoteListener implements AsyncDisposable {
     };
     const verdict = await this.#authenticator.authenticate(attempt, connection.closed.signal);
     if (verdict.kind === 'refused') return verdict;
-    const { id, name, role } = verdict.token;
+    const { id, name, role, scope } = verdict.token;
     connection.credentials.set(id, verdict.credential);
     removeToken(request);
-    return { kind: 'caller', actor: { kind: 'user', name }, role };
+    return { kind: 'caller', actor: { kind: 'user', name }, role, scope };
   }
 }
 

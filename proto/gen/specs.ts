@@ -1170,6 +1170,10 @@ export interface ApiTokenSpec {
   readonly isCertificate: boolean;
   /** Milliseconds since the Unix epoch; 0 = never. */
   readonly expiresAtMs: number;
+  /** The stacks to which the token is limited, as names or patterns such as `pr-*`. Empty for a token of the whole cluster. */
+  readonly stacks: readonly string[];
+  /** What those stacks may use from outside, each as `KIND:NAME`. */
+  readonly grants: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1182,6 +1186,8 @@ export function newApiTokenSpec(fields: Partial<ApiTokenSpec> = {}): ApiTokenSpe
     digest: fields.digest ?? '',
     isCertificate: fields.isCertificate ?? false,
     expiresAtMs: fields.expiresAtMs ?? 0,
+    stacks: fields.stacks ?? noItems,
+    grants: fields.grants ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1204,10 +1210,12 @@ export function writeApiTokenSpec(writer: Writer, value: ApiTokenSpec): void {
   if (value.digest !== '') writer.string(26, value.digest);
   if (value.isCertificate) writer.bool(32, value.isCertificate);
   if (value.expiresAtMs !== 0) writer.uint64(40, value.expiresAtMs, 'ApiTokenSpec.expiresAtMs');
+  for (const item of value.stacks) writer.string(1002, item);
+  for (const item of value.grants) writer.string(1010, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const apiTokenSpecFields: readonly number[] = [1, 2, 3, 4, 5];
+const apiTokenSpecFields: readonly number[] = [1, 2, 3, 4, 5, 125, 126];
 
 export function readApiTokenSpec(reader: Reader): ApiTokenSpec {
   const value: Draft<ApiTokenSpec> = {
@@ -1216,6 +1224,8 @@ export function readApiTokenSpec(reader: Reader): ApiTokenSpec {
     digest: '',
     isCertificate: false,
     expiresAtMs: 0,
+    stacks: noItems,
+    grants: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1235,6 +1245,12 @@ export function readApiTokenSpec(reader: Reader): ApiTokenSpec {
         break;
       case 40:
         value.expiresAtMs = reader.uint64('expiresAtMs');
+        break;
+      case 1002:
+        value.stacks = reader.added('stacks', value.stacks, reader.string('stacks'));
+        break;
+      case 1010:
+        value.grants = reader.added('grants', value.grants, reader.string('grants'));
         break;
       default:
         unknown = reader.skip(tag, apiTokenSpecFields, unknown);

@@ -25,7 +25,13 @@ import type { ServiceChanges } from './service-changes.ts';
 import type * as stacks from './stacks.ts';
 import type { StackPaths } from './stack-paths.ts';
 import type { TimelineQuery, TimelineReport } from './timeline.ts';
-import type { ApiToken, NewToken, NewTokenRequest } from './tokens.ts';
+import type {
+  ApiToken,
+  CallerInfo,
+  NewStackTokenRequest,
+  NewToken,
+  NewTokenRequest,
+} from './tokens.ts';
 import type { SeedRequest, SeedState, TreeHashes } from './trees.ts';
 import type { ClusterUsage } from './usage.ts';
 import type { ExportQuery, ImportQuery, VolumeImport } from './volume-archives.ts';
@@ -235,12 +241,14 @@ export const shoalRoutes = {
   /** The progress of the restore that the cluster came from. */
   'GET /shoal/restore': reader as Route<restores.ClusterRestoreProgress>,
 
-  /** The caller's name and role. */
-  'GET /shoal/whoami': reader as Route<{ Name: string; Role: ApiRole }>,
+  /** The caller's name and role, and the limit of a stack token. */
+  'GET /shoal/whoami': reader as Route<CallerInfo>,
   /** Lists the tokens of the remote API. */
   'GET /shoal/tokens': admin as Route<readonly ApiToken[]>,
   /** Creates a token. Only this response has its credential. */
   'POST /shoal/tokens': { ...admin, status: 201 } as Post<NewTokenRequest, NewToken>,
+  /** Creates a token that is limited to stacks. The route is separate because an older daemon would ignore the limit as a field. */
+  'POST /shoal/stack-tokens': { ...admin, status: 201 } as Post<NewStackTokenRequest, NewToken>,
   /** Revokes a token. */
   'DELETE /shoal/tokens/:id': { ...admin, status: 204 } as Route<void>,
 

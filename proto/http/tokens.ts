@@ -1,7 +1,20 @@
 import type { ApiRole } from '../../common/pure/api-roles.ts';
 
+/** The limit of a stack token. A token for the whole cluster has neither field. */
+export interface TokenLimit {
+  /** Names of stacks, or patterns such as `pr-*`. */
+  readonly Stacks?: readonly string[] | undefined;
+  /** What those stacks may use from outside, such as `network:proxy`. */
+  readonly Grants?: readonly string[] | undefined;
+}
+
+export interface CallerInfo extends TokenLimit {
+  readonly Name: string;
+  readonly Role: ApiRole;
+}
+
 /** A token of the remote API. Times are RFC 3339. */
-export interface ApiToken {
+export interface ApiToken extends TokenLimit {
   readonly ID: string;
   readonly Name: string;
   readonly Role: ApiRole;
@@ -15,6 +28,10 @@ export interface NewTokenRequest extends Pick<ApiToken, 'Name' | 'Role'> {
   readonly Kind?: ApiToken['Kind'];
   /** Without it, or with 0, the token never expires. */
   readonly TTLSeconds?: number;
+}
+
+export interface NewStackTokenRequest extends NewTokenRequest, TokenLimit {
+  readonly Stacks: readonly string[];
 }
 
 /** Has either `Token`, or `Certificate` and `Key` in PEM. */

@@ -1,5 +1,6 @@
 import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
+import type { StackScope } from '../../common/pure/stack-scope.ts';
 
 /** An API token, without its secret. Times are milliseconds since the Unix epoch. */
 export interface TokenView {
@@ -10,6 +11,8 @@ export interface TokenView {
   readonly createdAtMs: number;
   /** 0 when the token never expires. */
   readonly expiresAtMs: number;
+  /** Set for a stack token. */
+  readonly scope?: StackScope | undefined;
 }
 
 export interface TokenRequest {
@@ -17,6 +20,7 @@ export interface TokenRequest {
   readonly role: ApiRole;
   /** Lifetime; 0 for a token that never expires. */
   readonly ttlMs: number;
+  readonly scope?: StackScope | undefined;
   readonly kind: Credential['kind'];
 }
 

@@ -8,6 +8,7 @@ import { writePrivateFiles as writeFiles } from '../../platform/contexts.ts';
 import {
   addRemoveVerb,
   choiceOption,
+  collect,
   jsonOption,
   listFormatOption,
   type RunBody,
@@ -42,6 +43,16 @@ function addTokenVerbs(group: Command, run: RunBody): void {
     .description('create a token and print it once')
     .argument('<name>', 'name of the caller, as the timeline shows it')
     .addOption(choiceOption('--role <role>', 'what it may do', apiRoles).makeOptionMandatory())
+    .option(
+      '--stack <name>',
+      "limit it to a stack, or to a pattern such as 'pr-*' (repeatable)",
+      collect,
+    )
+    .option(
+      '--grant <kind:name>',
+      'let its stacks use something external, such as network:proxy (repeatable)',
+      collect,
+    )
     .option('--ttl <duration>', 'lifetime, such as 12h or 90d; unlimited by default')
     .option('--bundle <directory>', 'write a client certificate instead, as docker needs one')
     .option('-q, --quiet', 'print only the token')

@@ -1,15 +1,25 @@
 import type { ApiRole } from '../../../common/pure/api-roles.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import type * as http from '../../../proto/http/tokens.ts';
 import { renderList } from '../../render/format.ts';
 import { printable } from '../../render/text.ts';
-import { type CommandContext, type OutputFlags, usageError } from '../context.ts';
+import {
+  CliError,
+  type CommandContext,
+  exitCodes,
+  isRefusal,
+  type OutputFlags,
+  usageError,
+} from '../context.ts';
 import { printJson } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 
 export interface TokenCreateFlags {
   readonly role: ApiRole;
+  readonly stack?: readonly string[];
+  readonly grant?: readonly string[];
   readonly ttl?: string;
   readonly bundle?: string;
   readonly quiet?: boolean;
@@ -36,7 +46,7 @@ export async function runTokenCreate(
     Kind,
     TTLSeconds: ttl === undefined ? 0 : parseTtl(ttl),
   } as const;
-  const created = await callRoute(context, 'POST /shoal/tokens', { body }, signal);
+  const created = await createToken(context, body, flags, signal);
   const { Token = '', RootCA, Certificate = '', Key = '' } = created;
   try {
     if (bundle === undefined) context.out(`${Token}\n`);
@@ -47,8 +57,32 @@ export async function runTokenCreate(
     throw error;
   }
   if (quiet) return;
+  const limit = flags.stack === undefined ? '' : ` in ${flags.stack.join(', ')}`;
   if (bundle !== undefined) context.out(bundleHelp(shellQuote(printable(bundle))));
-  else context.err(`Token ${name} has the ${role} role. It cannot be shown again.\n`);
+  else context.err(`Token ${name} has the ${role} role${limit}. It cannot be shown again.\n`);
+}
+
+async function createToken(
+  context: CommandContext,
+  request: http.NewTokenRequest,
+  { stack, grant }: TokenCreateFlags,
+  signal: AbortSignal,
+): Promise<http.NewToken> {
+  if (stack === undefined) {
+    if (grant !== undefined)
+      throw usageError('--grant needs --stack: only a stack token has grants');
+    return await callRoute(context, 'POST /shoal/tokens', { body: request }, signal);
+  }
+  try {
+    const body = { ...request, Stacks: stack, Grants: grant };
+    return await callRoute(context, 'POST /shoal/stack-tokens', { body }, signal);
+  } catch (error) {
+    if (!isRefusal(error, 'unknownRoute')) throw error;
+    throw new CliError(
+      'this daemon is too old for --stack, so no token was created: upgrade all managers',
+      exitCodes.failed,
+    );
+  }
 }
 
 function bundleHelp(directory: string): string {
@@ -79,7 +113,7 @@ export async function runTokenLs(
   }
   const time = (text: string): string => text.replace(/\.\d+/, '');
   const now = time(formatRfc3339(context.clock.wallMs()));
-  const rows = tokens.map(({ ID, Name, Role, Kind, CreatedAt, ExpiresAt = '' }) => {
+  const rows = tokens.map(({ ID, Name, Role, Kind, CreatedAt, ExpiresAt = '', Stacks, Grants }) => {
     const isExpired = ExpiresAt !== '' && time(ExpiresAt) <= now;
     return [
       ID,
@@ -88,7 +122,10 @@ export async function runTokenLs(
       Kind,
       time(CreatedAt),
       isExpired ? 'expired' : time(ExpiresAt) || 'never',
+      Stacks?.join(',') ?? '*',
+      Grants?.join(',') ?? '',
     ];
   });
-  context.out(renderList(['ID', 'Name', 'Role', 'Kind', 'Created', 'Expires'], rows, flags.format));
+  const fields = ['ID', 'Name', 'Role', 'Kind', 'Created', 'Expires', 'Stacks', 'Grants'];
+  context.out(renderList(fields, rows, flags.format));
 }

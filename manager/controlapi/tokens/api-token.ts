@@ -73,5 +73,6 @@ export function tokenView({ id, createdAtMs, spec }: ApiTokenRow): TokenView {
     kind: spec.isCertificate ? 'certificate' : 'bearer',
     createdAtMs,
     expiresAtMs: spec.expiresAtMs,
+    scope: spec.stacks.length === 0 ? undefined : { stacks: spec.stacks, grants: spec.grants },
   };
 }

@@ -19,6 +19,7 @@ import { digestKey } from '../../store/tables/api-tokens.ts';
 import { createTokenChange, removeTokenChange, tokenView } from './api-token.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { checkScope } from './token-scope.ts';
 
 /** Lets secret scanners recognise a bearer token. */
 const secretPrefix = 'shoal_';
@@ -46,7 +47,8 @@ export class TokenControl implements TokenApi {
   }
 
   async create(context: RequestContext, request: TokenRequest): Promise<CreatedToken> {
-    const { name, role, kind, ttlMs } = request;
+    const { name, role, kind, ttlMs, scope } = request;
+    if (scope !== undefined) checkScope(role, scope);
     const nowMs = Math.floor(this.#parts.ca.clock.wallMs());
     const [credential, issued] =
       kind === 'bearer' ? this.#newBearer() : await this.#newCertificate(nowMs, ttlMs);
@@ -56,6 +58,8 @@ export class TokenControl implements TokenApi {
       isCertificate: kind === 'certificate',
       digest: this.#digest(credential),
       expiresAtMs: ttlMs === 0 ? 0 : nowMs + ttlMs,
+      stacks: [...new Set(scope?.stacks)],
+      grants: [...new Set(scope?.grants)],
     });
     const id = this.#newId();
     await submitChange(this.#parts, context, (view) => createTokenChange(view, id, spec));

@@ -32,7 +32,11 @@ export const apiTokens: TableDescription<ApiTokenRow, ApiToken> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newApiTokenSpec,
-      levelOf: (spec: ApiTokenSpec) => levelNeeded({ monitorRole: spec.role === 'monitor' }),
+      levelOf: (spec: ApiTokenSpec) =>
+        levelNeeded({
+          monitorRole: spec.role === 'monitor',
+          stackTokens: spec.stacks.length + spec.grants.length > 0,
+        }),
     },
   ],
   keys: ({ spec }) => [nameKey(spec.name), digestKey(spec.digest)],

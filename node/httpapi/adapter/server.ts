@@ -52,7 +52,7 @@ export interface Upgrade {
 
 /** The caller of a request, or the response that the request gets without reaching the API. */
 export type Admission =
-  | ({ readonly kind: 'caller' } & Pick<Caller, 'actor' | 'role'>)
+  | ({ readonly kind: 'caller' } & Pick<Caller, 'actor' | 'role' | 'scope'>)
   | { readonly kind: 'refused'; readonly response: Response };
 
 type Admitted = Extract<Admission, { kind: 'caller' }>;
@@ -187,7 +187,7 @@ export class ApiServer implements AsyncDisposable {
         return;
       }
       this.#gates.get(request.socket)?.open();
-      const caller = { actor: admission.actor, role: admission.role, peer: undefined, traceId };
+      const caller = callerOf(admission, traceId);
       const answer = await this.#parts.handler(portRequest(request, gone.signal), caller);
       if (response.destroyed) return;
       if (answer !== undefined) await writeResponse(answer, request, response);
@@ -223,16 +223,18 @@ export class ApiServer implements AsyncDisposable {
     const admitted =
       this.#parts.admit === undefined ? localAdmin : await this.#admitUpgrade(request, socket);
     if (admitted === undefined) return;
-    const { actor, role } = admitted;
     const upgrader = this.#parts.upgraderOf?.(request);
     if (upgrader !== undefined) {
-      const caller = { actor, role, peer: undefined, traceId: this.#parts.traceId() };
+      const caller = callerOf(admitted, this.#parts.traceId());
       upgrader({ request, socket, head, caller });
       return;
     }
-    // Other upgraded connections go to an engine.
-    if (role !== 'admin') {
-      respondRaw(socket, 403, 'an upgraded connection needs the admin role');
+    // Other upgraded connections may go to an engine. The routes serve the exec or the one-off of a stack token.
+    if (admitted.role !== 'admin') {
+      const isOffered =
+        admitted.scope !== undefined && isOriginForm(url) && isServedUpgrade(request);
+      if (!isOffered || !(await this.#serveUpgrade(request, socket, head, admitted)))
+        respondRaw(socket, 403, 'an upgraded connection needs the admin role');
       return;
     }
     // Cluster routes must never reach the engine, not even as upgrades: the engine may be in a
@@ -251,7 +253,7 @@ export class ApiServer implements AsyncDisposable {
     request: http.IncomingMessage,
     client: Duplex,
     head: Buffer,
-    { actor, role }: Admitted,
+    admitted: Admitted,
   ): Promise<boolean> {
     const bodyLength = Number(request.headers['content-length'] ?? 0);
     if (upgradeProblem(request, bodyLength) !== undefined) return false;
@@ -263,7 +265,7 @@ export class ApiServer implements AsyncDisposable {
       new Promise((resolve) => {
         readUpgradeBody({ client, head, bodyLength }, resolve);
       });
-    const caller = { actor, role, peer: undefined, traceId: this.#parts.traceId() };
+    const caller = callerOf(admitted, this.#parts.traceId());
     try {
       const answer = await this.#parts.handler(
         { ...portRequest(request, gone.signal), body },
@@ -293,6 +295,10 @@ export class ApiServer implements AsyncDisposable {
     else return admission;
     return undefined;
   }
+}
+
+function callerOf({ actor, role, scope }: Admitted, traceId: string): Caller {
+  return { actor, role, scope, peer: undefined, traceId };
 }
 
 /** True for a port forward, and for the start of a one-off or of an exec in a task. */

@@ -1,0 +1,44 @@
+import type { ApiRole } from '../../../common/pure/api-roles.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import type { StackScope } from '../../../common/pure/stack-scope.ts';
+
+/** Stacks of one token, and likewise its grants. */
+const maxScopeEntries = 64;
+const grantKinds = ['network', 'secret', 'config', 'volume', 'host', 'image', 'registry', 'port'];
+
+/** Validates the limit of a new token. @throws ShoalError `invalidArgument` */
+export function checkScope(role: ApiRole, { stacks, grants }: StackScope): void {
+  if (role === 'admin')
+    throw invalid(
+      'an admin is root on every node, so it cannot be limited to stacks: use the operator role',
+    );
+  if (role === 'monitor') throw invalid('a stack token has the operator or the read-only role');
+  if (stacks.length === 0) throw invalid('a stack token needs at least one stack');
+  if (Math.max(stacks.length, grants.length) > maxScopeEntries)
+    throw invalid(`a token has at most ${maxScopeEntries} stacks and ${maxScopeEntries} grants`);
+  for (const stack of stacks) checkStack(stack);
+  for (const grant of grants) checkGrant(grant);
+}
+
+function checkStack(stack: string): void {
+  if (/^[a-z\d][\w.-]{0,127}\*?$/i.test(stack)) return;
+  throw invalid(
+    `invalid stack ${quoted(stack)}: give one stack's name, or the start of a name followed by *, such as pr-*`,
+  );
+}
+
+function checkGrant(grant: string): void {
+  const kind = /^(\w+):[\w.*:/@-]{1,255}$/.exec(grant)?.[1] ?? '';
+  if (grantKinds.includes(kind)) return;
+  throw invalid(
+    `invalid grant ${quoted(grant)}: use KIND:NAME, where KIND is one of ${grantKinds.join(', ')}`,
+  );
+}
+
+function quoted(text: string): string {
+  return JSON.stringify(text.slice(0, 80));
+}
+
+function invalid(message: string): ShoalError {
+  return new ShoalError('invalidArgument', message);
+}
