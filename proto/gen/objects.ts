@@ -6780,6 +6780,8 @@ export interface StackReleases {
   readonly history: readonly Release[];
   /** Present while a manager stages a release or removes the stack. */
   readonly lock: StackLock | undefined;
+  /** Present if the stack expires. Needs the feature `previews`. */
+  readonly preview: Preview | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6789,6 +6791,7 @@ export function newStackReleases(fields: Partial<StackReleases> = {}): StackRele
   const value: StackReleases = {
     history: fields.history ?? noItems,
     lock: fields.lock,
+    preview: fields.preview,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6816,15 +6819,21 @@ export function writeStackReleases(writer: Writer, value: StackReleases): void {
     writeStackLock(writer, value.lock);
     writer.finish(mark);
   }
+  if (value.preview !== undefined) {
+    const mark = writer.begin(1082);
+    writePreview(writer, value.preview);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const stackReleasesFields: readonly number[] = [1, 2];
+const stackReleasesFields: readonly number[] = [1, 2, 135];
 
 export function readStackReleases(reader: Reader): StackReleases {
   const value: Draft<StackReleases> = {
     history: noItems,
     lock: undefined,
+    preview: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6842,8 +6851,114 @@ export function readStackReleases(reader: Reader): StackReleases {
         reader.leave(outerEnd);
         break;
       }
+      case 1082: {
+        const outerEnd = reader.enter('preview');
+        value.preview = readPreview(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, stackReleasesFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface Preview {
+  /** The value of the label `shoal.preview` on the volumes that it has created. */
+  readonly id: string;
+  readonly lifetimeMs: number;
+  /** Cluster time of the last deploy or rollback. */
+  readonly deployedAtMs: number;
+  /** The cluster's incarnation at the last deploy with `--expires`. Under another one, the stack does not expire. */
+  readonly incarnation: number;
+  /** Its volumes that the cluster knew before the preview mounted them. */
+  readonly priorVolumes: readonly string[];
+  /** Cluster time at which the removal began, or 0. */
+  readonly removingSinceMs: number;
+  /** What the removal waits for. */
+  readonly obstacle: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A Preview of `fields`, with defaults for the rest. */
+export function newPreview(fields: Partial<Preview> = {}): Preview {
+  const value: Preview = {
+    id: fields.id ?? '',
+    lifetimeMs: fields.lifetimeMs ?? 0,
+    deployedAtMs: fields.deployedAtMs ?? 0,
+    incarnation: fields.incarnation ?? 0,
+    priorVolumes: fields.priorVolumes ?? noItems,
+    removingSinceMs: fields.removingSinceMs ?? 0,
+    obstacle: fields.obstacle ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePreview(value: Preview): Uint8Array {
+  const writer = new Writer();
+  writePreview(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePreview(bytes: Uint8Array): Preview {
+  return readPreview(new Reader(bytes, 'Preview'));
+}
+
+export function writePreview(writer: Writer, value: Preview): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.lifetimeMs !== 0) writer.uint64(16, value.lifetimeMs, 'Preview.lifetimeMs');
+  if (value.deployedAtMs !== 0) writer.uint64(24, value.deployedAtMs, 'Preview.deployedAtMs');
+  if (value.incarnation !== 0) writer.uint64(32, value.incarnation, 'Preview.incarnation');
+  for (const item of value.priorVolumes) writer.string(42, item);
+  if (value.removingSinceMs !== 0) writer.uint64(48, value.removingSinceMs, 'Preview.removingSinceMs');
+  if (value.obstacle !== '') writer.string(58, value.obstacle);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const previewFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7];
+
+export function readPreview(reader: Reader): Preview {
+  const value: Draft<Preview> = {
+    id: '',
+    lifetimeMs: 0,
+    deployedAtMs: 0,
+    incarnation: 0,
+    priorVolumes: noItems,
+    removingSinceMs: 0,
+    obstacle: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 16:
+        value.lifetimeMs = reader.uint64('lifetimeMs');
+        break;
+      case 24:
+        value.deployedAtMs = reader.uint64('deployedAtMs');
+        break;
+      case 32:
+        value.incarnation = reader.uint64('incarnation');
+        break;
+      case 42:
+        value.priorVolumes = reader.added('priorVolumes', value.priorVolumes, reader.string('priorVolumes'));
+        break;
+      case 48:
+        value.removingSinceMs = reader.uint64('removingSinceMs');
+        break;
+      case 58:
+        value.obstacle = reader.string('obstacle');
+        break;
+      default:
+        unknown = reader.skip(tag, previewFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

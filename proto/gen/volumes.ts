@@ -356,6 +356,8 @@ export interface CopyDetails {
   readonly usage: CopyUsage | undefined;
   /** The move, backup or restore that holds the copy at the moment. */
   readonly activity: CopyActivity | undefined;
+  /** The id of the preview that has created the copy, or empty. */
+  readonly previewId: string;
   /** Absent unless it was asked for and the node could read the files in time. */
   readonly digest: CopyDigest | undefined;
   /** Oldest first. */
@@ -370,6 +372,7 @@ export function newCopyDetails(fields: Partial<CopyDetails> = {}): CopyDetails {
     copy: fields.copy,
     usage: fields.usage,
     activity: fields.activity,
+    previewId: fields.previewId ?? '',
     digest: fields.digest,
     replaced: fields.replaced ?? noItems,
   };
@@ -404,6 +407,7 @@ export function writeCopyDetails(writer: Writer, value: CopyDetails): void {
     writeCopyActivity(writer, value.activity);
     writer.finish(mark);
   }
+  if (value.previewId !== '') writer.string(1082, value.previewId);
   if (value.digest !== undefined) {
     const mark = writer.begin(1202);
     writeCopyDigest(writer, value.digest);
@@ -417,13 +421,14 @@ export function writeCopyDetails(writer: Writer, value: CopyDetails): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const copyDetailsFields: readonly number[] = [1, 2, 3, 150, 190];
+const copyDetailsFields: readonly number[] = [1, 2, 3, 135, 150, 190];
 
 export function readCopyDetails(reader: Reader): CopyDetails {
   const value: Draft<CopyDetails> = {
     copy: undefined,
     usage: undefined,
     activity: undefined,
+    previewId: '',
     digest: undefined,
     replaced: noItems,
   };
@@ -449,6 +454,9 @@ export function readCopyDetails(reader: Reader): CopyDetails {
         reader.leave(outerEnd);
         break;
       }
+      case 1082:
+        value.previewId = reader.string('previewId');
+        break;
       case 1202: {
         const outerEnd = reader.enter('digest');
         value.digest = readCopyDigest(reader);
@@ -874,6 +882,8 @@ export interface RemoveVolumeRequest {
   readonly onlyStale: CopyRecord | undefined;
   /** Remove the copy only if it still has this record. An empty record stands for none. */
   readonly onlyRecord: CopyRecord | undefined;
+  /** If set, remove the copy only if this preview has created it. */
+  readonly onlyPreviewId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -884,6 +894,7 @@ export function newRemoveVolumeRequest(fields: Partial<RemoveVolumeRequest> = {}
     name: fields.name ?? '',
     onlyStale: fields.onlyStale,
     onlyRecord: fields.onlyRecord,
+    onlyPreviewId: fields.onlyPreviewId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -912,16 +923,18 @@ export function writeRemoveVolumeRequest(writer: Writer, value: RemoveVolumeRequ
     writeCopyRecord(writer, value.onlyRecord);
     writer.finish(mark);
   }
+  if (value.onlyPreviewId !== '') writer.string(1082, value.onlyPreviewId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const removeVolumeRequestFields: readonly number[] = [1, 2, 3];
+const removeVolumeRequestFields: readonly number[] = [1, 2, 3, 135];
 
 export function readRemoveVolumeRequest(reader: Reader): RemoveVolumeRequest {
   const value: Draft<RemoveVolumeRequest> = {
     name: '',
     onlyStale: undefined,
     onlyRecord: undefined,
+    onlyPreviewId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -942,6 +955,9 @@ export function readRemoveVolumeRequest(reader: Reader): RemoveVolumeRequest {
         reader.leave(outerEnd);
         break;
       }
+      case 1082:
+        value.onlyPreviewId = reader.string('onlyPreviewId');
+        break;
       default:
         unknown = reader.skip(tag, removeVolumeRequestFields, unknown);
     }
