@@ -44,4 +44,6 @@ export const imageStreams = {
   sendMissing: 'image-send-missing',
   /** The request is `name:tag@id`. The node gets a copy and sends lines of progress meanwhile. */
   fetch: 'image-fetch',
+  /** The request is the digest of an image's config. The manager sends a client's archive, and the node keeps the image. */
+  receive: 'image-receive',
 } as const;

@@ -65,7 +65,8 @@ export function resultTagOf(tag: string): string | undefined {
   return /^(shoal-build:[0-9a-f]{32})(?:-[0-9a-f]{12})?$/.exec(tag)?.[1];
 }
 
-function repositoryOf(reference: string): string {
+/** The name without its tag, its digest and Docker Hub's default prefixes. */
+export function repositoryOf(reference: string): string {
   return splitImageReference(reference).name.replace(
     /^(?:(?:index\.)?docker\.io\/)?(?:library\/)?/,
     '',

@@ -14,3 +14,23 @@ export function isInScope(scope: StackScope | undefined, stack: string | undefin
     pattern.endsWith('*') ? stack.startsWith(pattern.slice(0, -1)) : stack === pattern,
   );
 }
+
+export type GrantKind =
+  | 'network'
+  | 'secret'
+  | 'config'
+  | 'volume'
+  | 'host'
+  | 'port'
+  | 'image'
+  | 'registry';
+
+/** A grant that ends with `*` covers every name that begins with the rest. In a host name, `*` stands for itself. */
+export function isGranted({ grants }: StackScope, kind: GrantKind, name: string): boolean {
+  const wanted = `${kind}:${name}`;
+  return grants.some((grant) =>
+    grant.endsWith('*') && kind !== 'host'
+      ? wanted.startsWith(grant.slice(0, -1))
+      : wanted === grant,
+  );
+}

@@ -17,6 +17,7 @@ import { homeOf, putOp, readOf } from '../store/ops.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import { releaseKey, type PartRow, type StackRow } from '../store/tables/stacks.ts';
 import type { StoreView } from '../store/view.ts';
+import { ShoalError } from '../../common/pure/errors.ts';
 
 /** Marks the networks, secrets and configs that are removed when no kept release uses them. */
 export const managedLabel = 'shoal.stack.managed';
@@ -25,6 +26,15 @@ export const managedLabel = 'shoal.stack.managed';
 const releasesKept = 6;
 /** Other releases that stay in the history. */
 const releasesListed = 20;
+
+/** @throws ShoalError `invalidArgument` */
+export function checkStackName(stack: string): void {
+  if (!/^[a-z\d][\w.-]{0,127}$/i.test(stack)) {
+    const rule =
+      'at most 128 letters, digits and the characters _ . -, and starts with a letter or digit';
+    throw new ShoalError('invalidArgument', `invalid stack name: a name has ${rule}`);
+  }
+}
 
 /** The stack to which an object belongs, or an empty text. */
 export function stackOf({ labels }: { readonly labels: ReadonlyMap<string, string> }): string {

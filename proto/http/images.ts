@@ -16,6 +16,10 @@ export interface ListedImage {
   readonly ID: string;
   /** True for the version that the tag means now. */
   readonly Current: boolean;
+  /** The stack that it was pushed for. */
+  readonly Stack?: string | undefined;
+  /** True if a stack token has pushed it, so that only `Stack` can run it. */
+  readonly Confined?: boolean | undefined;
   readonly Platform: Partial<Record<'OS' | 'Architecture', string | undefined>>;
   readonly Size: number;
   readonly PushedAt: string;
@@ -33,6 +37,8 @@ export interface ImagePush {
   readonly From?: string | undefined;
   /** The number of nodes that should hold the image. Without it, or with 0, every node gets it. */
   readonly Copies?: number;
+  /** The stack whose tokens may run the image without a grant. */
+  readonly Stack?: string | undefined;
 }
 
 export interface PushProgress {

@@ -272,8 +272,16 @@ export const shoalRoutes = {
   'POST /shoal/notifiers/:id/test': { ...admin, status: 204 } as Route<void>,
   /** Removes a notifier. */
   'DELETE /shoal/notifiers/:id': { ...admin, status: 204 } as Route<void>,
-  /** Lists the pushed images. */
-  'GET /shoal/images': reader as Route<readonly images.ListedImage[]>,
+  /** Lists the pushed images, or those that the caller may run in `stack`. */
+  'GET /shoal/images': reader as Route<
+    readonly images.ListedImage[],
+    { query?: { stack?: string } }
+  >,
+  /** Pushes the image in an archive of `docker save`, and ignores the archive's tags. `id` is the digest of its config. An operator's stack token may call it too. */
+  'POST /shoal/stacks/:name/images': admin as Route<
+    AsyncIterable<images.PushLine>,
+    { query: { tag: string; id: string }; body: Uint8Array }
+  >,
   /** Copies an image from one node's engine to other nodes. The last line names the image. */
   'POST /shoal/images/push': admin as Post<images.ImagePush, AsyncIterable<images.PushLine>>,
   /** Removes a pushed tag and its copies. */

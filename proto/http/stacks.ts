@@ -89,6 +89,8 @@ export interface StackPlan {
   readonly Questions: readonly { readonly ID: string; readonly Text: string }[];
   /** A release is refused unless this is empty. */
   readonly Errors: readonly PlanNote[];
+  /** True if some of the errors say what the caller's token may not do. */
+  readonly Denied?: boolean | undefined;
   readonly Warnings: readonly PlanNote[];
 }
 

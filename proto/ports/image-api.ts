@@ -26,6 +26,16 @@ export interface PushRequest {
   readonly from: string;
   /** How many nodes get a copy now, the source included; 0 for all. */
   readonly copies: number;
+  /** The stack whose deploy pushes it. */
+  readonly stack?: string | undefined;
+}
+
+/** A push of a client's archive, which the node `from` takes. */
+export interface ImageUpload extends Pick<PushRequest, 'image' | 'from'> {
+  readonly stack: string;
+  /** The digest of the image's config. */
+  readonly imageId: string;
+  readonly archive: AsyncIterable<Uint8Array>;
 }
 
 /** A push whose tag is recorded. Iterating `progress` makes the copies. */
@@ -38,7 +48,10 @@ export interface Push {
 /** The images that nodes fetch from each other. */
 export interface ImageApi {
   push(context: RequestContext, request: PushRequest): Promise<Push>;
-  list(context: RequestContext): Promise<readonly ListedImage[]>;
+  upload(context: RequestContext, request: ImageUpload): Promise<Push>;
+  list(context: RequestContext, stack?: string): Promise<readonly ListedImage[]>;
+  /** Removes what stack tokens have pushed for a stack that is gone. */
+  removeConfined(context: RequestContext, stack: string): Promise<void>;
   /** Removes a tag with all its versions. @throws ShoalError `conflict` while a service runs it or can roll back to it */
   remove(context: RequestContext, tag: string): Promise<void>;
   /** The pushed version that a reference means; undefined for any other image. */

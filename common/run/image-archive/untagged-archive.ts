@@ -30,6 +30,8 @@ interface Rewrite {
   readonly held?: number;
   /** The image that the archive must hold. */
   readonly identity?: ImageIdentity;
+  /** The id must be that of the config, because an index can name blobs that only the engine has. */
+  readonly refusesIndex?: boolean;
 }
 
 /**
@@ -42,7 +44,7 @@ interface Rewrite {
  */
 export async function* untaggedArchive(
   reader: TarReader,
-  { omitted, held = 0, identity }: Rewrite = {},
+  { omitted, held = 0, identity, refusesIndex = false }: Rewrite = {},
 ): AsyncGenerator<Uint8Array> {
   const texts = new Map<string, string>();
   const names = new Set<string>();
@@ -57,7 +59,7 @@ export async function* untaggedArchive(
   const { Config, Layers } = wholeImage(texts.get('manifest.json'), names, held);
   // With an index, the containerd image store ignores the manifest, whose config was checked.
   if (identity?.isConfig(Config) !== true) {
-    const root = indexRoot(texts.get('index.json'));
+    const root = refusesIndex ? undefined : indexRoot(texts.get('index.json'));
     if (identity && !(root?.digest === identity.imageId && identity.leadsTo(Config)))
       throw damaged('holds another image');
     if (root !== undefined) {

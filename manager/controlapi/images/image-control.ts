@@ -1,12 +1,11 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
-import type { ImageApi, Push, PushRequest } from '../../../proto/ports/image-api.ts';
+import type { ImageApi, ImageUpload, Push, PushRequest } from '../../../proto/ports/image-api.ts';
 import type { RpcChannel, ServerCall } from '../../../common/ports/rpc.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import { imageUseTest } from '../../../common/pure/image-use.ts';
-import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
   newDescribeImageRequest,
   newDropImageRequest,
@@ -36,6 +35,7 @@ import {
   obstacleOf,
   platformOf,
   platformText,
+  sendArchive,
 } from './image-copies.ts';
 import { findNode } from '../nodes/node.ts';
 import { neededImages } from './needed-images.ts';
@@ -44,14 +44,16 @@ import {
   holdersOf,
   holdingChange,
   pushChange,
+  removeConfinedChange,
   removeImageChange,
 } from './pushed-image.ts';
-import { imageUsers } from '../../releases/image-users.ts';
 import { versionsWithId } from '../../releases/contents.ts';
 import { pushedVersion } from '../services/image.ts';
 import { nodesWithImage } from '../stacks/local-images.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { isImageReference } from '../validate/image-reference.ts';
+import { listImages } from './image-list.ts';
+import { pushedFor } from './pushed-for.ts';
 
 /** How long the result of a search for a tag is reused, and how many searches may start in that time. */
 const tagSearchMs = 10_000;
@@ -84,14 +86,43 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
   }
 
   async push(context: RequestContext, request: PushRequest): Promise<Push> {
-    const { image, sourceId, from, copies } = request;
-    const { signal } = context;
-    if (!isImageReference(image) || digestOf(image) !== '' || image.startsWith('sha256:'))
-      throw new ShoalError('invalidArgument', 'give the image as NAME or NAME:TAG, such as api:42');
+    const { sourceId } = request;
+    if (context.scope !== undefined)
+      throw new ShoalError(
+        'permissionDenied',
+        "a stack token cannot push an image of a node's engine",
+      );
     if (sourceId !== undefined && !/^sha256:[0-9a-f]{64}$/.test(sourceId))
       throw new ShoalError('invalidArgument', 'with As, Image must be an image id');
-    const tag = canonicalTag(image);
+    return await this.#push(context, request);
+  }
+
+  async upload(context: RequestContext, request: ImageUpload): Promise<Push> {
+    const { imageId, stack, archive } = request;
+    const { signal } = context;
+    if (!/^sha256:[0-9a-f]{64}$/.test(imageId))
+      throw new ShoalError(
+        'invalidArgument',
+        "the parameter id must be the digest of the image's config",
+      );
     const view = await this.#freshView(signal);
+    pushedFor(view, context, { stack, tag: checkedTag(request.image) });
+    await sendArchive(this.#nodes, { nodeId: request.from, imageId, archive }, signal);
+    try {
+      return await this.#push(context, { ...request, sourceId: keeperTag(imageId), copies: 0 });
+    } catch (error) {
+      if (isShoalError(error, 'invalidArgument') || isShoalError(error, 'limitExceeded'))
+        await this.#drop([imageId], signal);
+      throw error;
+    }
+  }
+
+  async #push(context: RequestContext, request: PushRequest): Promise<Push> {
+    const { sourceId, from, copies, stack = '' } = request;
+    const { signal } = context;
+    const tag = checkedTag(request.image);
+    const view = await this.#freshView(signal);
+    const owner = pushedFor(view, context, { stack, tag });
     const source = findNode(view, from);
     const described = await this.#describe(source, { tag, reference: sourceId ?? tag }, signal);
     const { portableId, platform, sizeBytes } = described;
@@ -104,7 +135,14 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     }
     const pushedAtMs = Math.floor(this.#parts.wallMs());
     const holders = [source.id];
-    const version = newImageVersion({ imageId, platform, sizeBytes, pushedAtMs, holders });
+    const version = newImageVersion({
+      imageId,
+      platform,
+      sizeBytes,
+      pushedAtMs,
+      holders,
+      ...owner,
+    });
     const pushed = { id: this.#parts.newServiceId(), tag, version };
     const old = await submitChange(this.#parts, context, (now) => pushChange(now, pushed));
     const pinned = `${tag}@${imageId}`;
@@ -116,27 +154,18 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     return { tag, imageId, progress: copyImage(this.#nodes, plan, signal) };
   }
 
-  async list(context: RequestContext): Promise<readonly ListedImage[]> {
-    const view = await this.#freshView(context.signal);
-    const users = imageUsers(view);
-    return view
-      .rows(Table.pushedImages)
-      .toSorted((left, right) => (left.spec.tag < right.spec.tag ? -1 : 1))
-      .flatMap(({ spec: { tag, versions } }) =>
-        versions.map(({ imageId, platform, sizeBytes, pushedAtMs }, index) => ({
-          Tag: tag,
-          ID: imageId,
-          Current: index === 0,
-          Platform: { OS: platform?.os, Architecture: platform?.architecture },
-          Size: sizeBytes,
-          PushedAt: formatRfc3339(pushedAtMs),
-          Nodes: holdersOf(view, imageId).map((one) => ({
-            Hostname: one.hostname,
-            Down: one.down,
-          })),
-          Services: users.get(`${tag}@${imageId}`) ?? [],
-        })),
+  async list(context: RequestContext, stack?: string): Promise<readonly ListedImage[]> {
+    return listImages(await this.#freshView(context.signal), context.scope, stack);
+  }
+
+  async removeConfined(context: RequestContext, stack: string): Promise<void> {
+    for (const { spec } of this.#parts.proposer.view.rows(Table.pushedImages)) {
+      if (!spec.versions.some((one) => one.isConfined && one.stack === stack)) continue;
+      const ids = await submitAnyway(this.#parts, context, (view) =>
+        removeConfinedChange(view, spec.tag, stack),
       );
+      await this.#drop(ids, context.signal);
+    }
   }
 
   async remove(context: RequestContext, image: string): Promise<void> {
@@ -148,6 +177,8 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
   }
 
   async resolve(context: RequestContext, image: string): Promise<ImageVersion | undefined> {
+    // For a stack token, only admission resolves a tag, because it knows the stack.
+    if (context.scope !== undefined) return undefined;
     // A lookup of any other image must not wait for a leader.
     if (pushedVersion(this.#parts.proposer.view, canonicalTag(image)) === undefined)
       return undefined;
@@ -248,4 +279,10 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     await this.#parts.proposer.barrier(signal);
     return this.#parts.proposer.view;
   }
+}
+
+function checkedTag(image: string): string {
+  if (!isImageReference(image) || digestOf(image) !== '' || image.startsWith('sha256:'))
+    throw new ShoalError('invalidArgument', 'give the image as NAME or NAME:TAG, such as api:42');
+  return canonicalTag(image);
 }

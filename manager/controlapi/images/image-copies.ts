@@ -1,7 +1,7 @@
 import { imageStreams } from '../../../common/ports/engine-images.ts';
 import type { StreamOpener } from '../../../common/ports/streams.ts';
 import { Capability } from '../../../common/pure/capabilities.ts';
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { encodeUtf8, readUtf8 } from '../../../common/pure/utf8.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
@@ -123,5 +123,29 @@ export async function fetchOn(
     const lines = (rest + (readUtf8(bytes, 0, bytes.length) ?? '')).split('\n');
     rest = (lines.pop() ?? '').slice(0, limits.taskTextLength);
     for (const line of lines) progress?.(line);
+  }
+}
+
+interface Archive {
+  readonly nodeId: string;
+  readonly imageId: string;
+  readonly archive: AsyncIterable<Uint8Array>;
+}
+
+/** Has one node check a client's archive and keep its image. @throws ShoalError `invalidArgument` for a bad archive */
+export async function sendArchive(
+  streams: StreamOpener,
+  { nodeId, imageId, archive }: Archive,
+  signal: AbortSignal,
+): Promise<void> {
+  const target = { nodeId, handler: imageStreams.receive, request: encodeUtf8(imageId) };
+  using stream = await streams.openStream(target, signal);
+  try {
+    for await (const chunk of archive) await stream.write(chunk);
+    stream.end();
+    await stream.read();
+  } catch (cause) {
+    if (!isShoalError(cause, 'corrupt')) throw cause;
+    throw new ShoalError('invalidArgument', cause.message, { cause });
   }
 }

@@ -55,12 +55,41 @@ export function pushChange(view: StoreView, pushed: NewVersion): Change<readonly
     return { ...change, claims: [take(claimSpace, tag, id)], ops, result: [] };
   }
   const users = imageUsers(view);
-  const all = [version, ...row.spec.versions.filter((old) => old.imageId !== imageId)];
-  const kept = all.filter(
-    (each, index) => index < maxPushedVersions || users.has(`${tag}@${each.imageId}`),
-  );
+  const all = [
+    version,
+    ...row.spec.versions.filter((old) => old.imageId !== imageId || !hasSameOwner(old, version)),
+  ];
+  const surplus = all.filter((each) => hasSameOwner(each, version)).slice(maxPushedVersions);
+  const kept = all.filter((each) => !surplus.includes(each) || users.has(`${tag}@${each.imageId}`));
   const result = all.filter((each) => !kept.includes(each)).map((each) => each.imageId);
   return { ...change, ...rewrite(row, kept), result };
+}
+
+/** A stack token's push never displaces a version that is not its stack's own. */
+function hasSameOwner(one: ImageVersion, other: ImageVersion): boolean {
+  return one.stack === other.stack && one.isConfined === other.isConfined;
+}
+
+/** Removes the versions of a tag that stack tokens have pushed for a stack. The result lists their image ids. */
+export function removeConfinedChange(
+  view: StoreView,
+  tag: string,
+  stack: string,
+): Change<readonly string[]> {
+  const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
+  const { versions = [] } = row?.spec ?? {};
+  const gone = versions.filter((one) => one.isConfined && one.stack === stack);
+  const kept = versions.filter((one) => !gone.includes(one));
+  const result = gone.map(({ imageId }) => imageId);
+  const change = { reason: reasonAs('imageRemove', tag), reads: [], claims: [], ops: [], result };
+  if (row === undefined) return change;
+  const write = { ...change, ...rewrite(row, kept) };
+  if (kept.length > 0) return write;
+  return {
+    ...write,
+    claims: [giveBack(claimSpace, tag, row.id)],
+    ops: [deleteOp(Table.pushedImages, row.id)],
+  };
 }
 
 /** Removes a tag. The result lists the image ids of its versions. */

@@ -16,7 +16,7 @@ import { secretReads } from '../secrets/secret.ts';
 import { withBackups } from './backups.ts';
 import { withBehaviours } from './behaviours.ts';
 import { resolveFixedVips } from './fixed-vips.ts';
-import { isPushed, withPushedImage } from './image.ts';
+import { checkImageTrusted, isPushed, withPushedImage } from './image.ts';
 import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
 import { resolveNetworks } from './networks.ts';
 import { withOperatorVolumes } from './operator-volumes.ts';
@@ -46,6 +46,7 @@ import {
   type WriterAdmission,
 } from './writers.ts';
 import { withShareLink } from './share-link.ts';
+import type { StackScope } from '../../../common/pure/stack-scope.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -62,6 +63,9 @@ export type ServiceRequest =
 
 export interface AdmissionParts extends TreeAdmission, WriterAdmission {
   readonly calendar: Calendar;
+  readonly scope?: StackScope | undefined;
+  /** For a plan: the spec's image will be pushed first. */
+  readonly isImagePending?: boolean;
   readonly secrets?: SecretCertificates | undefined;
 }
 
@@ -86,6 +90,8 @@ export function admitService(
   const isBack = request.kind === 'rollback' || request.kind === 'restore';
   const authored = isBack ? networks.spec : withShareAuthor(networks.spec, parts.role, before);
   const { spec, claims: vipClaims } = resolveFixedVips(view, id, authored);
+  if (!isBack && parts.role === 'admin' && parts.isImagePending !== true)
+    checkImageTrusted(view, request.spec, spec);
   const write = row
     ? updateWrite(row, spec, isBack ? request.kind : undefined)
     : createWrite(view, id, spec);
@@ -150,7 +156,7 @@ function subjectOf(
 function completeSpec(
   view: StoreView,
   spec: ServiceSpec,
-  { calendar, role, pendingTrees, declaresPolicy }: AdmissionParts,
+  { calendar, role, scope, pendingTrees, declaresPolicy }: AdmissionParts,
   row?: ServiceRow,
 ): ServiceSpec {
   const current = row?.current.spec;
@@ -165,7 +171,7 @@ function completeSpec(
   const group = declaresPolicy === undefined ? current?.group : spec.group;
   const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks, group }, role, current);
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
-  const pinned = withPushedImage(view, withBehaviours(view, shipping, current));
+  const pinned = withPushedImage(view, withBehaviours(view, shipping, current), scope);
   const routed = withRoute(view, withHostOptions(pinned, current), current);
   const scaled = withScaling(
     view,

@@ -1,28 +1,83 @@
-import { canonicalTag, digestOf } from '../../../common/pure/image-reference.ts';
+import { canonicalTag, digestOf, repositoryOf } from '../../../common/pure/image-reference.ts';
 import { Table, type ImageVersion } from '../../../proto/gen/objects.ts';
 import { newPlacement, newPlatform, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { tagKey } from '../../store/tables/pushed-images.ts';
 import type { StoreView } from '../../store/view.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { isGranted, type StackScope } from '../../../common/pure/stack-scope.ts';
+import { storedSpecs } from '../../releases/owners.ts';
+import { stackOf } from '../../releases/stack.ts';
+import { isOpenToOperators } from '../../specs/privileged.ts';
 
 export function isPushed(spec: ServiceSpec): boolean {
   return spec.task?.container?.pushedImage === true;
 }
 
+/** The stack in which a tag is looked up, or an empty text, and the limit of the caller. */
+export interface ImageUser {
+  readonly stack: string;
+  readonly scope?: StackScope | undefined;
+}
+
+/**
+ * The versions that a tag has for this user, newest first. What a stack token has pushed exists only in its stack. Such a token
+ * gets an admin's push if that was for its stack, runs there already, or is granted.
+ */
+export function versionsFor(
+  view: StoreView,
+  image: string,
+  { stack, scope }: ImageUser,
+): readonly ImageVersion[] {
+  const tag = canonicalTag(image);
+  const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
+  const all = row?.spec.versions.filter((one) => !one.isConfined || one.stack === stack) ?? [];
+  if (all.length === 0 || scope === undefined || isGranted(scope, 'image', repositoryOf(tag)))
+    return all;
+  const specs = storedSpecs(view).filter((spec) => stackOf(spec) === stack && isPushed(spec));
+  const isUsed = ({ imageId }: ImageVersion): boolean =>
+    specs.some(({ task }) => task?.container?.image === `${tag}@${imageId}`);
+  return all.filter((one) => one.stack === stack || isUsed(one));
+}
+
 /** The pushed version that a reference means: the one with its digest as id, or else the newest of its tag. */
-export function pushedVersion(view: StoreView, image: string): ImageVersion | undefined {
-  const [row] = view.rowsBy(Table.pushedImages, tagKey(canonicalTag(image)));
+export function pushedVersion(
+  view: StoreView,
+  image: string,
+  user?: ImageUser,
+): ImageVersion | undefined {
+  const versions = versionsFor(view, image, user ?? { stack: '' });
   const digest = digestOf(image);
-  if (digest === '') return row?.spec.versions[0];
+  if (digest === '') return versions[0];
   // With the containerd image store, an id is also a registry's digest. Only the pushed name selects the pushed image.
-  return row?.spec.versions.find(({ imageId }) => imageId === digest);
+  return versions.find(({ imageId }) => imageId === digest);
+}
+
+/**
+ * Keeps a stack token from choosing the code of a privileged service by pushing its tag first. A digest is the admin's own choice.
+ * @param spec as it is to be stored
+ * @throws ShoalError `invalidSpec`
+ */
+export function checkImageTrusted(view: StoreView, asked: ServiceSpec, spec: ServiceSpec): void {
+  const { image = '' } = asked.task?.container ?? {};
+  if (!isPushed(spec) || digestOf(image) !== '' || isOpenToOperators(view, spec)) return;
+  if (pushedVersion(view, spec.task?.container?.image ?? '') !== undefined) return;
+  throw new ShoalError(
+    'invalidSpec',
+    `a stack token has pushed ${canonicalTag(image)}, so a privileged service does not run it: deploy with --build, or run "shoal push ${image}"`,
+    { fields: { field: 'TaskTemplate.ContainerSpec.Image' } },
+  );
 }
 
 /** Pins a spec that names a pushed tag to the image's id and platform. */
-export function withPushedImage(view: StoreView, spec: ServiceSpec): ServiceSpec {
+export function withPushedImage(
+  view: StoreView,
+  spec: ServiceSpec,
+  scope?: StackScope,
+): ServiceSpec {
   const { task } = spec;
   const given = task?.container;
   if (task === undefined || given === undefined) return spec;
-  const version = pushedVersion(view, given.image);
+  const version = pushedVersion(view, given.image, { stack: stackOf(spec), scope });
   if (version === undefined) {
     if (!given.pushedImage) return spec;
     return { ...spec, task: { ...task, container: { ...given, pushedImage: false } } };

@@ -9,7 +9,7 @@ import { canonicalTag, digestOf, registryOf } from '../../../common/pure/image-r
 import { newPlacement, type Platform, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackOf } from '../../releases/stack.ts';
 import type { StoreView } from '../../store/view.ts';
-import { pushedVersion } from '../services/image.ts';
+import { pushedVersion, type ImageUser } from '../services/image.ts';
 import { serviceNamed } from '../services/service.ts';
 import { isImageReference } from '../validate/image-reference.ts';
 
@@ -28,14 +28,14 @@ export interface ImageChoice {
 export async function chooseImages(
   view: StoreView,
   lookUp: ReleaseCaller['lookUpImage'],
-  { stack, project }: { readonly stack: string; readonly project: Project },
+  { stack, scope, project }: ImageUser & { readonly project: Project },
 ): Promise<ReadonlyMap<string, ImageChoice>> {
   const pending = new Map([...project.pendingImages].map(([tag, id]) => [canonicalTag(tag), id]));
   const choose = async (service: ProjectService): Promise<ImageChoice> => {
     const row = serviceNamed(view, service.spec.name);
     const current = row && stackOf(row.current.spec) === stack ? row.current.spec : undefined;
     const spec = withLoginOf(current, service.spec);
-    const known = knownChoice(view, { ...service, spec }, current, pending);
+    const known = knownChoice(view, { ...service, spec, stack, scope }, current, pending);
     if (known !== undefined) return known;
     const { image = '', registryAuth = '' } = spec.task?.container ?? {};
     const answer = await lookUp(image, registryAuth);
@@ -62,15 +62,17 @@ function failedPull(answer: Doubt, kept: ServiceSpec): Doubt {
 /** The choice that needs no registry, if there is one. Admission pins a pushed tag, and refuses a malformed one. */
 function knownChoice(
   view: StoreView,
-  { spec, pull }: ProjectService,
+  { spec, pull, stack, scope }: ProjectService & ImageUser,
   current: ServiceSpec | undefined,
   pending: ReadonlyMap<string, string>,
 ): ImageChoice | undefined {
   const image = imageOf(spec);
   if (!isImageReference(image)) return { spec };
-  const pushed = pushedVersion(view, image);
+  const pushed = pushedVersion(view, image, { stack, scope });
   const pendingId = pending.get(canonicalTag(image));
-  if (pendingId !== undefined && pendingId !== pushed?.imageId) {
+  // An admin's push of the same image lifts its confinement.
+  const isLifted = scope === undefined && pushed?.isConfined === true;
+  if (pendingId !== undefined && (pendingId !== pushed?.imageId || isLifted)) {
     const isSameTag = current && canonicalTag(imageOf(current)) === canonicalTag(image);
     const kept = isSameTag && withImage(spec, imageOf(current), platformsOf(current));
     if (!kept) return { spec, pending: 'a new image is pushed' };

@@ -70,7 +70,11 @@ export interface ServiceContext {
 /** Plans a service, and applies its change to the plan's view. @throws ShoalError if it is not admitted */
 export function planService(given: ServiceContext, wanted: WantedService): ServicePlan {
   const { draft } = given;
-  const admission = { ...given.admission, declaresPolicy: declaresPolicy(draft.view, wanted) };
+  const admission = {
+    ...given.admission,
+    declaresPolicy: declaresPolicy(draft.view, wanted),
+    isImagePending: wanted.pendingImage !== undefined,
+  };
   const context = { ...given, admission };
   const spec = ownedSpec(draft.stack, withSharedCopies(draft.view, wanted));
   const before = serviceNamed(draft.view, spec.name);

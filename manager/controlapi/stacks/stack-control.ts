@@ -17,7 +17,7 @@ import type { OneOffCreated, OneOffStatus } from '../../../proto/http/one-offs.t
 import type * as http from '../../../proto/http/stacks.ts';
 import type { RouteCertificates } from '../../https/route-certificates.ts';
 import { afterFailure, faultWith } from '../../releases/progress.ts';
-import { activeRelease, readReleases } from '../../releases/stack.ts';
+import { activeRelease, checkStackName, readReleases } from '../../releases/stack.ts';
 import { verdictDraft } from '../../releases/verdict.ts';
 import { listStacks, releaseStatus, stackDetails } from '../../releases/views.ts';
 import { hasFeature } from '../../store/levels.ts';
@@ -88,9 +88,9 @@ interface PlanOptions extends Pick<PlanContext, 'runsJobs' | 'survey' | 'losses'
 /** Implements the API for stacks on a manager. `ReleaseDecider` carries out the releases that it starts. */
 export class StackControl implements StackApi {
   readonly #parts: StackParts;
-  readonly #cluster: Pick<ClusterApi, 'volumes' | 'channelTo'>;
+  readonly #cluster: Pick<ClusterApi, 'volumes' | 'images' | 'channelTo'>;
 
-  constructor(parts: StackParts, cluster: Pick<ClusterApi, 'volumes' | 'channelTo'>) {
+  constructor(parts: StackParts, cluster: Pick<ClusterApi, 'volumes' | 'images' | 'channelTo'>) {
     this.#parts = parts;
     this.#cluster = cluster;
   }
@@ -223,7 +223,9 @@ export class StackControl implements StackApi {
     const staging = await this.#staging(caller.context, stack);
     if (resumed === undefined) await this.get(caller.context, stack);
     const parts = { ...staging, volumes: this.#cluster.volumes, clock: this.#parts.ca.clock };
-    return await removeStack(parts, caller, { stack, withVolumes, spared, resumed });
+    const removal = await removeStack(parts, caller, { stack, withVolumes, spared, resumed });
+    await this.#cluster.images.removeConfined(caller.context, stack);
+    return removal;
   }
 
   async #fresh({ signal }: RequestContext): Promise<StoreView> {
@@ -238,11 +240,7 @@ export class StackControl implements StackApi {
   /** Checks that the stack can have releases, and gathers what a request needs to store one. */
   async #staging(context: RequestContext, stack: string): Promise<StagingParts> {
     const { ca, newServiceId: newId } = this.#parts;
-    if (!/^[a-z\d][\w.-]{0,127}$/i.test(stack)) {
-      const rule =
-        'at most 128 letters, digits and the characters _ . -, and starts with a letter or digit';
-      throw new ShoalError('invalidArgument', `invalid stack name: a name has ${rule}`);
-    }
+    checkStackName(stack);
     const view = await this.#fresh(context);
     if (!hasFeature(view, 'releases')) {
       const message =
@@ -261,12 +259,16 @@ export class StackControl implements StackApi {
     project: Project,
   ): Promise<Checked> {
     const { view } = staging.proposer;
-    const { signal } = caller.context;
+    const { signal, scope } = caller.context;
     const channelTo: ClusterApi['channelTo'] = (id) => this.#cluster.channelTo(id);
     const nodes = { view, signal, channelTo, clock: this.#parts.ca.clock };
     const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth) =>
       await withLocalCopies(nodes, image, await caller.lookUpImage(image, auth));
-    const images = await chooseImages(view, lookUp, { stack, project: withPulls(view, project) });
+    const images = await chooseImages(view, lookUp, {
+      stack,
+      scope,
+      project: withPulls(view, project),
+    });
     const goalOf = (context: PlanContext): Goal => {
       planPreferredHomes(context.draft, project);
       const goal = goalOfProject(context, project, images);
@@ -320,6 +322,7 @@ export class StackControl implements StackApi {
     const admission = {
       calendar,
       role: caller.context.role,
+      scope: caller.context.scope,
       secrets: certificates?.secrets,
       pendingTrees,
     };

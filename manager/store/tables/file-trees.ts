@@ -31,6 +31,10 @@ export const fileTrees: TableDescription<TreeRow, FileTree> = plainTable({
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newFileTreeSpec,
+      levelOf: (spec: FileTreeSpec) =>
+        spec.uploaders.length > 0 || spec.seeds.some(({ stacks }) => stacks.length > 0)
+          ? featureLevel.stackTokens
+          : 0,
     },
   ],
   keys: ({ spec }) => spec.seeds.map(({ volume }) => seedKey(volume)),

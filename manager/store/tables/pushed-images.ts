@@ -36,6 +36,8 @@ export const pushedImages: TableDescription<PushedImageRow, PushedImage> = plain
       property: 'spec',
       versionProperty: 'specVersion',
       empty: newPushedImageSpec,
+      levelOf: (spec: PushedImageSpec) =>
+        spec.versions.some(({ stack }) => stack !== '') ? featureLevel.stackTokens : 0,
     },
   ],
   keys: ({ spec }) => [

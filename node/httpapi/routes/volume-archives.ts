@@ -53,7 +53,7 @@ function readImport(call: ImportCall): ImportQuery {
   };
 }
 
-async function* uploadOf({ pieces }: Request): AsyncGenerator<Uint8Array> {
+export async function* uploadOf({ pieces }: Request): AsyncGenerator<Uint8Array> {
   try {
     yield* pieces?.() ?? [];
   } catch (cause) {

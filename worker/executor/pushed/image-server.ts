@@ -7,7 +7,7 @@ import { digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
 import { archiveAbove } from '../../../common/run/image-archive/layers.ts';
 import { ImageIdentity } from '../../../common/run/image-archive/image-identity.ts';
-import { readerOf, tarFile } from '../../../common/run/image-archive/tar.ts';
+import { readerOf, tarFile, TarReader } from '../../../common/run/image-archive/tar.ts';
 import { untaggedArchive } from '../../../common/run/image-archive/untagged-archive.ts';
 import {
   newDescribeImageResponse,
@@ -101,6 +101,11 @@ export function imageServer(
       serve: (stream, request) => fetch(holder, decodeUtf8(request), stream),
     },
     {
+      name: imageStreams.receive,
+      roles: ['manager'],
+      serve: (stream, request) => receive(holder, decodeUtf8(request), stream),
+    },
+    {
       name: imageStreams.sendMissing,
       roles: ['manager', 'worker'],
       serve: async (stream, request) => {
@@ -126,6 +131,21 @@ async function load(
     await engine.tag(id, keeperTag(imageId), signal);
   }
   await images.report(imageId, signal);
+}
+
+/** Checks the archive even if the engine has the image, so that knowing an id does not give a client that image. */
+async function receive({ engine }: Holder, imageId: string, stream: ByteStream): Promise<void> {
+  const { signal } = stream;
+  const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
+  const archive = untaggedArchive(new TarReader(() => stream.read()), {
+    identity,
+    refusesIndex: true,
+  });
+  if ((await engine.find(keeperTag(imageId), signal)) === undefined)
+    await engine.tag(await engine.load(archive, signal), keeperTag(imageId), signal);
+  else for await (const _ of archive);
+  // Padding may follow the archive's end marker.
+  while ((await stream.read()) !== undefined);
 }
 
 async function* saved(engine: EngineImages, imageId: string, signal: AbortSignal): Chunks {
