@@ -4147,6 +4147,8 @@ export interface ImageVersion {
   readonly pushedAtMs: number;
   /** Ids of the nodes that reported a copy. */
   readonly holders: readonly string[];
+  /** Hashes of the inputs from which a client has built it for `stack`, newest first. */
+  readonly buildKeys: readonly string[];
   /** The stack that it was pushed for, if any. Needs the feature `stackTokens`, as does `is_confined`. */
   readonly stack: string;
   /** A stack token has pushed it, so the tag means this version only in that stack. */
@@ -4163,6 +4165,7 @@ export function newImageVersion(fields: Partial<ImageVersion> = {}): ImageVersio
     sizeBytes: fields.sizeBytes ?? 0,
     pushedAtMs: fields.pushedAtMs ?? 0,
     holders: fields.holders ?? noItems,
+    buildKeys: fields.buildKeys ?? noItems,
     stack: fields.stack ?? '',
     isConfined: fields.isConfined ?? false,
   };
@@ -4191,12 +4194,13 @@ export function writeImageVersion(writer: Writer, value: ImageVersion): void {
   if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'ImageVersion.sizeBytes');
   if (value.pushedAtMs !== 0) writer.uint64(32, value.pushedAtMs, 'ImageVersion.pushedAtMs');
   for (const item of value.holders) writer.string(42, item);
+  for (const item of value.buildKeys) writer.string(962, item);
   if (value.stack !== '') writer.string(1042, value.stack);
   if (value.isConfined) writer.bool(1048, value.isConfined);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const imageVersionFields: readonly number[] = [1, 2, 3, 4, 5, 130, 131];
+const imageVersionFields: readonly number[] = [1, 2, 3, 4, 5, 120, 130, 131];
 
 export function readImageVersion(reader: Reader): ImageVersion {
   const value: Draft<ImageVersion> = {
@@ -4205,6 +4209,7 @@ export function readImageVersion(reader: Reader): ImageVersion {
     sizeBytes: 0,
     pushedAtMs: 0,
     holders: noItems,
+    buildKeys: noItems,
     stack: '',
     isConfined: false,
   };
@@ -4229,6 +4234,9 @@ export function readImageVersion(reader: Reader): ImageVersion {
         break;
       case 42:
         value.holders = reader.added('holders', value.holders, reader.string('holders'));
+        break;
+      case 962:
+        value.buildKeys = reader.added('buildKeys', value.buildKeys, reader.string('buildKeys'));
         break;
       case 1042:
         value.stack = reader.string('stack');
