@@ -8,6 +8,7 @@ import { build, type Plugin, type RolldownOutput } from 'rolldown';
 import { packageCommit, packageVersion } from '../../common/platform/package-version.ts';
 import { bundleDashboard } from './dashboard/dashboard.ts';
 import { billOfMaterials, librariesOf, licenseNotices } from './libraries.ts';
+import { forOlderNode } from './older-node/transform.ts';
 
 const root = resolve(import.meta.dirname, '..', '..');
 
@@ -51,11 +52,12 @@ async function writeDashboard(directory: string): Promise<readonly string[]> {
  * One file is read faster than many, and CommonJS loads `node:` modules without evaluating their lazy parts. Together
  * they halve the start time of a command.
  */
-async function bundleClient(file: string): Promise<RolldownOutput> {
+export async function bundleClient(file: string): Promise<RolldownOutput> {
   return await build({
     cwd: root,
     input: 'cli/main.ts',
     platform: 'node',
+    transform: forOlderNode,
     plugins: [withoutChildProcesses, lazyYaml, lazyBuiltins],
     external: [agePackage, yamlFile],
     output: {
@@ -74,6 +76,7 @@ async function bundleAge(file: string): Promise<RolldownOutput> {
     cwd: root,
     input: fileURLToPath(import.meta.resolve(agePackage)),
     platform: 'node',
+    transform: forOlderNode,
     output: { file, format: 'esm', minify: true, codeSplitting: false },
   });
 }
@@ -87,6 +90,7 @@ async function bundleYaml(file: string): Promise<RolldownOutput> {
     cwd: root,
     input: 'yaml',
     platform: 'browser',
+    transform: forOlderNode,
     output: { file, format: 'cjs', exports: 'named', minify: true, codeSplitting: false },
   });
 }

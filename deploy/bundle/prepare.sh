@@ -7,14 +7,14 @@ cd "$(dirname "$0")/../.."
 # no dependencies, and replaces the half-installed package with a link to the clone, which npm then deletes.
 is_linked_clone() {
   installed=${npm_config_global_prefix:-}/lib/node_modules/shoal
-  [ -n "${_PACOTE_NO_PREPARE_:-}" ] && [ -L "$installed" ] && [ "$(readlink -f "$installed")" = "$(pwd -P)" ]
+  [ -n "${_PACOTE_NO_PREPARE_:-}" ] && [ -L "$installed" ] && [ "$(cd "$installed" && pwd -P)" = "$(pwd -P)" ]
 }
 
 needs_runtime=false
 if is_linked_clone; then
   rm "$installed"
   # npm has moved the package aside, and may still be unpacking into it.
-  mv -T "${installed%/*}"/.shoal-* "$installed" 2>/dev/null || mkdir "$installed"
+  node -e 'fs.renameSync(...process.argv.slice(1))' "${installed%/*}"/.shoal-* "$installed" 2>/dev/null || mkdir "$installed"
   needs_runtime=true
 fi
 
@@ -29,4 +29,4 @@ if $needs_runtime && [ -x node_modules/.bin/node ]; then
   cp node_modules/.bin/node node_modules/node-linux-*/LICENSE runtime/
 fi
 
-PATH=$PWD/node_modules/.bin:$PATH node deploy/bundle/main.ts
+PATH=$PWD/node_modules/.bin:$PATH sh deploy/bundle/node.sh deploy/bundle/main.ts

@@ -1,8 +1,9 @@
-// `npm run package [-- DIRECTORY]`: writes the npm tarball and the Debian package to DIRECTORY (default: release/).
+// `npm run package [-- --arch ARCH DIRECTORY]`: writes the npm tarball and the Debian packages to DIRECTORY (default: release/).
+// The npm scripts pass `--arch all`. Tests run this file directly, and get only the package for this machine.
 // `npm run release` passes --release, which first checks the checkout, and adds the bill of materials and the checksums.
 import { execFileSync } from 'node:child_process';
-import { copyFile, mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
+import { createHash } from 'node:crypto';
+import { copyFile, mkdir, readFile, writeFile } from 'node:fs/promises';
 import { basename, join, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 
@@ -11,13 +12,16 @@ import {
   debianArchitecture,
   debianVersion,
 } from '../../cli/commands/cluster/platform/deb.ts';
+import { readRuntime, runtimePins } from '../../cli/commands/cluster/platform/node-runtime.ts';
+import { temporaryDirectory } from '../../cli/platform/temporary-directory.ts';
+import { textAt } from '../../cli/render/json-fields.ts';
 import { packageVersion } from '../../common/platform/package-version.ts';
 import { releaseErrors } from './release-checks.ts';
 
 const root = resolve(import.meta.dirname, '..', '..');
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { release: { type: 'boolean', default: false } },
+  options: { release: { type: 'boolean', default: false }, arch: { type: 'string', default: debianArchitecture() } },
 });
 const version = packageVersion();
 
@@ -30,11 +34,18 @@ if (values.release) {
     changelog: await read('CHANGELOG.md'),
     changes: execFileSync('git', ['status', '--porcelain'], { cwd: root, encoding: 'utf8' }),
   });
-  if (errors.length > 0) {
-    console.error(errors.join('\n'));
-    process.exit(1);
-  }
+  if (errors.length > 0) fail(errors.join('\n'));
 }
+
+const pins = [...runtimePins].filter(([name]) => [name, 'all'].includes(values.arch));
+if (pins.length === 0) fail(`--arch ${values.arch}: give amd64, arm64 or all`);
+const report = (text: string): void => void process.stderr.write(text);
+const targets = await Promise.all(
+  pins.map(async ([architecture, pin]) => ({
+    architecture,
+    runtime: await readRuntime(pin, { env: process.env, report }),
+  })),
+).catch((error: unknown) => fail(textAt(error, 'message')));
 
 const directory = resolve(positionals[0] ?? join(root, 'release'));
 await mkdir(directory, { recursive: true });
@@ -51,18 +62,30 @@ execFileSync('npm', pack, { cwd: root, stdio: ['ignore', 'ignore', 'inherit'] })
 const tarball = join(directory, `shoal-${version}.tgz`);
 console.log(tarball);
 
-await using unpacked = await mkdtempDisposable(join(tmpdir(), 'shoal-package-'));
+await using unpacked = await temporaryDirectory('shoal-package-');
 execFileSync('tar', ['-xzf', tarball, '--strip-components=1', '-C', unpacked.path]);
-const node = join(root, 'node_modules', `node-linux-${process.arch}`, 'bin', 'node');
-const deb = join(directory, `shoal_${debianVersion(version)}_${debianArchitecture()}.deb`);
-await writeFile(deb, await buildDeb({ root: unpacked.path, node, version, compression: 6 }));
-console.log(deb);
+const debs = await Promise.all(
+  targets.map(async (target) => {
+    const deb = join(directory, `shoal_${debianVersion(version)}_${target.architecture}.deb`);
+    await writeFile(deb, await buildDeb({ ...target, root: unpacked.path, version, compression: 6 }));
+    return deb;
+  }),
+);
+console.log(debs.join('\n'));
 
 if (values.release) {
   const bill = join(directory, `shoal-${version}.cdx.json`);
   await copyFile(join(unpacked.path, 'build', 'sbom.cdx.json'), bill);
-  const names = [tarball, deb, bill].map((path) => basename(path));
+  const lines = [tarball, ...debs, bill].map(async (path) => {
+    const hash = createHash('sha256').update(await readFile(path));
+    return `${hash.digest('hex')}  ${basename(path)}\n`;
+  });
   const checksums = join(directory, 'SHA256SUMS');
-  await writeFile(checksums, execFileSync('sha256sum', names, { cwd: directory }));
+  await writeFile(checksums, await Promise.all(lines));
   console.log(`${bill}\n${checksums}`);
+}
+
+function fail(message: string): never {
+  console.error(message);
+  process.exit(1);
 }

@@ -12,6 +12,7 @@ import type { Host } from '../integration/testbed/host.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
 import { repositoryFiles, root } from '../tidy/repository.ts';
 import { outputOf, runCommand } from './lib/clients.ts';
+import { debianArchitecture } from '../../cli/commands/cluster/platform/deb.ts';
 import { eventually } from './lib/shoal-node.ts';
 
 const port = 8080;
@@ -22,7 +23,7 @@ const sources = { tarball: '', 'git URL': '', deb: '' };
 
 beforeAll(async () => {
   directory = await mkdtemp(join(tmpdir(), 'shoal-install-'));
-  await run('npm', ['run', 'package', '--', directory], root);
+  await run('npm', ['run', 'package', '--', '--arch', debianArchitecture(), directory], root);
   sources.tarball = globSync(join(directory, '*.tgz')).join();
   sources.deb = globSync(join(directory, '*.deb')).join();
   sources['git URL'] = `git+file://${await commitWorkingTree()}`;

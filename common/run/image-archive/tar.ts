@@ -13,6 +13,7 @@ export interface TarEntry {
   readonly link: string;
   /** The permission bits of an entry that is written. */
   readonly mode?: number;
+  readonly modifiedSeconds?: number;
 }
 
 export function damaged(reason: string): ShoalError {
@@ -81,7 +82,7 @@ export function padded(size: number): number {
   return Math.ceil(size / blockBytes) * blockBytes;
 }
 
-export function tarHeader({ name, type, size, link, mode }: TarEntry): Uint8Array {
+export function tarHeader({ name, type, size, link, mode, modifiedSeconds }: TarEntry): Uint8Array {
   const block = new Uint8Array(blockBytes);
   const put = (start: number, text: string): void => {
     block.set(encodeUtf8(text), start);
@@ -94,6 +95,7 @@ export function tarHeader({ name, type, size, link, mode }: TarEntry): Uint8Arra
     block[124] = 0x80;
     new DataView(block.buffer).setBigUint64(128, BigInt(size));
   }
+  if (modifiedSeconds !== undefined) put(136, modifiedSeconds.toString(8).padStart(11, '0'));
   put(148, `        ${type}${link}`);
   put(257, 'ustar  ');
   const checksum = block.reduce((sum, byte) => sum + byte, 0);

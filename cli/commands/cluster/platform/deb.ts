@@ -1,7 +1,8 @@
-/** Writes and reads Shoal's Debian package. `cluster up` runs this on machines without dpkg, so it needs only tar and gzip. */
-import { runProgram } from '../../../../common/platform/programs.ts';
+/** Writes and reads Shoal's Debian package. `cluster up` runs this on machines without dpkg or GNU tar, so it starts no program. */
 import { decodeUtf8 } from '../../../../common/pure/utf8.ts';
 import { completionScript } from '../../completion/render/completion-scripts.ts';
+import { DebArchive } from './deb-archive.ts';
+import type { NodeRuntime } from './node-runtime.ts';
 
 const fs = process.getBuiltinModule('node:fs/promises');
 const { existsSync } = process.getBuiltinModule('node:fs');
@@ -32,8 +33,9 @@ const places: Readonly<Record<string, string>> = {
 export interface DebSource {
   /** The directory of an unpacked npm package, or the `/usr/lib/shoal` of an installed Debian package. */
   readonly root: string;
-  /** The Node.js program to include, for this machine's architecture. */
-  readonly node: string;
+  /** Debian's name of the architecture of `runtime`. */
+  readonly architecture: string;
+  readonly runtime: NodeRuntime;
   readonly version: string;
   /** The level of gzip, which every dpkg reads. */
   readonly compression: number;
@@ -49,29 +51,25 @@ export function debianVersion(version: string): string {
   return version.replace('-', '~');
 }
 
-/** Builds the Debian package for this machine's architecture. */
 export async function buildDeb(source: DebSource): Promise<Uint8Array> {
-  const temporaryRoot = process.getBuiltinModule('node:os').tmpdir();
-  await using temporary = await fs.mkdtempDisposable(paths.join(temporaryRoot, 'shoal-deb-'));
-  const [tree, control] = [
-    paths.join(temporary.path, 'data'),
-    paths.join(temporary.path, 'control'),
-  ];
+  const [tree, control] = [new DebArchive(), new DebArchive()];
   await addProgram(tree, source);
   await addHostFiles(tree, source.root);
-  const data = await archive(tree, source.compression);
-  await fs.cp(paths.join(source.root, 'deploy/package/debian'), control, { recursive: true });
+  const data = await tree.gzip(source.compression);
+  const templates = paths.join(source.root, 'deploy/package/debian');
+  await control.copy(templates, '');
   const fields = [
     `Version: ${debianVersion(source.version)}`,
-    `Architecture: ${debianArchitecture()}`,
+    `Architecture: ${source.architecture}`,
     // A gzip stream ends with the size of its content.
     `Installed-Size: ${String(Math.ceil(data.readUInt32LE(data.length - 4) / 1024))}`,
   ];
-  await fs.appendFile(paths.join(control, 'control'), `${fields.join('\n')}\n`);
+  const fixed = await fs.readFile(paths.join(templates, 'control'), 'utf8');
+  control.addFile('control', `${fixed}${fields.join('\n')}\n`);
   return Buffer.concat([
     Buffer.from(arSignature),
     ...arMember('debian-binary', Buffer.from('2.0\n')),
-    ...arMember('control.tar.gz', await archive(control, source.compression)),
+    ...arMember('control.tar.gz', await control.gzip(source.compression)),
     ...arMember('data.tar.gz', data),
   ]);
 }
@@ -97,7 +95,7 @@ export function readDebFields(bytes: Uint8Array): ReadonlyMap<string, string> | 
   }
 }
 
-async function addProgram(tree: string, { root, node }: DebSource): Promise<void> {
+async function addProgram(tree: DebArchive, { root, runtime }: DebSource): Promise<void> {
   const installedRoot = root.endsWith(`/${home}`) ? root.slice(0, -home.length) : root;
   for (const [part, place] of Object.entries(places)) {
     const from = [paths.join(root, part), paths.join(installedRoot, place)].find((path) =>
@@ -105,24 +103,14 @@ async function addProgram(tree: string, { root, node }: DebSource): Promise<void
     );
     // Minimal systems do not install /usr/share/doc.
     if (from === undefined && !place.startsWith(home)) continue;
-    // The example tells its users to write a password into .env.
-    const filter = (path: string): boolean => !path.endsWith('/.env');
-    await fs.cp(from ?? paths.join(root, part), paths.join(tree, place), {
-      recursive: true,
-      filter,
-    });
+    await tree.copy(from ?? paths.join(root, part), place);
   }
-  await fs.cp(node, paths.join(tree, home, 'runtime/node'));
-  const license = paths.join(
-    paths.dirname(node),
-    node.endsWith('/bin/node') ? '../LICENSE' : 'LICENSE',
-  );
-  await fs.cp(license, paths.join(tree, home, 'runtime/LICENSE'));
-  await fs.mkdir(paths.join(tree, 'usr/bin'));
-  await fs.symlink('../lib/shoal/cli/shoal', paths.join(tree, 'usr/bin/shoal'));
+  tree.addFile(`${home}/runtime/node`, runtime.program, true);
+  tree.addFile(`${home}/runtime/LICENSE`, runtime.license);
+  tree.addLink('usr/bin/shoal', '../lib/shoal/cli/shoal');
 }
 
-async function addHostFiles(tree: string, root: string): Promise<void> {
+async function addHostFiles(tree: DebArchive, root: string): Promise<void> {
   const read = (path: string): Promise<Uint8Array> => fs.readFile(paths.join(root, path));
   const files = {
     'lib/systemd/system/shoal.service': await read('deploy/systemd/shoal.service'),
@@ -134,17 +122,7 @@ async function addHostFiles(tree: string, root: string): Promise<void> {
     'usr/share/fish/vendor_completions.d/shoal.fish': completionScript('fish'),
     'usr/share/man/man1/shoal.1.gz': zlib.gzipSync(await read('build/shoal.1')),
   };
-  for (const [path, content] of Object.entries(files)) {
-    await fs.mkdir(paths.dirname(paths.join(tree, path)), { recursive: true });
-    await fs.writeFile(paths.join(tree, path), content);
-  }
-}
-
-async function archive(directory: string, level: number): Promise<Buffer> {
-  const owners = ['--owner=root:0', '--group=root:0', '--mode=u=rwX,go=rX,a-s'];
-  const format = ['--format=gnu', '--sort=name', `--use-compress-program=gzip -${String(level)}`];
-  await runProgram('tar', [...owners, ...format, '-C', directory, '-cf', `${directory}.tgz`, '.']);
-  return await fs.readFile(`${directory}.tgz`);
+  for (const [path, content] of Object.entries(files)) tree.addFile(path, content);
 }
 
 /** A file of an `ar` archive: name, time, owner, group, mode and size, then the content at an even length. */

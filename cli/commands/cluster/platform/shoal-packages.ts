@@ -3,8 +3,11 @@ import { runProgram } from '../../../../common/platform/programs.ts';
 import type { ShoalPackages } from '../ports.ts';
 import { CliError, usageError } from '../../context.ts';
 import { lastLine } from '../../ssh-port.ts';
-import { buildDeb, debianArchitecture, debianVersion, readDebFields } from './deb.ts';
+import { buildDeb, debianVersion, readDebFields } from './deb.ts';
+import { readRuntime, runtimePins, type NodeRuntime } from './node-runtime.ts';
+import { temporaryDirectory } from '../../../platform/temporary-directory.ts';
 import { readFile } from '../../../platform/input.ts';
+import { Output } from '../../../platform/output.ts';
 import { textAt } from '../../../render/json-fields.ts';
 import { printable } from '../../../render/text.ts';
 
@@ -35,36 +38,43 @@ export async function openPackages(
     if (known.has(field('Architecture'))) refuse(`a second package for ${field('Architecture')}`);
     known.set(field('Architecture'), Promise.resolve(bytes));
   }
-  const missing = (architecture: string): string | undefined => {
-    if (known.has(architecture)) return undefined;
-    const remedy = `Run "npm run package" on an ${architecture} machine, and give its .deb with --package`;
-    if (!['amd64', 'arm64'].includes(architecture))
-      return `its architecture is ${architecture}, and Shoal runs on amd64 and arm64`;
-    if (architecture !== debianArchitecture())
-      return `its architecture is ${architecture}, and this Shoal is for ${debianArchitecture()}. ${remedy}`;
-    // Any other Node.js may depend on this machine's libraries.
-    if (/\/(?:runtime|node-linux-\w+\/bin)\/node$/.test(process.execPath)) return undefined;
-    return `this installation of Shoal has no Node.js of its own to copy. ${remedy}`;
-  };
+  const missing = (architecture: string): string | undefined =>
+    known.has(architecture) || runtimePins.has(architecture) ? undefined : unsupported(architecture);
   const read = (architecture: string): Promise<Uint8Array> => {
-    const reason = missing(architecture);
-    if (reason !== undefined) return Promise.reject(new CliError(printable(reason)));
-    const bytes = known.get(architecture) ?? buildOwnPackage(version, signal);
+    const bytes = known.get(architecture) ?? buildOwnPackage(version, architecture, signal);
     known.set(architecture, bytes);
     return bytes;
   };
   return { version, missing, read };
 }
 
-async function buildOwnPackage(version: string, signal: AbortSignal): Promise<Uint8Array> {
+function unsupported(architecture: string): string {
+  return `its architecture is ${architecture}, and Shoal runs on amd64 and arm64`;
+}
+
+async function runtimeFor(architecture: string, signal: AbortSignal): Promise<NodeRuntime> {
+  const pin = runtimePins.get(architecture);
+  if (pin === undefined) throw new CliError(printable(unsupported(architecture)));
+  const report = (text: string): void => new Output(2).print(text);
+  try {
+    return await readRuntime(pin, { env: process.env, report, signal });
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    throw new CliError(`${error.message}, or give Shoal's .deb for ${architecture} with --package`);
+  }
+}
+
+async function buildOwnPackage(version: string, architecture: string, signal: AbortSignal): Promise<Uint8Array> {
+  // A checkout's build then finds it in the cache.
+  const runtime = await runtimeFor(architecture, signal);
   // This file is cli/commands/cluster/platform/shoal-packages.ts in a checkout, and a part of build/cli/shoal.cjs elsewhere.
   const file = process.getBuiltinModule('node:url').fileURLToPath(import.meta.url);
   const isCheckout = file.endsWith('.ts');
   const root = paths.resolve(file, isCheckout ? '../../../../..' : '../../..');
   try {
-    if (isCheckout) return await packageCheckout(root, signal);
+    if (isCheckout) return await packageCheckout(root, architecture, signal);
     // Level 6 would save a tenth of the bytes, and take three times as long.
-    return await buildDeb({ root, node: process.execPath, version, compression: 1 });
+    return await buildDeb({ root, architecture, runtime, version, compression: 1 });
   } catch (error) {
     signal.throwIfAborted();
     const reason = lastLine(textAt(error, 'stderr') || textAt(error, 'message'));
@@ -73,10 +83,10 @@ async function buildOwnPackage(version: string, signal: AbortSignal): Promise<Ui
   }
 }
 
-async function packageCheckout(root: string, signal: AbortSignal): Promise<Uint8Array> {
-  const prefix = paths.join(process.getBuiltinModule('node:os').tmpdir(), 'shoal-package-');
-  await using directory = await fs.promises.mkdtempDisposable(prefix);
+async function packageCheckout(root: string, architecture: string, signal: AbortSignal): Promise<Uint8Array> {
+  await using directory = await temporaryDirectory('shoal-package-');
   const program = paths.join(root, 'deploy/package/main.ts');
-  const { stdout } = await runProgram(process.execPath, [program, directory.path], { signal });
+  const args = [...process.execArgv, program, '--arch', architecture, directory.path];
+  const { stdout } = await runProgram(process.execPath, args, { signal });
   return await fs.promises.readFile(stdout.trim().split('\n').at(-1) ?? '');
 }
