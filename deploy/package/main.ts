@@ -21,7 +21,10 @@ import { releaseErrors } from './release-checks.ts';
 const root = resolve(import.meta.dirname, '..', '..');
 const { positionals, values } = parseArgs({
   allowPositionals: true,
-  options: { release: { type: 'boolean', default: false }, arch: { type: 'string', default: debianArchitecture() } },
+  options: {
+    release: { type: 'boolean', default: false },
+    arch: { type: 'string', default: debianArchitecture() },
+  },
 });
 const version = packageVersion();
 
@@ -67,7 +70,10 @@ execFileSync('tar', ['-xzf', tarball, '--strip-components=1', '-C', unpacked.pat
 const debs = await Promise.all(
   targets.map(async (target) => {
     const deb = join(directory, `shoal_${debianVersion(version)}_${target.architecture}.deb`);
-    await writeFile(deb, await buildDeb({ ...target, root: unpacked.path, version, compression: 6 }));
+    await writeFile(
+      deb,
+      await buildDeb({ ...target, root: unpacked.path, version, compression: 6 }),
+    );
     return deb;
   }),
 );

@@ -1,4 +1,5 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { isFinderFile } from '../../../common/pure/finder-files.ts';
 import type { ProjectDisk } from './disk.ts';
 
 /** Stands for the remembered class of data whose upload the cluster has lost before a volume got it. */
@@ -83,7 +84,9 @@ export function classifyPath(disk: ProjectDisk, facts: PathFacts): Classified {
 
 /** The names in a directory, without those that only keep it in git. */
 export function contentOf(disk: ProjectDisk, directory: string): string[] {
-  return disk.list(directory).filter((name) => !placeholder.test(name));
+  return disk
+    .list(directory)
+    .filter((name) => !placeholder.test(name) && !(disk.isMac === true && isFinderFile(name)));
 }
 
 /** An empty volume that an earlier release has made stays until there is a file to ship. */

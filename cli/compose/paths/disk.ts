@@ -11,6 +11,7 @@ export interface FileStatus {
 
 /** The client's files. Paths are absolute. A method that fails throws a `ShoalError` that names the path and the cause. */
 export interface ProjectDisk {
+  readonly isMac?: boolean;
   /** Does not follow a link. Undefined if nothing is there. */
   status(path: string): FileStatus | undefined;
   list(path: string): readonly string[];

@@ -7,12 +7,13 @@ import type { ProjectSource } from './uses.ts';
  * What a stack remembers about a path besides its class. Clusters store these names.
  *
  * - `checkout`: the `UID:GID` that the files of the checkout's owner get.
+ * - `system`: `mac` if the files get the owners and modes of `mac-owners.ts` instead.
  * - `owner`: the `UID:GID:MODE` that an empty data directory gets.
  * - `seen`: the local `UID:GID:MODE` that the data started with.
  * - `content`: the digest of the local files that the data started with.
  * - `in PATH`: `shown` if mounts of the directory PATH show this path's volume, `apart` if they do not.
  */
-type Fact = 'checkout' | 'owner' | 'seen' | 'content' | `in ${string}`;
+type Fact = 'checkout' | 'system' | 'owner' | 'seen' | 'content' | `in ${string}`;
 
 /** What earlier releases have decided about a project's paths, and what this one adds. Paths are absolute. */
 export class PathMemory {

@@ -1,7 +1,10 @@
 // Which owners a project's files have on the cluster.
 import { defaultOwnership, formatOwnership } from '../../../common/pure/mount-owners.ts';
+import { isFinderFile } from '../../../common/pure/finder-files.ts';
 import type { ProjectDisk } from './disk.ts';
+import { usableStatus } from './mac-owners.ts';
 import type { PathScope } from './memory.ts';
+import { missingRoot } from './pack.ts';
 import { isWriter, type Use } from './uses.ts';
 
 /**
@@ -30,6 +33,7 @@ export function withFirstOwner(
   let isReported = uid === own.uid;
   return {
     ...disk,
+    list: (path) => disk.list(path).filter((name) => disk.isMac !== true || !isFinderFile(name)),
     status: (path) => {
       const status = disk.status(path);
       if (status?.uid !== own.uid) return status;
@@ -57,6 +61,13 @@ export function dataOwner(
   const [owner, seen] = [memory.get(source, 'owner'), memory.get(source, 'seen')];
   const status = disk.status(disk.realPath(source) ?? source);
   const isNew = memory.classOf(root) === undefined;
+  if (disk.isMac === true && isNew && !isUploaded && memory.isSupported) {
+    const empty = status ?? missingRoot;
+    const usable = formatOwnership(usableStatus(scope, { source, uses, isData: true }, empty));
+    memory.set(source, 'seen', formatOwnership(empty));
+    memory.set(source, 'owner', usable);
+    return usable;
+  }
   if (status === undefined && isNew) memory.set(source, 'seen', defaultOwnership);
   if (status === undefined) return owner;
   const local = formatOwnership(status);

@@ -29,7 +29,7 @@ export interface PackOptions {
 }
 
 /** What the engine creates for a bind mount whose source is missing. */
-const missingRoot: FileStatus = { kind: 'directory', mode: 0o755, uid: 0, gid: 0, size: 0 };
+export const missingRoot: FileStatus = { kind: 'directory', mode: 0o755, uid: 0, gid: 0, size: 0 };
 
 /**
  * Packs a file or directory. Links are stored, never followed. The limits are checked before any

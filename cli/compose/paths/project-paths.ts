@@ -9,6 +9,7 @@ import { isWithin, type ProjectDisk } from './disk.ts';
 import { findDatabase } from './find-database.ts';
 import { packTree, type PackedTree, type PackOptions } from './pack.ts';
 import { checkLocalEdits } from './local-edits.ts';
+import { reportMacData, withMacOwners } from './mac-owners.ts';
 import { PathMemory, type PathScope } from './memory.ts';
 import { nestedUses, withAddedMounts } from './nesting.ts';
 import { dataOwner, withFirstOwner } from './owners.ts';
@@ -133,6 +134,7 @@ function readPath(reading: Reading, source: string, one: Classified): ProjectPat
   const path = memory.shown(source);
   const hasVolume = one.pathClass !== 'config' || uses.some(isWriter);
   const tree = treeOf(reading, source, one.pathClass, hasVolume);
+  if (one.pathClass === 'data') reportMacData(reading, { source, uses, isData: true }, !tree);
   if (tree?.skipped.length)
     uses[0]?.place.changed(`${path}: sockets, pipes and devices are left out`);
   if (one.pathClass !== 'config') {
@@ -182,13 +184,16 @@ function treeOf(
   // Read-only files that a release before 0.4.0 has shipped keep their hash until they change.
   if (
     !keepsOwners &&
-    memory.get(source, 'checkout') === undefined &&
+    (memory.get(source, 'checkout') ?? memory.get(source, 'system')) === undefined &&
     (!memory.isSupported || deployed.length > 0)
   ) {
     const older = packPath(disk, source, pathClass, options);
     if (!memory.isSupported || deployed.includes(older?.hash ?? '')) return older;
   }
-  const owned = withFirstOwner(reading, source, usesOf(reading, source));
+  const uses = usesOf(reading, source);
+  const owned =
+    withMacOwners(reading, { source, uses, isData: pathClass !== 'config' }) ??
+    withFirstOwner(reading, source, uses);
   return packPath(owned, source, pathClass, { ...options, keepsExecutors: true });
 }
 

@@ -170,6 +170,21 @@ describe('the launcher', () => {
     expect(await run(['daemon'], { file, env })).toMatchObject({ code: 0, err: '' });
   });
 
+  test.each([
+    ['Darwin arm64', '24.21.0', 'daemon', 'the daemon runs only on Linux'],
+    ['Darwin arm64', '22.11.0', 'status', 'needs Node.js 22.12 or later'],
+    ['Darwin arm64', '22.12.0', 'status', /^v22.12.0/],
+    ['Darwin x86_64', '26.1.0', 'status', /^v26.1.0/],
+    ['MINGW64_NT-10.0 x86_64', '24.21.0', 'status', 'only inside WSL'],
+  ])('on %s with Node %s, %s gives %s', async (system, version, verb, expected) => {
+    const file = await fakePackage();
+    await cp(launcher, join(file, '../../build/cli/shoal.cjs'));
+    const env = { PATH: await pathWithNode(version) };
+    await writeFile(join(folder, 'other/uname'), `#!/bin/sh\necho ${system}\n`, { mode: 0o755 });
+    const { out, err } = await run([verb], { file, env });
+    expect(out + err).toMatch(expected);
+  });
+
   test('says what to do where an installed package was not built', async () => {
     const copy = await fakePackage();
     const outcome = await run(['status'], { file: copy });

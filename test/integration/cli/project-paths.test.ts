@@ -229,3 +229,39 @@ test('the origin has the remote without its credentials, and the folder', () => 
   });
   expect(projectDisk.origin(project({}).directory)).toBeUndefined();
 });
+
+test("a Mac's private files are usable in their containers, and a teammate on Linux ships the same", () => {
+  const names = ['conf/key', 'conf/acme.json', 'conf/.DS_Store', 'conf/._key', 'db/a.db'];
+  const { directory } = project(Object.fromEntries(names.map((name) => [name, 'x'])));
+  execFileSync('chmod', ['-R', 'go=', directory]);
+  const volumes = ['conf', 'db', 'new'].map((name) => ({
+    type: 'bind',
+    source: join(directory, name),
+    target: `/${name}`,
+    read_only: name === 'conf',
+  }));
+  const read = (uid, service = {}, States = {}) => {
+    const status = (path) => projectDisk.status(path) && { ...projectDisk.status(path), uid };
+    const model = { name: 'shop', services: { app: { volumes, ...service } } };
+    const { paths, states, findings } = readProjectPaths(
+      { model, directory, isRelativeSource: () => false },
+      { ...projectDisk, status, isMac: uid === 501 },
+      {},
+      { Supported: true, States, Trees: [], Others: [], FilledVolumes: [] },
+    );
+    const files = paths
+      .flatMap(({ tree }) => (tree ? decodeTree(tree.archive) : []))
+      .map((one) => `/${one.path} ${one.uid} ${one.mode.toString(8)}`);
+    return { files: files.join(', '), states, findings };
+  };
+  const first = read(501);
+  expect(first.files).toBe('/ 0 755, /acme.json 0 600, /key 0 644, / 0 777, /a.db 0 666');
+  expect(first.states['./new']).toContain('"owner":"0:0:777"');
+  expect(first.findings[0].message).toContain('./conf has the mode 700 here and gets 755');
+  expect(read(1000, {}, first.states).files).toBe(first.files);
+  expect(read(501, { user: '70:70' })).toMatchObject({
+    files: '/ 70 700, /acme.json 70 600, /key 70 600, / 70 700, /a.db 70 600',
+    findings: [],
+  });
+  expect(read(501, {}, read(1000).states).files).toContain('/key 1000 600');
+});

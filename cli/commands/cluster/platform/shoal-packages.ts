@@ -39,7 +39,9 @@ export async function openPackages(
     known.set(field('Architecture'), Promise.resolve(bytes));
   }
   const missing = (architecture: string): string | undefined =>
-    known.has(architecture) || runtimePins.has(architecture) ? undefined : unsupported(architecture);
+    known.has(architecture) || runtimePins.has(architecture)
+      ? undefined
+      : unsupported(architecture);
   const read = (architecture: string): Promise<Uint8Array> => {
     const bytes = known.get(architecture) ?? buildOwnPackage(version, architecture, signal);
     known.set(architecture, bytes);
@@ -64,7 +66,11 @@ async function runtimeFor(architecture: string, signal: AbortSignal): Promise<No
   }
 }
 
-async function buildOwnPackage(version: string, architecture: string, signal: AbortSignal): Promise<Uint8Array> {
+async function buildOwnPackage(
+  version: string,
+  architecture: string,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
   // A checkout's build then finds it in the cache.
   const runtime = await runtimeFor(architecture, signal);
   // This file is cli/commands/cluster/platform/shoal-packages.ts in a checkout, and a part of build/cli/shoal.cjs elsewhere.
@@ -83,7 +89,11 @@ async function buildOwnPackage(version: string, architecture: string, signal: Ab
   }
 }
 
-async function packageCheckout(root: string, architecture: string, signal: AbortSignal): Promise<Uint8Array> {
+async function packageCheckout(
+  root: string,
+  architecture: string,
+  signal: AbortSignal,
+): Promise<Uint8Array> {
   await using directory = await temporaryDirectory('shoal-package-');
   const program = paths.join(root, 'deploy/package/main.ts');
   const args = [...process.execArgv, program, '--arch', architecture, directory.path];

@@ -14,6 +14,7 @@ import type { StackOrigin } from '../../../../proto/http/stacks.ts';
 import type { FileStatus, ProjectDisk } from '../../../compose/paths/disk.ts';
 
 export const projectDisk: ProjectDisk = {
+  isMac: process.platform === 'darwin',
   status: (path) => orMissing(path, () => statusOf(lstatSync(path))),
   list: (path) => named(path, () => readdirSync(path)),
   read: (path) => named(path, () => readFileSync(path)),

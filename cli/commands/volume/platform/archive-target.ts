@@ -43,9 +43,12 @@ export async function saveArchive(
     throw new CliError(`cannot write ${printable(path)}: ${writeFailure(error)}`, undefined, error);
   }
   const keepsOwners = isFile || process.geteuid?.() === 0;
-  return keepsOwners
+  const warnings = keepsOwners
     ? []
     : ['the files now belong to you: to keep their owners, export to a .tar file'];
+  if (!isFile && process.platform === 'darwin')
+    warnings.push('of names that differ only in case, macOS keeps one: a .tar file keeps all');
+  return warnings;
 }
 
 async function store(

@@ -24,9 +24,12 @@ export function startTar(
   if (!/GNU tar|bsdtar/.test(version))
     throw new CliError('a directory needs GNU tar or BSD tar: install the package tar');
   const gnu = [...tarAttributes, action === 'pack' ? '--sparse' : '--warning=no-timestamp'];
+  // Linux refuses the attributes of macOS, such as com.apple.provenance, and the two have different ACLs.
+  const mac = ['--no-xattrs', '--no-acls'];
   const args = [
     ...tarPipe,
-    ...(version.includes('GNU tar') ? gnu : []),
+    ...(version.includes('GNU tar') ? gnu : ['--no-fflags']),
+    ...(process.platform === 'darwin' ? mac : []),
     ...(action === 'pack'
       ? ['-c', '--format=posix', '--no-recursion', '--null', '-T', '-']
       : ['-xpB']),
