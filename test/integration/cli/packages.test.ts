@@ -1,4 +1,4 @@
-import { mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
+import { cp, mkdir, mkdtemp, readFile, rm, symlink, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
@@ -35,6 +35,8 @@ beforeAll(async () => {
     await writeFile(join(directory, 'npm', file), `${file}\n`);
   }
   await symlink(join(root, 'deploy/package'), join(directory, 'npm/deploy/package'));
+  const memory = 'deploy/systemd/memory';
+  await cp(join(root, memory), join(directory, 'npm', memory), { recursive: true });
 });
 
 afterAll(() => rm(directory, { recursive: true }));
@@ -45,6 +47,7 @@ test("an installed package builds itself again, without the machine's settings",
   expect(first).toContain('usr/share/doc/shoal/deploy/examples/a/compose.yaml');
   expect(first).not.toMatch(/\.env|\._/);
   expect(first).toContain(longName);
+  expect(first).toContain('docker.service.d/10-shoal-memory.conf');
 
   await writeFile(join(directory, 'installed/etc/default/shoal'), 'SHOAL_LOG_LEVEL=debug\n');
   const home = join(directory, 'installed/usr/lib/shoal');

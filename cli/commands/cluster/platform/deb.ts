@@ -123,6 +123,10 @@ async function addHostFiles(tree: DebArchive, root: string): Promise<void> {
     'usr/share/man/man1/shoal.1.gz': zlib.gzipSync(await read('build/shoal.1')),
   };
   for (const [path, content] of Object.entries(files)) tree.addFile(path, content);
+  for (const unit of ['system.slice', 'docker.service', 'containerd.service']) {
+    const dropIn = await read(`deploy/systemd/memory/${unit}.conf`);
+    tree.addFile(`lib/systemd/system/${unit}.d/10-shoal-memory.conf`, dropIn);
+  }
 }
 
 /** A file of an `ar` archive: name, time, owner, group, mode and size, then the content at an even length. */
