@@ -10,6 +10,8 @@ import { StackRuns } from './stack-runs.ts';
 export interface Session {
   readonly name: string;
   readonly role: ApiRole;
+  /** The stacks to which the token is limited. Undefined for a token of the whole cluster. */
+  readonly stacks: readonly string[] | undefined;
   /** Whether the role may scale, roll back and drain. The server decides; this only hides buttons. */
   readonly mayOperate: boolean;
   readonly mayReadLogs: boolean;
@@ -35,12 +37,13 @@ export async function logIn(token: string, onRejected: () => void): Promise<Sess
   if (!/^[!-~]+$/.test(token))
     throw new Error('this is not a token: a token is one word of ASCII characters');
   const trial = new Client(token, forgetToken);
-  const { Name, Role } = await trial.get<ResponseOf<'GET /shoal/whoami'>>('/shoal/whoami');
+  const { Name, Role, Stacks } = await trial.get<ResponseOf<'GET /shoal/whoami'>>('/shoal/whoami');
   sessionStorage.setItem(tokenKey, token);
   const client = new Client(token, onRejected);
   return {
     name: Name,
     role: Role,
+    stacks: Stacks,
     mayOperate: Role === 'operator' || Role === 'admin',
     mayReadLogs: Role !== 'monitor',
     client,

@@ -32,7 +32,7 @@ const connections = {
 } as const;
 
 export function Sidebar({ section, problems, onSkip, onLogOut }: SidebarProps): VNode {
-  const { name, role, feed } = useSession();
+  const { name, role, stacks, feed } = useSession();
   const { tone, label } = connections[feed.connection.value.kind];
   return (
     <header class="sidebar">
@@ -50,7 +50,7 @@ export function Sidebar({ section, problems, onSkip, onLogOut }: SidebarProps): 
       <div class="account">
         <div class="who">
           <strong>{name}</strong>
-          <span class="muted">{role}</span>
+          <span class="muted">{stacks ? `${role} of ${stacks.join(', ')}` : role}</span>
         </div>
         <ThemeSwitch />
         <button type="button" class="quiet" aria-label="Log out" title="Log out" onClick={onLogOut}>

@@ -79,8 +79,9 @@ export function NodePage({
 }
 
 /** One button for both directions, so that it keeps the keyboard's focus when the node changes. */
-function Availability({ node }: { readonly node: NodeSummary }): VNode {
-  const { client } = useSession();
+function Availability({ node }: { readonly node: NodeSummary }): VNode | null {
+  const { client, stacks } = useSession();
+  if (stacks !== undefined) return null;
   const isActive = node.Availability === 'active';
   return (
     <Action

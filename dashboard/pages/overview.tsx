@@ -1,3 +1,4 @@
+import { useSession } from '../api/session.ts';
 import { useHosts } from '../api/use-hosts.ts';
 import { useRoute } from '../api/use-live.ts';
 import { UnmeasuredHosts } from '../components/missing-nodes.tsx';
@@ -31,8 +32,7 @@ interface Props {
 export function OverviewPage({ cluster }: Props): VNode {
   const { nodes, services } = cluster;
   const hosts = useHosts();
-  const { data: risks, error } = useRoute('GET /shoal/risks', {}, '', risksPollMs);
-  const openRisks = risks?.filter(({ Accepted }) => Accepted === undefined).length;
+  const limit = useSession().stacks?.join(', ');
   const stacks = new Set(services.map(({ Stack }) => Stack).filter((name) => name !== ''));
   const subtitle = [
     count(nodes.length, 'node'),
@@ -41,9 +41,17 @@ export function OverviewPage({ cluster }: Props): VNode {
   ];
   return (
     <Page title="Overview" subtitle={subtitle.join(' · ')}>
-      <Problems cluster={cluster} openRisks={openRisks} />
-      <LoadError error={error} />
-      <RisksCard risks={risks ?? []} />
+      {limit === undefined ? (
+        <ProblemsAndRisks cluster={cluster} />
+      ) : (
+        <>
+          <p class="muted">
+            This token is limited to {limit}. Other stacks, the problems of nodes, and risks are not
+            shown.
+          </p>
+          <Problems cluster={cluster} openRisks={undefined} />
+        </>
+      )}
       <Totals cluster={cluster} hosts={hosts} />
       <UnmeasuredHosts hosts={hosts} />
       <div class="columns">
@@ -60,6 +68,18 @@ export function OverviewPage({ cluster }: Props): VNode {
         </div>
       </div>
     </Page>
+  );
+}
+
+function ProblemsAndRisks({ cluster }: Props): VNode {
+  const { data: risks, error } = useRoute('GET /shoal/risks', {}, '', risksPollMs);
+  const openRisks = risks?.filter(({ Accepted }) => Accepted === undefined).length;
+  return (
+    <>
+      <Problems cluster={cluster} openRisks={openRisks} />
+      <LoadError error={error} />
+      <RisksCard risks={risks ?? []} />
+    </>
   );
 }
 

@@ -103,6 +103,7 @@ import type { TreeKeeper } from '../trees/tree-keeper.ts';
 import { attempt } from './stacks/draft.ts';
 import { unreportedLosses, withEmptyStarts } from './volumes/empty-start.ts';
 import { ClusterRestoreControl } from './volumes/cluster-restore-control.ts';
+import { viewFor } from './scope/scoped-view.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
@@ -366,7 +367,9 @@ export class ControlApi implements ClusterApi {
   }
 
   timeline(context: RequestContext, query: TimelineQuery): Promise<TimelineReport> {
-    return this.#read(context, (view) => timelineReport(view, this.#parts.timeline(), query));
+    return this.#read(context, (view) =>
+      timelineReport(view, this.#parts.timeline(), query, context.scope),
+    );
   }
 
   listTasks(context: RequestContext, filters: Filters): Promise<RowList<TaskView>> {
@@ -383,12 +386,12 @@ export class ControlApi implements ClusterApi {
   // Network reads skip the read barrier: they are listed together with the engine's local networks,
   // which must be available without a leader.
 
-  async listNetworks(): Promise<readonly NetworkView[]> {
-    return allNetworks(this.#parts.proposer.view).map(networkView);
+  async listNetworks(context: RequestContext): Promise<readonly NetworkView[]> {
+    return allNetworks(viewFor(this.#parts.proposer.view, context)).map(networkView);
   }
 
-  async getNetwork(_: RequestContext, ref: string): Promise<NetworkView> {
-    return networkView(findNetwork(this.#parts.proposer.view, ref));
+  async getNetwork(context: RequestContext, ref: string): Promise<NetworkView> {
+    return networkView(findNetwork(viewFor(this.#parts.proposer.view, context), ref));
   }
 
   /**
@@ -432,7 +435,7 @@ export class ControlApi implements ClusterApi {
 
   async #read<Result>(context: RequestContext, read: (view: StoreView) => Result): Promise<Result> {
     await this.#parts.proposer.barrier(context.signal);
-    return read(this.#parts.proposer.view);
+    return read(viewFor(this.#parts.proposer.view, context));
   }
 }
 

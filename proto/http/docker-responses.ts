@@ -27,6 +27,8 @@ export interface Info {
   readonly Driver: string;
   readonly Architecture: string;
   readonly Warnings: readonly string[] | null;
+  /** Shoal's addition: the stacks to which the caller's token is limited. */
+  readonly TokenStacks?: readonly string[];
   readonly Swarm: {
     readonly NodeID: string;
     readonly NodeAddr: string;

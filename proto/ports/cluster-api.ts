@@ -145,6 +145,8 @@ export interface ClusterEvent {
   readonly id: string;
   readonly attributes: ReadonlyMap<string, string>;
   readonly timeMs: number;
+  /** The stack that owns the object. It selects the events for a stack token, and is not published. */
+  readonly stack?: string | undefined;
 }
 
 /** Options of a service update. */
@@ -229,6 +231,8 @@ export type LogMessage =
  * Objects are found by full id, then exact name, then unique id prefix (`ambiguous` if several
  * match). Reads are linearizable, except those of networks: these need no leader, and reflect at
  * least the writes made through the same manager.
+ *
+ * With a `scope` in the context, reads treat the objects of other stacks as missing.
  *
  * Errors are `ShoalError`s: `notFound {kind, ref}`, `ambiguous {kind, ref, matches}`, `nameConflict
  * {kind, name, id}`, `portConflict {port, protocol, service, id, mode}`, `invalidSpec {field}`,

@@ -1,4 +1,6 @@
 import type { RequestContext } from '../../common/ports/api-call.ts';
+import type { StackScope } from '../../common/pure/stack-scope.ts';
+import type { ServiceSpec } from '../gen/specs.ts';
 
 /** A task, as the container routes need it. */
 export interface TaskContainer {
@@ -22,21 +24,23 @@ export interface TaskContainer {
   readonly tty: boolean;
 }
 
-/** Finds the containers of tasks. Lookups read this manager's own state, so they need no leader. */
+/** Finds the containers of tasks. Lookups read this manager's own state, so they need no leader. With a `scope`, they find only its tasks. */
 export interface TaskContainerApi {
   /**
    * Resolves `SERVICE.SLOT`, `SERVICE.NODE`, a container's full name, or at least 12 digits of its id.
    * @returns undefined if `ref` names no service and no task's container
    * @throws ShoalError `notFound` if the service has no such task, `invalidArgument` if `ref` is ambiguous
    */
-  find(ref: string): TaskContainer | undefined;
+  find(ref: string, scope?: StackScope): TaskContainer | undefined;
   /**
    * The running task with the lowest slot, of the service with this name or id.
    * @returns undefined if there is no such service
    * @throws ShoalError `conflict` if no task runs
    */
   firstRunning(service: string): TaskContainer | undefined;
-  ofTask(taskId: string): TaskContainer | undefined;
+  ofTask(taskId: string, scope?: StackScope): TaskContainer | undefined;
+  /** The spec from which the task was created. */
+  specOf(context: RequestContext, taskId: string): ServiceSpec | undefined;
   /** Adds `text` to the timeline of the service, under the caller's name. */
   recordAccess(context: RequestContext, serviceId: string, text: string): Promise<void>;
 }

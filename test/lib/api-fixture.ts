@@ -80,6 +80,7 @@ export interface AskOptions {
   readonly headers?: Readonly<Record<string, string>>;
   readonly signal?: AbortSignal;
   readonly role?: Caller['role'];
+  readonly scope?: Caller['scope'];
 }
 
 const caller: Caller = {
@@ -139,7 +140,11 @@ export class ApiFixture {
       body: (bytesMax: number) => Promise.resolve(body.length > bytesMax ? undefined : body),
       signal: options.signal ?? new AbortController().signal,
     };
-    return await this.handler(request, { ...caller, role: options.role ?? caller.role });
+    return await this.handler(request, {
+      ...caller,
+      role: options.role ?? caller.role,
+      scope: options.scope,
+    });
   }
 
   /**

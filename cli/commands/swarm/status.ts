@@ -57,11 +57,12 @@ export async function runStatus(
   const answer = await getDocker(context.api, '/info', signal);
   const info = readInfo(answer);
   const isAsked = info.swarmState === 'active' && info.isManager;
+  const stacks = answer?.TokenStacks?.join(', ');
   const [lists, listed, risks, isRehearsal, encryption, addresses] = isAsked
     ? await Promise.all([
         orRefusal(askSwarm(context, flags, signal)),
         orRefusal(unlessOld(callRoute(context, 'GET /shoal/problems', {}, signal))),
-        askRisks(context, signal),
+        stacks === undefined ? askRisks(context, signal) : undefined,
         askRehearsal(context, signal),
         askEncryption(context, signal),
         askFloating(context, signal),
@@ -97,6 +98,10 @@ export async function runStatus(
     const isKnown = known !== undefined && refusal === undefined;
     context.out(renderStatus({ info, ...views, problems, risks, volumeProblems, nowMs, isKnown }));
   }
+  if (stacks !== undefined)
+    context.err(
+      `This token is limited to ${printable(stacks)}. Other stacks, the problems of nodes, and risks are not shown.\n`,
+    );
   if (refusal !== undefined) throw refusal;
   const isOld = isAsked && known === undefined;
   if (flags.check === true) check(info, problems, isOld);

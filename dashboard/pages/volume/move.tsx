@@ -26,9 +26,9 @@ async function postMove(client: Client, request: VolumeMoveRequest): Promise<Vol
 
 /** The request never sets `Overwrite`, so the manager refuses a move that would lose data. Shoal never moves a host path. */
 export function MoveAction({ cluster, volume }: MoveProps): VNode | null {
-  const { client } = useSession();
+  const { client, stacks } = useSession();
   const { Name, Home, Services } = volume;
-  if (Home === undefined || Name.startsWith('/') || isOperating(volume)) return null;
+  if (stacks || Home === undefined || Name.startsWith('/') || isOperating(volume)) return null;
   const run = async (form: FormData): Promise<void> => {
     const Node = form.get('node');
     if (typeof Node !== 'string') throw new Error('there is no node to move to');
@@ -96,14 +96,14 @@ function Effects(request: { readonly Name: string; readonly Node: string }): VNo
 
 /** The progress of a move, a restore, or a backup that stops the tasks. */
 export function OperationCard({ volume }: { readonly volume: ClusterVolume }): VNode | null {
-  const { client } = useSession();
+  const { client, stacks } = useSession();
   const { Name, Home, Operation, Copies } = volume;
   if (Operation === undefined) return null;
   const activities = Copies.flatMap(({ Activity }) => Activity ?? []);
   const activity = activities.find(({ DoneBytes }) => DoneBytes > 0) ?? activities[0];
   const { Text = '', DoneBytes = 0, TotalBytes = 0 } = activity ?? {};
   const cancel = async (): Promise<void> => void (await postMove(client, { Name, Cancel: true }));
-  const aside = Operation.Kind === 'move' && (
+  const aside = stacks === undefined && Operation.Kind === 'move' && (
     <Action verb="Stop moving" subject={Name} run={cancel}>
       <p>The home stays on {Home?.Node}, and no data is lost.</p>
       {Operation.Automatic && (

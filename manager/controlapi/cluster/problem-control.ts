@@ -14,6 +14,8 @@ import { serviceCondition } from '../../releases/current-condition.ts';
 import { findService } from '../services/service.ts';
 import type { ServiceRow } from '../../store/rows.ts';
 import { pathWarning } from '../../specs/path-warning.ts';
+import { problemsFor } from '../scope/scoped-reports.ts';
+import { viewFor } from '../scope/scoped-view.ts';
 
 /** What the daemon adds to the store's contents. */
 export interface DaemonFacts {
@@ -45,7 +47,8 @@ export class ProblemControl implements ProblemApi {
     this.#slicer = new Slicer(parts.ca.clock);
   }
 
-  async list({ signal }: RequestContext): Promise<readonly Problem[]> {
+  async list(context: RequestContext): Promise<readonly Problem[]> {
+    const { signal } = context;
     let hasLeader = true;
     try {
       await this.#parts.proposer.barrier(signal);
@@ -53,12 +56,17 @@ export class ProblemControl implements ProblemApi {
       if (!isShoalError(error, 'lostQuorum')) throw error;
       hasLeader = false;
     }
-    return await this.#slicer.run(this.#compute(hasLeader, { suggests: true }), signal);
+    const all = await this.#slicer.run(this.#compute(hasLeader, { suggests: true }), signal);
+    return problemsFor(this.#parts.proposer.view, context, all);
   }
 
-  async conditions({ signal }: RequestContext, ref?: string): Promise<readonly ServiceCondition[]> {
+  async conditions(
+    { signal, scope }: RequestContext,
+    ref?: string,
+  ): Promise<readonly ServiceCondition[]> {
     const { proposer, wallMs } = this.#parts;
     await proposer.barrier(signal);
+    const own = viewFor(proposer.view, { scope });
     const judge = ({ id }: ServiceRow): ServiceCondition[] => {
       // The service may have changed since the first step, and must match its tasks.
       const { view } = proposer;
@@ -66,11 +74,11 @@ export class ProblemControl implements ProblemApi {
       return service ? [serviceCondition(view, service, Math.max(view.clusterMs, wallMs()))] : [];
     };
     if (ref !== undefined) {
-      const service = findService(proposer.view, ref);
+      const service = findService(own, ref);
       const [condition] = judge(service);
       return condition ? [{ ...condition, Warning: pathWarning(proposer.view, service) }] : [];
     }
-    return (await this.#slicer.run(mapInSteps(proposer.view.services(), judge), signal)).flat();
+    return (await this.#slicer.run(mapInSteps(own.services(), judge), signal)).flat();
   }
 
   /** The list for the leader's metrics, without a read barrier or suggested changes. */

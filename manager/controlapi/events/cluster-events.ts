@@ -16,6 +16,7 @@ import type { ClusterRow, NodeRow, ServiceRow, TaskRow } from '../../store/rows.
 import { shownState, isRestarting, isUp } from '../../store/task-state.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import { taskName } from '../tasks/task.ts';
+import { stackOf } from '../../releases/stack.ts';
 
 const actions = { create: 'create', update: 'update', delete: 'remove' } as const;
 
@@ -29,9 +30,10 @@ const actions = { create: 'create', update: 'update', delete: 'remove' } as cons
 export function clusterEvents(event: StoreEvent, timeMs: number): readonly ClusterEvent[] {
   const attributes = new Map<string, string>();
   const type = describe(event, attributes);
+  const stack = ownerOf(event) || undefined;
   const events: ClusterEvent[] = [];
   if (type !== undefined && isShown(event, attributes))
-    events.push({ type, action: actions[event.kind], id: event.key, attributes, timeMs });
+    events.push({ type, action: actions[event.kind], id: event.key, attributes, timeMs, stack });
   const health = event.table === Table.tasks && describeHealth(event.before, event.after);
   if (health)
     events.push({
@@ -40,8 +42,18 @@ export function clusterEvents(event: StoreEvent, timeMs: number): readonly Clust
       id: event.key,
       attributes: health,
       timeMs,
+      stack,
     });
   return events;
+}
+
+function ownerOf({ table, before, after }: StoreEvent): string | undefined {
+  let spec;
+  if (table === Table.services) spec = (after ?? before)?.current.spec;
+  else if (table === Table.tasks) spec = (after ?? before)?.revision.spec;
+  else if (table === Table.networks || table === Table.secrets || table === Table.configs)
+    spec = (after ?? before)?.spec;
+  return spec && stackOf(spec);
 }
 
 /**

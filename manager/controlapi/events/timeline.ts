@@ -5,9 +5,11 @@ import type { TimelineReport } from '../../../proto/http/timeline.ts';
 import { readTimeline } from '../../reports/timeline/read-timeline.ts';
 import type { StoreView } from '../../store/view.ts';
 import { findService } from '../services/service.ts';
+import type { StackScope } from '../../../common/pure/stack-scope.ts';
 
 /**
- * Reads the timeline. A service's name also selects the removed services that had it.
+ * Reads the timeline. A service's name also selects the removed services that had it, except for a stack token:
+ * the store does not keep the stack of a removed service.
  *
  * @throws ShoalError `notFound`, `ambiguous`
  */
@@ -15,9 +17,10 @@ export function timelineReport(
   view: StoreView,
   lines: readonly TimelineLine[],
   { service, sinceMs = 0, limit = Infinity }: TimelineQuery,
+  scope?: StackScope,
 ): TimelineReport {
   const select = (removedServices: (ref: string) => readonly string[]): readonly string[] => {
-    const removed = removedServices(service);
+    const removed = scope === undefined ? removedServices(service) : [];
     try {
       return [findService(view, service).id, ...removed];
     } catch (error) {
@@ -29,5 +32,6 @@ export function timelineReport(
     services: service === '' ? undefined : select,
     sinceMs,
     limit,
+    scope,
   });
 }

@@ -26,6 +26,7 @@ import { routeSummary, routeUrls, sumTraffic } from './route-views.ts';
 import { findService } from '../services/service.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { checkRouteSettings } from '../validate/route-settings.ts';
+import { viewFor } from '../scope/scoped-view.ts';
 
 /** Time that `shoal route inspect` waits for each node's report. */
 const routeReportMs = 2_000;
@@ -58,7 +59,7 @@ export class RouteControl implements RouteApi {
   }
 
   async list(context: RequestContext): Promise<readonly RouteSummary[]> {
-    const view = await this.#freshView(context);
+    const view = viewFor(await this.#freshView(context), context);
     const certificates = this.#parts.certificates?.statuses();
     const settings = routeSettingsOf(view);
     return view.servicesWithRoutes().flatMap((row) => {
@@ -69,7 +70,7 @@ export class RouteControl implements RouteApi {
   }
 
   async inspect(context: RequestContext, ref: string): Promise<RouteDetails> {
-    const view = await this.#freshView(context);
+    const view = viewFor(await this.#freshView(context), context);
     const row = findService(view, ref);
     const { route, name } = row.current.spec;
     if (route === undefined) {

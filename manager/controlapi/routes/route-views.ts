@@ -34,8 +34,8 @@ export function routeSummary(
   const taken = route.hosts.flatMap((host) => {
     const owner = routeOwner(view, host, route.path);
     if (owner === undefined || owner === row.id) return [];
-    const name = view.service(asId<'service'>(owner))?.current.spec.name ?? owner;
-    return `service ${name} has taken ${host}${route.path}`;
+    const name = view.service(asId<'service'>(owner))?.current.spec.name;
+    return `${name === undefined ? 'another service' : `service ${name}`} has taken ${host}${route.path}`;
   });
   const holds = row.current.spec.scaling?.min === 0;
   const isIdle = endpoints.length === 0 && !holds && taken.length < route.hosts.length;

@@ -11,6 +11,7 @@ import {
   updateSecretChange,
 } from './secret.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
+import { viewFor } from '../scope/scoped-view.ts';
 
 /** Implements the API for secrets, or for configs, on a manager. */
 export class SecretControl implements SecretApi {
@@ -34,14 +35,14 @@ export class SecretControl implements SecretApi {
   async list(context: RequestContext, filters: Filters): Promise<RowList<SecretView>> {
     const { proposer } = this.#parts;
     await proposer.barrier(context.signal);
-    const rows = filterSecrets(proposer.view, this.#kind, filters);
+    const rows = filterSecrets(viewFor(proposer.view, context), this.#kind, filters);
     return new ViewList(rows, (row) => this.#viewOf(row));
   }
 
   async get(context: RequestContext, ref: string): Promise<SecretView> {
     const { proposer } = this.#parts;
     await proposer.barrier(context.signal);
-    return this.#viewOf(findSecret(proposer.view, this.#kind, ref));
+    return this.#viewOf(findSecret(viewFor(proposer.view, context), this.#kind, ref));
   }
 
   update(context: RequestContext, ref: string, version: number, input: SecretInput): Promise<void> {

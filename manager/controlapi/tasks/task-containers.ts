@@ -16,6 +16,9 @@ import { taskName } from './task.ts';
 import { isUp, shownState } from '../../store/task-state.ts';
 import { awaitsRestart } from '../../specs/exits.ts';
 import { isKeptStopped } from '../../specs/stopped.ts';
+import type { StackScope } from '../../../common/pure/stack-scope.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { viewFor } from '../scope/scoped-view.ts';
 
 /** Finds the containers of tasks by the names that users type, and records who uses them. */
 export class TaskContainers implements TaskContainerApi {
@@ -25,8 +28,8 @@ export class TaskContainers implements TaskContainerApi {
     this.#parts = parts;
   }
 
-  find(ref: string): TaskContainer | undefined {
-    const { view } = this.#parts.proposer;
+  find(ref: string, scope?: StackScope): TaskContainer | undefined {
+    const view = viewFor(this.#parts.proposer.view, { scope });
     const found = ref.includes('.') ? findByName(view, ref) : findById(view, ref);
     return found ?? findByContainerName(view, ref);
   }
@@ -48,10 +51,14 @@ export class TaskContainers implements TaskContainerApi {
     );
   }
 
-  ofTask(taskId: string): TaskContainer | undefined {
-    const { view } = this.#parts.proposer;
+  ofTask(taskId: string, scope?: StackScope): TaskContainer | undefined {
+    const view = viewFor(this.#parts.proposer.view, { scope });
     const task = view.task(asId<'task'>(taskId));
     return task && containerOf(view, task);
+  }
+
+  specOf(context: RequestContext, taskId: string): ServiceSpec | undefined {
+    return viewFor(this.#parts.proposer.view, context).task(asId(taskId))?.revision.spec;
   }
 
   /** The change set is empty: the timeline keeps its actor and reason. */

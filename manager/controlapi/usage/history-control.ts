@@ -23,6 +23,7 @@ import { findService } from '../services/service.ts';
 import type { SubmitParts } from '../../proposer/submit.ts';
 import { marksOf } from './history-marks.ts';
 import { measured, mergeHistory } from './merge-history.ts';
+import { viewFor } from '../scope/scoped-view.ts';
 
 /** Time that a request waits for each node. The nodes answer from memory. */
 const answerMs = 2_000;
@@ -71,7 +72,7 @@ export class HistoryControl implements HistoryApi {
   async ofService(context: RequestContext, ref: string, range: HistoryRange): Promise<History> {
     await this.#parts.proposer.barrier(context.signal);
     const { view } = this.#parts.proposer;
-    const { id, createdAtMs } = findService(view, ref);
+    const { id, createdAtMs } = findService(viewFor(view, context), ref);
     // Any node may have run its tasks or served its route.
     const subject = { key: id, serviceId: id, createdAtMs, nodes: view.nodes() };
     return await this.#history(context, subject, range);
@@ -133,7 +134,9 @@ export class HistoryControl implements HistoryApi {
         Missing: [...missing, ...incomplete],
       };
     };
-    return this.#histories.run(`${key} ${range}`, build, context.signal);
+    // A node's marks name services, so only callers with the same stacks share a result.
+    const stacks = context.scope?.stacks.join() ?? '';
+    return this.#histories.run(`${key} ${range} ${stacks}`, build, context.signal);
   }
 
   async #gather<Report>(

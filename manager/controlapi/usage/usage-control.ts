@@ -17,6 +17,7 @@ import type { StoreView } from '../../store/view.ts';
 import { findNode } from '../nodes/node.ts';
 import { findService } from '../services/service.ts';
 import type { SubmitParts } from '../../proposer/submit.ts';
+import { viewFor } from '../scope/scoped-view.ts';
 
 /** A node's figures, or the reason why it has none. */
 type NodeAnswer = readonly ServiceUsageReport[] | Required<Pick<MissingNode, 'Code' | 'Reason'>>;
@@ -37,9 +38,10 @@ export class UsageControl implements UsageApi {
     this.#answers = new RecentResults(parts.wallMs, limits.usageReuseMs);
   }
 
-  async measure({ signal }: RequestContext, scope: UsageScope): Promise<ClusterUsage> {
+  async measure(context: RequestContext, scope: UsageScope): Promise<ClusterUsage> {
+    const { signal } = context;
     await this.#parts.proposer.barrier(signal);
-    const { view } = this.#parts.proposer;
+    const view = viewFor(this.#parts.proposer.view, context);
     const serviceIds = new Set<string>(scope.services.map((ref) => findService(view, ref).id));
     const answers = await Promise.all(
       nodesToAsk(view, scope.nodes, serviceIds).map(async (node) => ({
@@ -57,9 +59,9 @@ export class UsageControl implements UsageApi {
         Missing.push({ ...names, ...answer });
         continue;
       }
-      const wanted = answer.filter(
-        (each) => serviceIds.size === 0 || serviceIds.has(each.serviceId),
-      );
+      const wanted = answer
+        .filter((each) => context.scope === undefined || view.service(asId(each.serviceId)))
+        .filter((each) => serviceIds.size === 0 || serviceIds.has(each.serviceId));
       const Capacity = { CPUs: nanoCpus / 1e9, MemoryBytes: memoryBytes };
       Nodes.push({ ...names, ...sumOf(wanted), Capacity });
       reports.push(...wanted);

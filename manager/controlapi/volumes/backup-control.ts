@@ -54,6 +54,7 @@ import { repositorySpec, repositoryWarnings, shownLocation } from './repository-
 import { findSnapshot } from './restore-plan.ts';
 import { RestoreStarter } from './begin-restore.ts';
 import type { VolumeParts } from './survey.ts';
+import { ownsVolume } from '../../releases/owners.ts';
 
 const passwordBytes = 24;
 
@@ -141,11 +142,11 @@ export class BackupControl implements VolumeBackupApi {
     };
   }
 
-  async status({ signal }: RequestContext, given: string): Promise<BackupStatus> {
+  async status({ signal, scope }: RequestContext, given: string): Promise<BackupStatus> {
     await this.#parts.proposer.barrier(signal);
     const name = cleanPath(given);
     const volume = volumeRow(this.#view, name);
-    if (volume === undefined) throw noHome(name);
+    if (volume === undefined || !ownsVolume(this.#view, scope, name)) throw noHome(name);
     const keep = retentionInForce(this.#view, volume);
     return {
       ...backupStatus(volume.backups),
@@ -162,7 +163,7 @@ export class BackupControl implements VolumeBackupApi {
       const readOnly = whyReadOnly(view);
       if (readOnly !== undefined) throw new ShoalError('failedPrecondition', readOnly);
       const stored = volumeRow(view, name) && storedBackups(view, name);
-      if (stored === undefined) throw noHome(name);
+      if (stored === undefined || !ownsVolume(view, context.scope, name)) throw noHome(name);
       const state = { ...stored.state, requested: stored.state.requested + 1 };
       const reason = reasonWith('backup requested', name);
       const ops = [stored.put(state)];
@@ -179,9 +180,17 @@ export class BackupControl implements VolumeBackupApi {
     return submitChange(this.#parts, context, clusterBackupRequest);
   }
 
-  async snapshots({ signal }: RequestContext, given: string): Promise<readonly VolumeSnapshot[]> {
+  async snapshots(
+    { signal, scope }: RequestContext,
+    given: string,
+  ): Promise<readonly VolumeSnapshot[]> {
     await this.#parts.proposer.barrier(signal);
     const name = cleanPath(given);
+    if (!ownsVolume(this.#view, scope, name))
+      throw new ShoalError(
+        'permissionDenied',
+        'a stack token sees only the snapshots of volumes that its stacks already have',
+      );
     const all = await this.#list(this.#readerOf(name), name, signal);
     return all.map((one) => ({
       ...snapshotView(one),

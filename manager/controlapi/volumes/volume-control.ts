@@ -26,6 +26,11 @@ import { pruneVolumes } from './prune-volumes.ts';
 import { removeVolume } from './remove-volume.ts';
 import { surveyVolume, surveyVolumes, type VolumeParts } from './survey.ts';
 import { cancelRestore, undoRestore } from './undo-restore.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
+import { describeVolume } from '../../volumes/rules/policy.ts';
+import { ownsVolume } from '../../releases/owners.ts';
+import { volumeProblemsFor, withOwnServices } from '../scope/scoped-reports.ts';
+import { viewFor } from '../scope/scoped-view.ts';
 
 /** The use cases of `shoal volume` that neither move nor back up data. */
 export class VolumeControl implements VolumeApi {
@@ -40,15 +45,24 @@ export class VolumeControl implements VolumeApi {
     { measure, service }: VolumeQuery & { readonly service?: string | undefined },
   ): Promise<readonly ClusterVolume[]> {
     const view = await this.#freshView(context);
-    const slots = service === undefined ? undefined : slotUsesOf(view, findService(view, service));
+    const slots =
+      service === undefined
+        ? undefined
+        : slotUsesOf(view, findService(viewFor(view, context), service));
     const names = slots && [...new Set(slots.flatMap(({ uses }) => uses.map(({ name }) => name)))];
-    return await surveyVolumes(this.#parts, { names, measure }, context.signal);
+    const all = await surveyVolumes(this.#parts, { names, measure }, context.signal);
+    return all
+      .filter(({ Name }) => ownsVolume(view, context.scope, Name))
+      .map((volume) => withOwnServices(view, context, volume));
   }
 
   async inspect(context: RequestContext, name: string, query: VolumeQuery): Promise<ClusterVolume> {
-    await this.#freshView(context);
+    const view = await this.#freshView(context);
     const wanted = { ...query, name: cleanPath(name) };
-    return (await surveyVolume(this.#parts, wanted, context.signal)).volume;
+    if (!ownsVolume(view, context.scope, wanted.name))
+      throw new ShoalError('notFound', `${describeVolume(wanted.name)} not found`);
+    const { volume } = await surveyVolume(this.#parts, wanted, context.signal);
+    return withOwnServices(view, context, volume);
   }
 
   async problems(
@@ -56,7 +70,8 @@ export class VolumeControl implements VolumeApi {
     { measure }: VolumeQuery,
   ): Promise<readonly VolumeProblem[]> {
     const view = await this.#freshView(context);
-    const problems = volumeProblems(view, Math.max(view.clusterMs, this.#parts.wallMs()));
+    const all = volumeProblems(view, Math.max(view.clusterMs, this.#parts.wallMs()));
+    const problems = volumeProblemsFor(view, context, all);
     if (!measure) return problems;
     const names = problems.filter(isChoice).map(({ Volume }) => Volume);
     const volumes = await surveyVolumes(this.#parts, { names, measure }, context.signal);

@@ -5,8 +5,9 @@ import type { TimelineEntry, TimelineReport } from '../../../proto/http/timeline
 import type { StoreView } from '../../store/view.ts';
 import { factsOf, type Fact } from './facts.ts';
 import { History } from './history.ts';
-import { parseLines } from './records.ts';
+import { parseLines, type TimelineRecord } from './records.ts';
 import { taskSentence, type TaskClause } from './task-sentences.ts';
+import { isInScope, type StackScope } from '../../../common/pure/stack-scope.ts';
 
 export interface TimelineSelection {
   /**
@@ -19,6 +20,8 @@ export interface TimelineSelection {
   readonly sinceMs: number;
   /** Keeps only this many of the newest entries. */
   readonly limit: number;
+  /** Keeps only the releases of these stacks, and the entries of the services that the view has. */
+  readonly scope?: StackScope | undefined;
 }
 
 /** A fact and the later ones that were folded into it. */
@@ -37,7 +40,7 @@ const foldMs = 10_000;
 export function readTimeline(
   view: StoreView,
   lines: readonly TimelineLine[],
-  { services, sinceMs, limit }: TimelineSelection,
+  { services, sinceMs, limit, scope }: TimelineSelection,
 ): TimelineReport {
   const records = parseLines(lines, sinceMs);
   const history = new History(view, records);
@@ -48,7 +51,7 @@ export function readTimeline(
   for (const record of records) {
     const { line } = record;
     if (line.wallMs < sinceMs) continue;
-    for (const fact of factsOf(history, record)) {
+    for (const fact of factsIn(scope, history, record)) {
       if (!isSelected(fact, line) || foldInto(newest.get(fact.serviceId), fact, line)) continue;
       const { named = [], unnamed = 0 } = fact.tasks ?? {};
       const entry = { line, fact, named: [...named], unnamed, actor: line.actor };
@@ -60,6 +63,20 @@ export function readTimeline(
     Start: formatRfc3339(lines[0]?.wallMs ?? view.clusterMs),
     Entries: entries.slice(Math.max(0, entries.length - limit)).map((one) => entryOf(history, one)),
   };
+}
+
+function factsIn(
+  scope: StackScope | undefined,
+  history: History,
+  record: TimelineRecord,
+): readonly Fact[] {
+  const facts = factsOf(history, record);
+  if (scope === undefined) return facts;
+  return facts.filter(({ kind, serviceId }) =>
+    kind === 'release'
+      ? record.rows.every(({ table, id }) => table !== 'stacks' || isInScope(scope, id))
+      : history.view.service(asId(serviceId)) !== undefined,
+  );
 }
 
 /** Selects facts about the services, and about a node from the time that it got one of their tasks. */

@@ -15,6 +15,7 @@ export interface StackRule {
 }
 
 const shared: StackRule = { limit: 'shared' };
+const inView: StackRule = { limit: 'view' };
 const ofStack: StackRule = { limit: 'stack' };
 
 /** The key is a route's method and path. */
@@ -24,6 +25,56 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'HEAD /_ping': shared,
   'GET /version': shared,
   'GET /shoal/whoami': shared,
+  'GET /nodes': shared,
+  'GET /nodes/:id': shared,
+  'GET /shoal/node-versions': shared,
+  'GET /shoal/usage/hosts': shared,
+  'GET /shoal/route-ca': shared,
+  'GET /info': { limit: 'handler' },
+  'GET /events': { limit: 'handler' },
+
+  // Services and their tasks.
+  'GET /services': inView,
+  'GET /services/:id': inView,
+  'GET /services/:id/logs': inView,
+  'DELETE /services/:id': inView,
+  'GET /tasks': inView,
+  'GET /tasks/:id': inView,
+  'GET /tasks/:id/logs': inView,
+  'GET /shoal/jobs': inView,
+  'GET /shoal/jobs/:id': inView,
+  'POST /shoal/jobs/:id/run': inView,
+  'POST /shoal/services/:id/promote': inView,
+  'GET /shoal/services/:id/explain': inView,
+  'GET /shoal/services/:id/history': inView,
+  'GET /containers/:id/json': inView,
+  'GET /containers/:id/logs': inView,
+  'GET /containers/:id/stats': inView,
+
+  // What services use.
+  'GET /networks': inView,
+  'GET /networks/:id': inView,
+  'GET /secrets': inView,
+  'GET /secrets/:id': inView,
+  'GET /configs': inView,
+  'GET /configs/:id': inView,
+  'GET /shoal/secrets': inView,
+  'GET /shoal/routes': inView,
+  'GET /shoal/routes/:id': inView,
+  'GET /shoal/volumes': inView,
+  'GET /shoal/volumes/inspect': inView,
+  'GET /shoal/volumes/problems': inView,
+  'GET /shoal/volumes/snapshots': inView,
+  'GET /shoal/volumes/backup': inView,
+  'POST /shoal/volumes/backup': inView,
+
+  // Reports.
+  'GET /shoal/summary': inView,
+  'GET /shoal/problems': inView,
+  'GET /shoal/conditions': inView,
+  'GET /shoal/timeline': inView,
+  'GET /shoal/usage': inView,
+  'GET /shoal/nodes/:id/history': inView,
 
   // Stacks.
   'GET /shoal/stacks/:name': ofStack,

@@ -1,6 +1,7 @@
 import type { TaskContainer, TaskContainerApi } from '../../../proto/ports/task-container-api.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import type { StackScope } from '../../../common/pure/stack-scope.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import type { Call } from '../call.ts';
 import { readWhole } from '../engine-calls.ts';
@@ -32,6 +33,8 @@ export async function resolveTask(
   const { controlAvailable, nodeId } = parts.control.facts();
   const containers = controlAvailable ? containersOf(parts) : undefined;
   if (containers === undefined) return undefined;
+  const { scope } = call.caller;
+  if (scope !== undefined) return resolveInScope(containers, scope, ref, operation);
   if (isOnExec(operation)) return resolveExec(containers, ref);
   let container: TaskContainer | undefined;
   try {
@@ -74,9 +77,30 @@ function containersOf({ control }: ApiParts): TaskContainerApi | undefined {
   }
 }
 
-function resolveExec(containers: TaskContainerApi, ref: string): Resolved | undefined {
+/** A stack token never reaches the local engine, so that engine's containers have no say. */
+function resolveInScope(
+  containers: TaskContainerApi,
+  scope: StackScope,
+  ref: string,
+  operation: OperationName,
+): Resolved {
+  if (isOnExec(operation)) {
+    const exec = resolveExec(containers, ref, scope);
+    if (exec === undefined) throw new ShoalError('notFound', `No such exec instance: ${ref}`);
+    return exec;
+  }
+  const container = containers.find(ref, scope);
+  if (container === undefined) throw new ShoalError('notFound', `No such container: ${ref}`);
+  return { container, id: container.containerId, isLocal: false };
+}
+
+function resolveExec(
+  containers: TaskContainerApi,
+  ref: string,
+  scope?: StackScope,
+): Resolved | undefined {
   const ids = splitExecId(ref);
-  const container = ids && containers.ofTask(ids.taskId);
+  const container = ids && containers.ofTask(ids.taskId, scope);
   return ids && container && { container, id: ids.engineId, isLocal: false };
 }
 

@@ -1,4 +1,5 @@
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { isInScope } from '../../../common/pure/stack-scope.ts';
 import type { ClusterEvent, Filters } from '../../../proto/ports/cluster-api.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { NodeControl } from '../../../proto/ports/node-control.ts';
@@ -79,7 +80,10 @@ async function streamEvents(
   if (ofEngine === undefined && !control.facts().controlAvailable) return undefined;
   const { refusal, past = [], live } = ofEngine ?? nothing;
   if (refusal !== undefined) return refusal;
-  const sources: Source[] = [clusterLines(control, filters, span, past)];
+  const isShown = (event: ClusterEvent): boolean =>
+    (event.type === 'node' || isInScope(call.caller.scope, event.stack)) &&
+    eventPasses(event, filters);
+  const sources: Source[] = [clusterLines(control, isShown, span, past)];
   if (live !== undefined) sources.push(live);
   else if (span.untilMs !== undefined && !span.isOver) sources.push(endAt(clock, span.untilMs));
   return streamReply(mergeStreams(sources, call.request.signal), contentType(call));
@@ -149,12 +153,12 @@ async function tryEngine(
  */
 function clusterLines(
   control: NodeControl,
-  filters: Filters,
+  isShown: (event: ClusterEvent) => boolean,
   span: EventSpan,
   ofEngine: readonly string[],
 ): Source {
   const linesOf = (events: readonly ClusterEvent[]): readonly string[] =>
-    events.filter((event) => eventPasses(event, filters)).map(eventLine);
+    events.filter(isShown).map(eventLine);
   return async function* lines(signal) {
     const events = control.events(signal);
     try {

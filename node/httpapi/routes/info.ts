@@ -28,6 +28,13 @@ export function infoRoutes(parts: ApiParts, engine: EngineCalls): readonly Route
         const answer = await engine.tryJson(call, apiEngineMs);
         const facts = parts.control.facts();
         const swarm = await swarmBlock(parts, facts, call.context);
+        const { scope } = call.caller;
+        if (scope !== undefined) {
+          const known = ownInfo(parts.product, formatRfc3339(parts.clock.wallMs()));
+          const ofEngine = 'value' in answer ? engineIdentity(answer.value) : {};
+          const Swarm = { ...swarm, Warnings: undefined };
+          return jsonReply(200, { ...known, ...ofEngine, Swarm, TokenStacks: scope.stacks });
+        }
         if ('value' in answer && isJsonObject(answer.value)) {
           const warnings = [...warningsOf(answer.value), ...ownWarnings(facts)];
           return jsonReply(200, { ...answer.value, Swarm: swarm, Warnings: warnings });
@@ -41,6 +48,11 @@ export function infoRoutes(parts: ApiParts, engine: EngineCalls): readonly Route
       },
     },
   ];
+}
+
+/** What a stack token learns about the engine. The rest counts the containers of all stacks, and may hold a proxy's password. */
+function engineIdentity(info: JsonValue): JsonRecord {
+  return isJsonObject(info) ? { ServerVersion: info['ServerVersion'], Driver: info['Driver'] } : {};
 }
 
 /** Adds the `WARNING:` prefix, because clients print warnings verbatim. */
@@ -90,7 +102,13 @@ async function clusterFacts(control: NodeControl, context: RequestContext): Prom
     api.listNodes(context, new Map()),
   ]);
   const managers = [...nodes].filter((node) => node.spec.role === NodeRole.manager);
-  return { Nodes: nodes.length, Managers: managers.length, Cluster: writeCluster(cluster) };
+  // The options of the default log driver may hold a credential.
+  const spec = context.scope ? { ...cluster.spec, taskLogDriver: undefined } : cluster.spec;
+  return {
+    Nodes: nodes.length,
+    Managers: managers.length,
+    Cluster: writeCluster({ ...cluster, spec }),
+  };
 }
 
 /**

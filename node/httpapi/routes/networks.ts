@@ -70,6 +70,7 @@ export function explainingLocalNetworks(route: Route, engine: EngineCalls): Rout
       return await route.handle(call);
     } catch (error) {
       if (!isShoalError(error, 'notFound') || error.fields['kind'] !== 'network') throw error;
+      if (call.caller.scope !== undefined) throw error;
       const name = String(error.fields['ref']);
       if (!(await new EngineNetworks(engine, call).isKnownToHave(name))) throw error;
       throw new ShoalError(
@@ -100,7 +101,7 @@ async function listNetworks(scope: Scope): Promise<Response | undefined> {
 
 /** On a manager all networks of the cluster; on a worker those that have a bridge on this node. */
 async function swarmNetworks({ parts, local, call }: Scope): Promise<readonly ShownNetwork[]> {
-  if (parts.control.facts().controlAvailable) {
+  if (parts.control.facts().controlAvailable || call.caller.scope !== undefined) {
     const networks = await parts.control.cluster().listNetworks(call.context);
     return networks.filter(({ meta }) => !isPredefinedNetwork(meta.id));
   }
@@ -165,6 +166,11 @@ async function showNetwork(scope: Scope): Promise<Response | undefined> {
   const wanted = call.request.query.get('scope') ?? '';
   booleanParameter(call.request.query, 'verbose');
   if (wanted === 'local') return undefined;
+  if (call.caller.scope !== undefined) {
+    // The containers on a shared network may belong to any stack.
+    const own = await scope.parts.control.cluster().getNetwork(call.context, refOf(call));
+    return jsonReply(200, writeNetworkResource(own));
+  }
   const network = await (wanted === 'swarm' ? findInSwarm(scope) : findUnlessLocal(scope));
   if (network !== undefined) {
     const bridge = (await local.bridges()).get(network.meta.id);

@@ -19,7 +19,20 @@ export function summaryRoutes({ control }: ApiParts): readonly Route[] {
         api.problems.conditions(context),
       ]);
       const { warnings } = control.facts();
-      return summarize({ warnings, nodes: [...nodes], services: [...services], tasks, conditions });
+      const summary = summarize({
+        warnings,
+        nodes: [...nodes],
+        services: [...services],
+        tasks,
+        conditions,
+      });
+      if (context.scope === undefined) return summary;
+      // A node's warnings may name any stack's networks and volumes.
+      return {
+        ...summary,
+        Warnings: [],
+        Nodes: summary.Nodes.map((node) => ({ ...node, Warnings: [] })),
+      };
     }),
   ];
 }

@@ -1,3 +1,4 @@
+import { authorizeEntry, unprivilegedExec } from '../access/stack-exec.ts';
 import { readBody } from '../body.ts';
 import type { Call, Route } from '../call.ts';
 import { recordAccess } from '../containers/access-record.ts';
@@ -54,11 +55,18 @@ async function serveTask(
       Name: `/${container.fullName}`,
       Config: { Tty: container.tty },
     });
-  const hasOptions = operation === 'execCreate' || operation === 'execStart';
-  const body = hasOptions ? await readBody(call) : undefined;
+  if (!isAdmin && containerOperations[operation].role === 'admin')
+    await authorizeEntry(parts.control.cluster(), call, container);
+  const body = await optionsOf(call, operation);
   await recordAccess(parts, call, { operation, container, body });
   if (!isLocal) return await relay(parts, call, { operation, container, id, body });
   return body && relayAnswer(await engine.forward(call, { body }));
+}
+
+async function optionsOf(call: Call, operation: OperationName): Promise<Uint8Array | undefined> {
+  if (operation === 'execCreate' && call.caller.role !== 'admin')
+    return await unprivilegedExec(call);
+  return operation === 'execCreate' || operation === 'execStart' ? await readBody(call) : undefined;
 }
 
 async function relay(parts: ApiParts, call: Call, request: NodeRequest): Promise<Response> {

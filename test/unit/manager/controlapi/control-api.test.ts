@@ -438,7 +438,7 @@ describe('lists', () => {
 
   test('of networks hold them, and one is found, whether somebody leads or not', async () => {
     const { barriers } = proposer;
-    const names = (await api.listNetworks()).map((network) => network.spec.name);
+    const names = (await api.listNetworks(context)).map((network) => network.spec.name);
     expect(names).toEqual(['ingress', 'host', 'bridge']);
     expect((await api.getNetwork(context, 'ingress')).meta.id).toBe('net1');
     expect((await api.getNetwork(context, 'net')).meta.id).toBe('net1');
