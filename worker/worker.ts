@@ -4,6 +4,7 @@ import type { Disk } from '../common/ports/disk.ts';
 import type { EngineApi } from '../common/ports/engine-api.ts';
 import type { EngineImages } from '../common/ports/engine-images.ts';
 import type { HostGauges } from '../common/ports/host-gauges.ts';
+import type { HostMemory } from '../common/ports/host-memory.ts';
 import type { ImageArchives } from '../common/ports/image-archives.ts';
 import type { ImageStore } from '../common/ports/image-store.ts';
 import type { Log } from '../common/ports/log.ts';
@@ -62,6 +63,7 @@ import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/po
 import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './dataplane/proxy-share.ts';
 import { HistoryRecorder } from './usage/history-recorder.ts';
+import { MemoryWatch } from './usage/memory-watch.ts';
 import { UsageSampler } from './usage/usage-sampler.ts';
 import { nodeVolumes, type NodeVolumes, type VolumePorts } from './volumes/node-volumes.ts';
 import { tasksWithTrees } from './volumes/trees/settled-copies.ts';
@@ -104,6 +106,7 @@ export interface WorkerParts extends VolumePorts {
   readonly imageStore?: ImageStore | undefined;
   /** Absent only where no history is kept, as in the simulator. */
   readonly gauges?: HostGauges | undefined;
+  readonly memory?: HostMemory | undefined;
   /** Absent only where no container listens, as in the simulator. */
   readonly taskSockets?: TaskSockets | undefined;
   /** Without it, the node holds no floating address. */
@@ -153,7 +156,7 @@ export interface WorkerParts extends VolumePorts {
  * is contacted.
  */
 export async function startWorker(parts: WorkerParts): Promise<Agent> {
-  const { nodeId, engine, clock, log } = parts;
+  const { nodeId, clock, log } = parts;
   const random = parts.random.fork('worker');
   const journal = await Journal.open(parts.disk, `${parts.directory}/journal`, log);
   const statusChanged = (): void => {
@@ -167,11 +170,13 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
   await networks.probe(new AbortController().signal);
   const servers = newServers(parts, journal, statusChanged, () => ({ agent, executor }));
   const { pulledImages, imageCollector } = await newImageCare(parts, journal, servers, () => agent);
+  const memoryWatch = newMemoryWatch(parts, journal, statusChanged, () => executor);
   const executor: DockerExecutor = new DockerExecutor({
     ...parts,
     ...newResolvers(parts, journal, networks),
     pushedImages: servers.pushed?.images,
     pulledImages,
+    memoryWatch,
     trees: servers.volumes?.trees,
     networks,
     random: random.fork('executor'),
@@ -186,6 +191,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     deadBackends,
     portWatch: newPortWatch(parts, journal, executor),
     imageCollector,
+    memoryWatch,
     imageKeeper: servers.pushed?.keeper,
     volumes: servers.volumes,
     executor,
@@ -198,21 +204,15 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     random: random.fork('agent'),
     log,
     logs: newLogServer(parts, journal, executor),
-    attachments: new NodeAttachments({
-      engine,
-      bridges: networks,
-      networks: () => journal.content.topology?.networks ?? [],
-      whenRouted: (id, signal) => agent.whenRouted({ setId: id, memberId: id }, signal),
-      clock,
-      log,
-    }),
+    attachments: newAttachments(parts, journal, networks, () => agent),
     ...newSessionServers(parts, journal, { ...servers, ports, executor }, () => agent),
     connect: parts.connect,
     replaceManager: parts.replaceManager,
     describe: (description) => {
       const diskNearlyFull = imageCollector?.isNearlyFull === true;
       const paths = deadBackends.pathReport;
-      const described = parts.describe({ ...description, diskNearlyFull, paths });
+      const memoryPressure = memoryWatch?.report;
+      const described = parts.describe({ ...description, diskNearlyFull, paths, memoryPressure });
       addressError = addressErrorOf(described);
       return withOptional(withFeatures(described, networks, servers), parts);
     },
@@ -311,6 +311,22 @@ function newSessionServers(
   return { calls, certificates, floating, heldImages, history, traffic };
 }
 
+function newAttachments(
+  { engine, clock, log }: WorkerParts,
+  journal: Journal,
+  networks: NodeNetworks,
+  agent: () => Agent,
+): NodeAttachments {
+  return new NodeAttachments({
+    engine,
+    bridges: networks,
+    networks: () => journal.content.topology?.networks ?? [],
+    whenRouted: (id, signal) => agent().whenRouted({ setId: id, memberId: id }, signal),
+    clock,
+    log,
+  });
+}
+
 function newPortWatch(
   { taskSockets: sockets, clock }: WorkerParts,
   journal: Journal,
@@ -336,6 +352,23 @@ function newHistory(
     gauges,
     tasks: () => journal.content.assignments.values(),
     inspect: (taskId, signal) => executor.inspect(taskId, signal),
+  });
+}
+
+function newMemoryWatch(
+  { gauges, memory, clock }: WorkerParts,
+  journal: Journal,
+  changed: () => void,
+  executor: () => DockerExecutor,
+): MemoryWatch | undefined {
+  if (gauges === undefined || memory === undefined) return undefined;
+  return new MemoryWatch({
+    gauges,
+    memory,
+    clock,
+    changed,
+    tasks: () => journal.content.assignments.values(),
+    inspect: (taskId, signal) => executor().inspect(taskId, signal),
   });
 }
 

@@ -49,11 +49,16 @@ export class KernelGauges implements HostGauges {
   }
 
   #read(path: string): string {
-    try {
-      return readFileSync(this.#root + path, 'utf8');
-    } catch {
-      return '';
-    }
+    return readKernelFile(this.#root + path);
+  }
+}
+
+/** Empty if the file cannot be read. */
+export function readKernelFile(path: string): string {
+  try {
+    return readFileSync(path, 'utf8');
+  } catch {
+    return '';
   }
 }
 
@@ -67,6 +72,6 @@ function gauge(read: () => readonly [cpuNs: number, used: number, inactive: numb
 }
 
 /** Returns the number on the line that starts with `name`, or NaN. */
-function field(text: string, name: string): number {
+export function field(text: string, name: string): number {
   return Number(new RegExp(`^${name} +(\\d+)`, 'm').exec(text)?.[1]);
 }

@@ -344,6 +344,7 @@ export interface ContainerDetails {
   readonly Hostname?: string;
   readonly State: ContainerStateDetails;
   readonly Labels: StringMap;
+  readonly HasMemoryLimit?: boolean;
   /** With the engine's defaults filled in. */
   readonly LogConfig?: HostConfigBody['LogConfig'];
   /** The paths that the image declares as volumes; absent if there are none. */

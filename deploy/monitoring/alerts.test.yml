@@ -405,6 +405,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="node-warning", node="w1"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="memory-pressure", node="w1"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="reboot-unfinished", node="w1"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="path-mtu", node="w1"}
@@ -422,6 +424,12 @@ tests:
           - exp_labels: { severity: warning, kind: reboot-unfinished, node: w1 }
             exp_annotations:
               summary: Node w1 is still drained for a reboot. Run shoal cluster reboot again.
+      - alertname: ShoalMemoryPressure
+        eval_time: 3m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: memory-pressure, node: w1 }
+            exp_annotations:
+              summary: Node w1 is short of memory. Run shoal status, which names the service.
       - alertname: ShoalNodeWarning
         eval_time: 10m
         exp_alerts:

@@ -40,6 +40,13 @@ groups:
         annotations:
           summary: Node {{ $labels.node }} reports a warning, such as a nearly full disk. Run shoal status.
 
+      - alert: ShoalMemoryPressure
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="memory-pressure"}[45s]))
+        for: 3m
+        labels: { severity: warning }
+        annotations:
+          summary: Node {{ $labels.node }} is short of memory. Run shoal status, which names the service.
+
       - alert: ShoalPathBroken
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"node-unreachable|path-mtu"}[45s]))
         for: 2m

@@ -1,6 +1,7 @@
 import type { EngineConnection } from '../../common/platform/engine/transport.ts';
 import type { EngineVolumeClient } from '../../common/platform/engine/volume-client.ts';
 import { KernelGauges } from '../../common/platform/host-gauges.ts';
+import { KernelMemory } from '../../common/platform/host-memory.ts';
 import { ImageArchiveFiles } from '../../common/platform/image-archive-files.ts';
 import { HostResolverFiles } from '../../common/platform/resolver-files.ts';
 import { TmpfsFiles } from '../../common/platform/tmpfs-files.ts';
@@ -142,6 +143,7 @@ export async function startHostWorker(
     imageArchives: engine.images && new ImageArchiveFiles(disk, `${paths.worker}/images`),
     ...hostVolumePorts(parts),
     gauges: new KernelGauges(),
+    memory: new KernelMemory(),
     commands: parts.commands,
     taskSockets,
     floatingHost: new NodeFloatingHost(nodeId, parts.addressProgram),

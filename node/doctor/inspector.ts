@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Commands, Program } from '../../common/ports/commands.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { EngineApi, EngineInfo } from '../../common/ports/engine-api.ts';
+import type { HostMemory } from '../../common/ports/host-memory.ts';
 import type { ImageStore } from '../../common/ports/image-store.ts';
 import type { Net } from '../../common/ports/net.ts';
 import { routedBridgePrefix, tunnelDevice, wireGuardPrefix } from '../../common/pure/data-plane.ts';
@@ -44,6 +45,7 @@ export interface InspectorParts {
   readonly disk: Pick<Disk, 'freeBytes'>;
   readonly net: Pick<Net, 'dial'>;
   readonly udp: UdpHost;
+  readonly memory?: Pick<HostMemory, 'units'>;
   readonly clock: Clock;
   readonly dataRoot: string;
   /** Returns the node's in-memory status, which needs no query to the host. */
@@ -104,6 +106,7 @@ export class Inspector {
       vxlanPortHeld: held.value === true,
       tracesTraffic: true,
       conntrack: conntrack.value,
+      unitMemory: this.#parts.memory?.units() ?? [],
       receivedAtMs,
       answeredAtMs: clock.wallMs(),
     });

@@ -17,6 +17,7 @@ export const problemKinds = {
   'route-failing': 'critical',
   'backup-damaged': 'critical',
   'quorum-at-risk': 'warning',
+  'memory-pressure': 'warning',
   'node-down': 'warning',
   'node-unreachable': 'warning',
   'path-mtu': 'warning',

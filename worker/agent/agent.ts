@@ -104,6 +104,7 @@ export interface AgentParts extends ManagerWatchParts {
   readonly imageCollector?: Pick<ImageCollector, 'warnings' | 'run'> | undefined;
   readonly imageKeeper?: Pick<ImageKeeper, 'warnings' | 'run'> | undefined;
   readonly history?: { run(signal: AbortSignal): Promise<void> } | undefined;
+  readonly memoryWatch?: { run(signal: AbortSignal): Promise<void> } | undefined;
   readonly heldImages?: HeldImages | undefined;
   /** Manages standalone containers (not tasks) on attachable networks. */
   readonly attachments?: NodeAttachments;
@@ -204,6 +205,7 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('data plane', async (signal) => await this.#parts.dataPlane?.run(signal));
     this.#group.spawn('ports', async (signal) => await this.#parts.ingressPorts?.run(signal));
     this.#group.spawn('floating', async (signal) => await this.#parts.floating?.run(signal));
+    this.#group.spawn('memory', async (signal) => await this.#parts.memoryWatch?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
     const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } =
       this.#parts;

@@ -104,6 +104,7 @@ export function readContainer(body: unknown): ContainerDetails {
     Id: textOf(body, 'Id'),
     ...(Volumes.length === 0 ? {} : { Volumes, VolumeNames: Object.fromEntries(names) }),
     ...sharedParts(body),
+    ...(numberOf(member(body, 'HostConfig'), 'Memory') > 0 && { HasMemoryLimit: true }),
     Name: textOf(body, 'Name'),
     Image: textOf(member(body, 'Config'), 'Image'),
     Hostname: textOf(member(body, 'Config'), 'Hostname'),

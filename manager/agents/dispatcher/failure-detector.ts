@@ -191,7 +191,7 @@ export class FailureDetector {
       nodeRemoved(nodeId);
       return;
     }
-    const message = reason === 'engine' ? '' : 'heartbeat failure';
+    const message = reason === 'engine' ? '' : silenceMessage(proposer.view.node(nodeId));
     const down = { state: NodeState.nodeDown, message, description: undefined };
     try {
       await writer.setStatus(nodeId, down, signal, term);
@@ -204,6 +204,11 @@ export class FailureDetector {
       liveness.grant(nodeId, clock.nowMs() - limits.nodeGraceMs, 0, 0);
     }
   }
+}
+
+function silenceMessage(row: NodeRow | undefined): string {
+  const wasShort = row?.status.description?.memoryPressure !== undefined;
+  return wasShort ? 'heartbeat failure after it ran short of memory' : 'heartbeat failure';
 }
 
 function isReady(row: NodeRow | undefined): boolean {

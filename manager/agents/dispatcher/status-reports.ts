@@ -148,7 +148,13 @@ export function nodeStatusOp(view: StoreView, nodeId: NodeId, seen: SeenStatus):
   const before = view.node(nodeId)?.status;
   if (before === undefined) return undefined;
   const description = seen.description
-    ? { ...seen.description, volumes: seen.description.volumes ?? before.description?.volumes }
+    ? {
+        ...seen.description,
+        volumes: seen.description.volumes ?? before.description?.volumes,
+        memoryPressure: hasFeature(view, 'memoryPressure')
+          ? seen.description.memoryPressure
+          : undefined,
+      }
     : before.description;
   const isLost = before.state === NodeState.nodeDown && description?.engineAvailable === false;
   const state = isLost ? before.state : seen.state;

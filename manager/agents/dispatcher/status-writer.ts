@@ -76,12 +76,14 @@ export class StatusWriter {
       warnings = [],
       diskNearlyFull = false,
       paths,
+      memoryPressure,
     } = view.node(nodeId)?.status.description ?? {};
     const description = status.description && {
       ...status.description,
       warnings,
       diskNearlyFull,
       paths,
+      memoryPressure,
     };
     return nodeStatusOp(view, nodeId, { ...status, description }) === undefined;
   }

@@ -10,6 +10,7 @@ import { encryptionFindings } from './encryption.ts';
 import { treeFindings } from './file-trees.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { missingImageFindings } from './images.ts';
+import { memoryFindings } from './memory.ts';
 import { networkFindings } from './networks.ts';
 import { nodeFindings, quorumFindings } from './nodes.ts';
 import { notifierFindings } from './notifiers.ts';
@@ -28,6 +29,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   restoreFindings,
   encryptionFindings,
   nodeFindings,
+  memoryFindings,
   pathFindings,
   addressFindings,
   routeFindings,

@@ -10,6 +10,7 @@ import {
   judgeSubnets,
 } from './host-checks.ts';
 import { describeImageStores, judgeImageStores } from './image-stores.ts';
+import { judgeMemory } from './memory-checks.ts';
 import type { Finding, Observation } from './observation.ts';
 import { judgeDataPorts, judgeManagerPorts, judgeMtu } from './path-checks.ts';
 import { judgeDns, judgeOverlay } from './traffic-checks.ts';
@@ -36,6 +37,11 @@ const checks: readonly Check[] = [
   ['engine', 'the Docker Engine answers and is recent enough', judgeEngines],
   ['images', describeImageStores, judgeImageStores],
   ['disk', 'there is free disk space', judgeDisks],
+  [
+    'memory',
+    "the daemon's and the engine's memory is protected, where systemd can do that",
+    judgeMemory,
+  ],
   ['certificates', 'node certificates are valid and renewed in time', judgeCertificates],
 ];
 

@@ -8,7 +8,7 @@ import type { Cluster } from './cluster.ts';
 export function doctorSteps(cluster: Cluster): void {
   test('finds nothing wrong with a fresh cluster', async () => {
     const { code, stdout } = await cluster.bed.host(2).shoal('doctor');
-    expect(stdout).toContain('Checks of 4 nodes: 16 passed.');
+    expect(stdout).toContain('Checks of 4 nodes: 17 passed.');
     expect(code).toBe(0);
     for (const host of cluster.bed.hosts) await expectNoLeftovers(host);
   });
@@ -16,7 +16,7 @@ export function doctorSteps(cluster: Cluster): void {
   test('checks only the local node on a worker, and says so', async () => {
     const { code, stdout } = await cluster.bed.host(4).shoal('doctor');
     expect(stdout).toContain('not checked: only a manager can ask other nodes');
-    expect(stdout).toContain('Checks of this node only: 7 incomplete, 9 passed.');
+    expect(stdout).toContain('Checks of this node only: 7 incomplete, 10 passed.');
     expect(code).toBe(0);
   });
 

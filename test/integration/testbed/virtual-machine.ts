@@ -88,7 +88,7 @@ export class VirtualMachine {
       `machine_name=${this.name} machine_address=${this.address} machine_gateway=${outsideAddress} machine_key=${key}`,
     ];
     return [
-      '-accel tcg -cpu Nehalem -m 1536 -nodefaults -display none -device virtio-rng-pci'.split(' '),
+      '-accel tcg -cpu Nehalem -m 1024 -nodefaults -display none -device virtio-rng-pci'.split(' '),
       ['-kernel', join(image, 'vmlinuz'), '-initrd', join(image, 'initrd.img')],
       ['-append', parameters.join(' ')],
       ['-drive', `file=${image}/disk.img,format=raw,if=virtio,snapshot=on`],

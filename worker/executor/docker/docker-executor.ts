@@ -26,6 +26,7 @@ import type { TaskNetworks } from '../networks.ts';
 import { containerBody, endpointSettings, hookBody } from './container-body.ts';
 import { ContainerTable } from './container-table.ts';
 import { containerView } from './container-view.ts';
+import { withMemoryCause, type MemoryKills } from './memory-exit.ts';
 import { describeByVersion, describeEngine } from './describe.ts';
 import { endedWithEngine } from './engine-shutdown.ts';
 import { EngineWatch } from './engine-watch.ts';
@@ -56,6 +57,7 @@ export interface DockerExecutorParts extends Pick<ImagesParts, 'pulledImages'> {
   readonly engine: EngineApi;
   readonly pushedImages?: Pick<PushedImages, 'ensure' | 'withPushHint'> | undefined;
   readonly trees?: TaskTrees | undefined;
+  readonly memoryWatch?: MemoryKills | undefined;
   readonly networks: TaskNetworks;
   readonly files: Pick<TaskFiles, 'pathOf'>;
   /** Without these two, containers ask the engine's resolver first. */
@@ -386,7 +388,7 @@ export class DockerExecutor implements Executor {
    * for another architecture.
    */
   async #explained(details: ContainerDetails, signal: AbortSignal): Promise<ContainerView> {
-    const view = containerView(details);
+    const view = withMemoryCause(containerView(details), details, this.#parts.memoryWatch);
     if (view.state !== 'exited' || view.exitCode === 0 || view.error || view.exitCause) return view;
     const architecture = this.#description.platform?.architecture ?? '';
     const reason = await this.#platforms.mismatch(details.Image, architecture, signal);

@@ -33,6 +33,7 @@ const healthy = newHostFacts({
   tracesTraffic: true,
   imageStore: 'classic',
   conntrack: { entries: 799, entriesMax: 1000 },
+  unitMemory: [{ unit: 'docker.service', fixedBytes: 4e7, minBytes: 1e8, sliceMinBytes: 1e8 }],
   dataPlane: newDataPlaneFacts(),
   proxy: newProxyFacts(),
   certificate: { notBeforeMs: nowMs - 70 * dayMs, notAfterMs: nowMs + 20 * dayMs },
@@ -149,6 +150,14 @@ test.for<[Partial<HostFacts>, string]>([
   [{ vxlanPortHeld: true }, 'fail data-ports n2: another program holds 4789/udp'],
   [clockAt(-5000), 'warn clock n2: the clock is 5 s behind the other nodes'],
   [clockAt(7_200_000), 'fail clock n2: the clock is 7200 s ahead of the other nodes'],
+  ...[
+    [0, 0, 'docker.service has no MemoryMin'],
+    [5e7, 5e8, 'docker.service has outgrown its MemoryMin'],
+    [1e8, 0, 'the MemoryMin of system.slice does not cover'],
+  ].map(([minBytes, sliceMinBytes, text]) => [
+    { unitMemory: [{ unit: 'docker.service', fixedBytes: 4e7, minBytes, sliceMinBytes }] },
+    `warn memory n2: ${text}`,
+  ]),
   [{ missingPrograms: ['conntrack'] }, 'warn kernel n2: conntrack is not installed'],
   [
     { conntrack: { entries: 800, entriesMax: 1000 } },

@@ -1,6 +1,12 @@
-// Opens sessions with a manager that cannot write.
+// What a manager stores of the description that opens a session.
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
-import { newNodeDescription } from '../../../../../proto/gen/objects.ts';
+import { createOp } from '../../../../../manager/store/ops.ts';
+import {
+  newCluster,
+  newClusterLifecycle,
+  newMemoryPressure,
+  newNodeDescription,
+} from '../../../../../proto/gen/objects.ts';
 import { DispatcherRig, NodeClient } from '../../../../lib/manager/dispatcher-rig.ts';
 import { nodeId } from '../../../../lib/manager/store-proposer.ts';
 
@@ -49,4 +55,16 @@ describe('a session on a full disk', () => {
   test('is refused if more than the warnings has changed', async () => {
     expect((await reopen({ hostname: 'other' })).ended).toBe('tooBusy');
   });
+});
+
+test.each([
+  [3, 'heartbeat failure'],
+  [4, 'heartbeat failure after it ran short of memory'],
+])('at level %d, a node under memory pressure goes down with "%s"', async (level, message) => {
+  const value = newCluster({ id: 'c', lifecycle: newClusterLifecycle({ level }) });
+  rig.fixture.change({ ops: [createOp({ kind: 'cluster', value })] });
+  const memoryPressure = newMemoryPressure({});
+  await one.open({ description: newNodeDescription({ engineAvailable: true, memoryPressure }) });
+  await rig.clock.advance(16_000);
+  expect(rig.fixture.view.node(nodeId('one'))?.status.message).toBe(message);
 });

@@ -5,6 +5,7 @@ import { runSteps } from '../../../../../common/pure/steps.ts';
 import { ProblemList } from '../../../../../manager/reports/problems/problem-list.ts';
 import { createOp, homeOf, putOp } from '../../../../../manager/store/ops.ts';
 import {
+  newMemoryPressure,
   newNetwork,
   newNodeCertificate,
   newTaskRestart,
@@ -358,6 +359,29 @@ describe('the cluster', () => {
     expect(rig.all()[0].Cause).toMatch(/^node n2: (x{499}…; ){9}21 more: /);
     rig.nodeState('n2', NodeState.nodeDown);
     expect(rig.kinds()).toEqual(['node-down n2']);
+  });
+
+  test('memory pressure names its service, unless that is too small to be the cause', () => {
+    const rig = new Rig();
+    rig.create('leak');
+    const [{ id }] = rig.fixture.view.services();
+    const shown = (fields) => {
+      rig.nodeDescription('n2', {
+        memoryBytes: 2 ** 30,
+        memoryPressure: newMemoryPressure(fields),
+      });
+      const { Cause, Remedy } = rig.all().find(({ Kind }) => Kind === 'memory-pressure');
+      return `${Cause}: ${Remedy}`;
+    };
+    expect(shown({ killed: true, killedServiceId: id })).toMatch(
+      /killed a task of service leak: give leak a memory limit/,
+    );
+    expect(shown({ largestServiceId: id, largestBytes: 2 ** 29 })).toMatch(
+      /is short of memory; service leak used the most, 512.*mem_limit/,
+    );
+    expect(shown({ largestServiceId: id, largestBytes: 2 ** 20 })).not.toContain('leak');
+    rig.nodeState('n2', NodeState.nodeDown);
+    expect(shown({})).toContain('was short of memory at its last report');
   });
 
   test('an unreachable manager, a missing leader and own warnings', () => {

@@ -1,0 +1,28 @@
+export interface MemoryReading {
+  readonly totalBytes: number;
+  /** Free memory, and the page cache that the kernel may evict. */
+  readonly availableBytes: number;
+  /** The share of the last 10 s in which some process waited for memory (PSI); 0 where the kernel does not tell. */
+  readonly stalledPercent: number;
+  /** Processes that the OOM killer has ended, for the host or for a cgroup's limit. Always 0 with cgroup v1. */
+  readonly kills: number;
+  /** How often a cgroup has run out of memory at its own limit. */
+  readonly limitHits: number;
+}
+
+/** A systemd unit that runs the daemon or the engine. */
+export interface UnitReading {
+  readonly unit: string;
+  readonly minBytes: number;
+  /** What the kernel cannot evict. */
+  readonly fixedBytes: number;
+  readonly cacheBytes: number;
+  readonly sliceMinBytes: number;
+}
+
+/** The kernel's view of the host's memory. No method fails. */
+export interface HostMemory {
+  read(): MemoryReading | undefined;
+  /** Empty unless the daemon is a systemd service under the memory controller of cgroup v2. */
+  units(): readonly UnitReading[];
+}

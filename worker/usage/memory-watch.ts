@@ -1,0 +1,112 @@
+import type { HostMemory, MemoryReading } from '../../common/ports/host-memory.ts';
+import { newMemoryPressure, type MemoryPressure } from '../../proto/gen/objects.ts';
+import type { KilledContainer, MemoryKills } from '../executor/docker/memory-exit.ts';
+import { TaskGauges, type TaskGaugesParts } from './task-gauges.ts';
+
+const sampleMs = 2_000;
+/** How long the report outlasts a shortage, and a kill. It bridges the restarts of a leaking container. */
+const shortageHoldMs = 60_000;
+const killHoldMs = 300_000;
+/** A kill and a container's exit within this time are the same event. A starved engine notices an exit late. */
+const sameEventMs = 15_000;
+const mebibyte = 1024 * 1024;
+
+export interface MemoryWatchParts extends TaskGaugesParts {
+  readonly memory: Pick<HostMemory, 'read'>;
+  /** Called when `report` has changed. */
+  readonly changed: () => void;
+}
+
+/** Notices that the host is short of memory, and which service is concerned. */
+export class MemoryWatch implements MemoryKills {
+  readonly #parts: MemoryWatchParts;
+  readonly #tasks: TaskGauges;
+  #reading: MemoryReading | undefined;
+  #report: MemoryPressure | undefined;
+  #shortAtMs = -Infinity;
+  #hostKillAtMs = -Infinity;
+  #limitHitAtMs = -Infinity;
+  #victim = { serviceId: '', atMs: -Infinity };
+  #largest = { serviceId: '', bytes: 0 };
+
+  constructor(parts: MemoryWatchParts) {
+    this.#parts = parts;
+    this.#tasks = new TaskGauges(parts);
+  }
+
+  get report(): MemoryPressure | undefined {
+    return this.#report;
+  }
+
+  async run(signal: AbortSignal): Promise<void> {
+    const { clock } = this.#parts;
+    for (;;) {
+      const reading = this.#read();
+      if (reading !== undefined && isShort(reading)) {
+        this.#shortAtMs = clock.nowMs();
+        await this.#findLargest(signal);
+      }
+      this.#publish();
+      await clock.sleep(sampleMs, signal);
+    }
+  }
+
+  noteKill({ serviceId, hasLimit, finishedAtMs }: KilledContainer): boolean {
+    const { clock } = this.#parts;
+    this.#read();
+    const atMs = clock.nowMs() - Math.max(0, clock.wallMs() - finishedAtMs);
+    const isNear = (eventMs: number): boolean => Math.abs(eventMs - atMs) < sameEventMs;
+    if (hasLimit && (!isNear(this.#hostKillAtMs) || isNear(this.#limitHitAtMs))) return false;
+    if (atMs > this.#victim.atMs) this.#victim = { serviceId, atMs };
+    return true;
+  }
+
+  #read(): MemoryReading | undefined {
+    const [before, now] = [this.#reading, this.#parts.memory.read()];
+    this.#reading = now;
+    if (before === undefined || now === undefined) return now;
+    const nowMs = this.#parts.clock.nowMs();
+    if (now.limitHits > before.limitHits) this.#limitHitAtMs = nowMs;
+    // The kernel counts the hit of a limit before its kill, so a sample can fall between them.
+    if (now.kills > before.kills && nowMs - this.#limitHitAtMs > 2 * sampleMs)
+      this.#hostKillAtMs = nowMs;
+    return now;
+  }
+
+  /** Each change of the report is a write to the store, so only a clearly larger figure replaces the known one. */
+  async #findLargest(signal: AbortSignal): Promise<void> {
+    const uses = await this.#tasks.measure(signal);
+    const [top] = [...uses]
+      .map(([serviceId, use]) => ({ serviceId, bytes: use?.memoryBytes ?? 0 }))
+      .toSorted((left, right) => right.bytes - left.bytes);
+    const { serviceId, bytes } = this.#largest;
+    const known = top?.serviceId === serviceId ? bytes : (uses.get(serviceId)?.memoryBytes ?? 0);
+    // If the shortage has ended meanwhile, the container that caused it is missing from the figures.
+    const after = this.#read();
+    if (top && top.bytes > known * 1.25 && after && isShort(after)) this.#largest = top;
+  }
+
+  #publish(): void {
+    const nowMs = this.#parts.clock.nowMs();
+    const hasVictim = nowMs - this.#victim.atMs < killHoldMs;
+    const killed = hasVictim || nowMs - this.#hostKillAtMs < killHoldMs;
+    const lasts = killed || nowMs - this.#shortAtMs < shortageHoldMs;
+    if (!lasts) this.#largest = { serviceId: '', bytes: 0 };
+    const before = this.#report;
+    this.#report = lasts
+      ? newMemoryPressure({
+          killed,
+          killedServiceId: hasVictim ? this.#victim.serviceId : '',
+          largestServiceId: this.#largest.serviceId,
+          largestBytes: this.#largest.bytes,
+        })
+      : undefined;
+    if (JSON.stringify(before) !== JSON.stringify(this.#report)) this.#parts.changed();
+  }
+}
+
+/** Stalls alone prove nothing: a container at its own limit stalls too. */
+function isShort({ totalBytes, availableBytes, stalledPercent }: MemoryReading): boolean {
+  const lowBytes = Math.min(totalBytes / 20, 128 * mebibyte);
+  return availableBytes < (stalledPercent >= 10 ? 3 * lowBytes : lowBytes);
+}
