@@ -21,6 +21,7 @@ export const treeGraceMs = 3_600_000;
 const expiredMs = 60_000;
 const maxTrees = 10_000;
 const maxSeedsOfTree = 100;
+const maxUploaders = 256;
 const maxTreesPerSet = 100;
 
 type Write = Pick<Change<void>, 'reads' | 'ops'>;
@@ -30,10 +31,19 @@ export interface Upload extends Pick<FileTreeSpec, 'hasSetId' | 'isFile' | 'want
   readonly nodeId: string;
 }
 
-/** Records a tree that a manager has stored. */
-export function uploadChange(view: StoreView, { hash, nodeId, ...facts }: Upload): Change<void> {
+/** Records a tree that a manager has stored. `stacks` are those of the stack token that sent it. */
+export function uploadChange(
+  view: StoreView,
+  { hash, nodeId, ...given }: Upload,
+  stacks: readonly string[] = [],
+): Change<void> {
   const reason = 'file tree upload';
   const row = view.row(Table.fileTrees, hash);
+  const uploaders = [...new Set([...stacks, ...(row?.spec.uploaders ?? [])])].slice(
+    0,
+    maxUploaders,
+  );
+  const facts = { ...given, uploaders };
   if (row !== undefined) {
     const holders = [...otherHolders(view, row, nodeId), nodeId];
     return changeOf(reason, [rewrite(row, { ...facts, holders })]);

@@ -41,7 +41,9 @@ export class ImagePinning {
    */
   async pin(call: Call, spec: ServiceSpec): Promise<PinnedSpec> {
     const container = spec.task?.container;
-    const isWanted = call.minor < clientPinsSinceMinor || resolvesImage(call);
+    // A stack token's tag may be one that it has pushed, or one for which it must not use the cluster's login.
+    const isWanted =
+      !call.context.scope && (call.minor < clientPinsSinceMinor || resolvesImage(call));
     if (!isWanted || spec.task === undefined || container === undefined)
       return { spec, warnings: [] };
     // An image with a digest needs no lookup, and admission refuses a malformed one.

@@ -7,6 +7,7 @@ import { checkStackName, servicesOfStack } from '../../releases/stack.ts';
 import { isOpenToOperators } from '../../specs/privileged.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { StoreView } from '../../store/view.ts';
+import { usesForeign } from '../limits/references.ts';
 
 /**
  * The owner of a version that the caller pushes. `stack` is empty for an admin's `shoal push`.
@@ -24,11 +25,12 @@ export function pushedFor(
     throw new ShoalError('permissionDenied', 'this token pushes images only for its own stacks');
   const privileged = servicesOfStack(view, stack).find(
     ({ current: { spec } }) =>
-      canonicalTag(spec.task?.container?.image ?? '') === tag && !isOpenToOperators(view, spec),
+      canonicalTag(spec.task?.container?.image ?? '') === tag &&
+      (!isOpenToOperators(view, spec) || usesForeign(view, scope, spec)),
   );
   if (privileged === undefined) return { stack, isConfined: true };
   throw new ShoalError(
     'permissionDenied',
-    `pushing ${tag} needs the admin role, because the privileged service ${privileged.current.spec.name} runs it`,
+    `pushing ${tag} needs the admin role, because ${privileged.current.spec.name} runs it with rights that this token lacks`,
   );
 }

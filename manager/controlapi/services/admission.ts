@@ -47,6 +47,7 @@ import {
 } from './writers.ts';
 import { withShareLink } from './share-link.ts';
 import type { StackScope } from '../../../common/pure/stack-scope.ts';
+import { checkVolumesApart } from '../limits/volumes.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -92,6 +93,7 @@ export function admitService(
   const { spec, claims: vipClaims } = resolveFixedVips(view, id, authored);
   if (!isBack && parts.role === 'admin' && parts.isImagePending !== true)
     checkImageTrusted(view, request.spec, spec);
+  if (!isBack && hasFeature(view, 'stackTokens')) checkVolumesApart(view, spec, before);
   const write = row
     ? updateWrite(row, spec, isBack ? request.kind : undefined)
     : createWrite(view, id, spec);

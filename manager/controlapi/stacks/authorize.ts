@@ -1,14 +1,14 @@
 // Applies the caller's role to a release at its submission. The leader later writes only what was checked here.
-import type { ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import type { Project, ProjectService, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
-import { asId } from '../../../common/pure/ids.ts';
 import type { Release } from '../../../proto/gen/objects.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import type { PlanNote } from '../../../proto/http/stacks.ts';
-import { networkWithId } from '../../allocator/predefined-networks.ts';
 import { partsOf } from '../../releases/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isRestorable, type ServicePlan } from './plan-service.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import { networkOf } from '../limits/references.ts';
 
 /** Checks each new spec, each spec that a failure would restore, and each removal. Returns the refusals. */
 export async function authorizePlan(
@@ -18,17 +18,49 @@ export async function authorizePlan(
 ): Promise<readonly PlanNote[]> {
   const check = async (service: ServicePlan): Promise<PlanNote[]> => {
     const { name, action, spec, before } = service;
-    try {
-      if (action === 'remove') await caller.authorizeRemoval(before?.id ?? '');
-      else if (action !== 'orphan') await caller.authorizeSpec(withoutNewNetworks(view, spec));
-      if (before && isRestorable(service)) await caller.authorizeSpec(before.current.spec);
-      return [];
-    } catch (error) {
-      if (!isShoalError(error, 'permissionDenied')) throw error;
-      return [{ Service: name, Message: error.message }];
-    }
+    if (action === 'orphan') return [];
+    const next = await denialsOf(
+      action === 'remove'
+        ? caller.authorizeRemoval(before?.id ?? '')
+        : caller.authorizeSpec(withoutNewNetworks(view, spec)),
+    );
+    const old =
+      before && isRestorable(service)
+        ? await denialsOf(caller.authorizeSpec(before.current.spec))
+        : [];
+    const running = old
+      .filter((line) => !next.includes(line))
+      .map((line) => `${line} (it runs with that now)`);
+    return [...next, ...running].map((Message) => ({ Service: name, Message }));
   };
   return (await Promise.all(services.map(check))).flat();
+}
+
+/** Checks the specs of a request that no plan has admitted, so that one run shows all refusals. */
+export async function authorizeUnplanned(
+  view: StoreView,
+  caller: ReleaseCaller,
+  stack: string,
+  services: Project['services'],
+): Promise<readonly PlanNote[]> {
+  const check = async ({ name, spec }: ProjectService): Promise<PlanNote[]> => {
+    const labels = new Map(spec.labels).set(stackNamespaceLabel, stack);
+    const lines = await denialsOf(
+      caller.authorizeSpec(withoutNewNetworks(view, { ...spec, labels })),
+    );
+    return lines.map((Message) => ({ Service: name, Message }));
+  };
+  return (await Promise.all(services.map(check))).flat();
+}
+
+async function denialsOf(check: Promise<unknown>): Promise<readonly string[]> {
+  try {
+    await check;
+    return [];
+  } catch (error) {
+    if (!isShoalError(error, 'permissionDenied')) throw error;
+    return error.message.split('\n');
+  }
 }
 
 /** Stopping a release rolls its services back. @throws ShoalError `permissionDenied` */
@@ -46,6 +78,6 @@ export async function authorizeStop(
 /** The server has checked the networks that a request creates. */
 function withoutNewNetworks(view: StoreView, spec: ServiceSpec): ServiceSpec {
   const { task } = spec;
-  const networks = task?.networks.filter(({ target }) => networkWithId(view, asId(target)));
+  const networks = task?.networks.filter(({ target }) => networkOf(view, target));
   return { ...spec, task: task && networks && { ...task, networks } };
 }

@@ -10,10 +10,10 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 
 /** Nodes that are asked for an image, and the time that they have to respond. */
-const nodesAsked = 32;
+export const nodesAsked = 32;
 const answerMs = 2000;
 
-interface Nodes extends Pick<ClusterApi, 'channelTo'> {
+export interface Nodes extends Pick<ClusterApi, 'channelTo'> {
   readonly view: StoreView;
   readonly clock: Clock;
   readonly signal: AbortSignal;

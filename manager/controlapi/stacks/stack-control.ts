@@ -27,12 +27,12 @@ import type { CaParts } from '../cluster/ca-update.ts';
 import { findService } from '../services/service.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { askNodes } from '../volumes/survey.ts';
-import { authorizePlan, authorizeStop } from './authorize.ts';
+import { authorizeStop } from './authorize.ts';
 import { compareSpecs } from './compare.ts';
 import { contentsOf } from './contents.ts';
 import { PlanDraft } from './draft.ts';
 import { unreportedLosses } from '../volumes/empty-start.ts';
-import { withLocalCopies } from './local-images.ts';
+import { withLocalCopies, type Nodes } from './local-images.ts';
 import { followOneOff, startChange } from './one-off-client.ts';
 import { storeOneOff } from './one-off-staging.ts';
 import { goalOfOneOff } from './plan-one-off.ts';
@@ -53,6 +53,9 @@ import {
   type StagingParts,
 } from './staging.ts';
 import { planPreferredHomes, preferredPaths } from './plan-homes.ts';
+import { withOwnPreferences } from '../limits/project.ts';
+import { requireStack } from '../limits/refusal.ts';
+import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
 
 const timeoutSecondsDefault = 600;
 const keyBytes = 32;
@@ -74,14 +77,10 @@ export interface StackParts extends SubmitParts {
   readonly pendingView?: () => PendingView;
 }
 
-/** A plan, and whether the caller's role is among its errors. */
-interface Checked extends Planned {
-  readonly isDenied: boolean;
-}
-
 interface PlanOptions extends Pick<PlanContext, 'runsJobs' | 'survey' | 'losses'> {
   readonly stack: string;
-  readonly pendingTrees?: readonly string[];
+  /** Absent from a rollback. */
+  readonly project?: Project;
   readonly accepted?: http.ReleaseOptions['HostPaths'];
 }
 
@@ -233,6 +232,16 @@ export class StackControl implements StackApi {
     return this.#parts.proposer.view;
   }
 
+  #nodes({ signal }: RequestContext): Nodes {
+    const { proposer, ca } = this.#parts;
+    return {
+      view: proposer.view,
+      signal,
+      clock: ca.clock,
+      channelTo: (id) => this.#cluster.channelTo(id),
+    };
+  }
+
   #nowMs(): number {
     return Math.max(this.#parts.proposer.view.clusterMs, this.#parts.wallMs());
   }
@@ -241,6 +250,7 @@ export class StackControl implements StackApi {
   async #staging(context: RequestContext, stack: string): Promise<StagingParts> {
     const { ca, newServiceId: newId } = this.#parts;
     checkStackName(stack);
+    requireStack(context.scope, stack);
     const view = await this.#fresh(context);
     if (!hasFeature(view, 'releases')) {
       const message =
@@ -256,12 +266,14 @@ export class StackControl implements StackApi {
     staging: StagingParts,
     caller: ReleaseCaller,
     { stack, accepted }: Pick<PlanOptions, 'stack' | 'accepted'>,
-    project: Project,
-  ): Promise<Checked> {
+    given: Project,
+  ): Promise<Planned> {
     const { view } = staging.proposer;
-    const { signal, scope } = caller.context;
-    const channelTo: ClusterApi['channelTo'] = (id) => this.#cluster.channelTo(id);
-    const nodes = { view, signal, channelTo, clock: this.#parts.ca.clock };
+    const { scope } = caller.context;
+    const nodes = this.#nodes(caller.context);
+    const refused = await refusedProject(nodes, caller, stack, given);
+    if (refused !== undefined) return refused;
+    const project = scope ? withOwnPreferences({ view, scope, stack }, given) : given;
     const lookUp: ReleaseCaller['lookUpImage'] = async (image, auth) =>
       await withLocalCopies(nodes, image, await caller.lookUpImage(image, auth));
     const images = await chooseImages(view, lookUp, {
@@ -281,7 +293,7 @@ export class StackControl implements StackApi {
         stack,
         accepted: accepted ?? preferredPaths(view, project),
         runsJobs: true,
-        pendingTrees: project.pendingTrees,
+        project,
       },
       goalOf,
     );
@@ -293,11 +305,11 @@ export class StackControl implements StackApi {
     caller: ReleaseCaller,
     options: PlanOptions,
     goalOf: (context: PlanContext) => Goal,
-  ): Promise<Checked> {
+  ): Promise<Planned> {
     const { view } = staging.proposer;
     const first = await this.#planOnce(staging, caller, options, goalOf);
     const names = [...new Set(first.services.flatMap((service) => newPathsOf(view, service)))];
-    if (first.isDenied) return first;
+    if (first.plan.Denied === true) return first;
     const channelTo: ClusterApi['channelTo'] = (id) => this.#cluster.channelTo(id);
     const [{ signal }, specs] = [caller.context, first.services.map(({ spec }) => spec)];
     const losses = await unreportedLosses({ channelTo }, view, specs, signal);
@@ -314,9 +326,9 @@ export class StackControl implements StackApi {
   async #planOnce(
     staging: StagingParts,
     caller: ReleaseCaller,
-    { stack, runsJobs, pendingTrees, survey, losses }: PlanOptions,
+    { stack, runsJobs, project, survey, losses }: PlanOptions,
     goalOf: (context: PlanContext) => Goal,
-  ): Promise<Checked> {
+  ): Promise<Planned> {
     const { calendar, certificates, pendingView, proposer } = this.#parts;
     if (pendingView === undefined) throw new ShoalError('unavailable', 'this manager cannot plan');
     const admission = {
@@ -324,7 +336,7 @@ export class StackControl implements StackApi {
       role: caller.context.role,
       scope: caller.context.scope,
       secrets: certificates?.secrets,
-      pendingTrees,
+      pendingTrees: project?.pendingTrees,
     };
     const scratch = pendingView();
     let planned;
@@ -344,8 +356,7 @@ export class StackControl implements StackApi {
     } finally {
       scratch.close();
     }
-    const denials = await authorizePlan(proposer.view, caller, planned.services);
-    return { ...planned, plan: withErrors(planned.plan, denials), isDenied: denials.length > 0 };
+    return await checkedPlan(this.#nodes(caller.context), caller, planned, project);
   }
 
   /** A plan also says that the stack is busy, which a release reports as a conflict. */
@@ -357,7 +368,7 @@ export class StackControl implements StackApi {
   async #start(
     staging: StagingParts,
     { context }: ReleaseCaller,
-    checked: Checked & Omit<Staged, 'timeoutMs'>,
+    checked: Planned & Omit<Staged, 'timeoutMs'>,
     options: http.ReleaseOptions,
   ): Promise<http.ReleaseStart> {
     const { plan } = checked;
@@ -425,18 +436,10 @@ export class StackControl implements StackApi {
   }
 }
 
-function withErrors(plan: http.StackPlan, errors: readonly http.PlanNote[]): http.StackPlan {
-  return errors.length === 0
-    ? plan
-    : { ...plan, Unchanged: false, Errors: [...plan.Errors, ...errors] };
-}
-
 /** @throws ShoalError unless the plan is the one that the client saw, has no error and no open question */
-function checkAccepted(
-  { plan, isDenied }: Checked,
-  { Basis, Answers = [] }: http.ReleaseOptions,
-): void {
-  if (Basis && Basis !== plan.Basis) throw stalePlan(plan.Stack);
+function checkAccepted({ plan }: Planned, { Basis, Answers = [] }: http.ReleaseOptions): void {
+  const isDenied = plan.Denied === true;
+  if (Basis && Basis !== plan.Basis && !isDenied) throw stalePlan(plan.Stack);
   const errors = plan.Errors.map(({ Service, Message }) =>
     Service ? `${Service}: ${Message}` : Message,
   );

@@ -31,6 +31,10 @@ import type { StoreView } from '../../store/view.ts';
 import { submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { endSeedChange, seedChange, uploadChange, wantChange } from '../../trees/tree-changes.ts';
 import type { TreeKeeper } from '../../trees/tree-keeper.ts';
+import { isInScope } from '../../../common/pure/stack-scope.ts';
+import { mayUseTree } from '../../releases/owners.ts';
+import { requireStack } from '../limits/refusal.ts';
+import { checkMayFill } from '../limits/volumes.ts';
 
 /** How long an upload waits for the other managers' copies; less than `clientAnswerMs`. */
 const majorityMs = 45_000;
@@ -53,11 +57,17 @@ export class TreeControl implements TreeApi, SeedsServer {
   async missing(context: RequestContext, hashes: readonly string[]): Promise<readonly string[]> {
     const distinct = [...new Set(hashes)].map(checkedHash);
     const keeper = await this.#keeper(context);
-    await keeper.submit(context, (view) => wantChange(view, distinct, this.#nowMs));
+    await keeper.submit(context, (view) =>
+      wantChange(
+        view,
+        distinct.filter((hash) => mayUseTree(view, context.scope, hash)),
+        this.#nowMs,
+      ),
+    );
     const { view } = this.#parts.proposer;
     const missing: string[] = [];
     for (const hash of distinct) {
-      const row = view.row(Table.fileTrees, hash);
+      const row = mayUseTree(view, context.scope, hash) && view.row(Table.fileTrees, hash);
       if (!row || !isOnMajority(view, row) || !(await keeper.canGet(row))) missing.push(hash);
     }
     return missing;
@@ -73,26 +83,39 @@ export class TreeControl implements TreeApi, SeedsServer {
     const upload = { hash, nodeId, hasSetId, isFile: entries[0]?.kind === 'file' };
     await keeper.store(checkedHash(hash), archive, () =>
       submitChange(this.#parts, context, (view) =>
-        uploadChange(view, { ...upload, wantedAtMs: this.#nowMs }),
+        uploadChange(view, { ...upload, wantedAtMs: this.#nowMs }, context.scope?.stacks),
       ),
     );
     await this.#awaitMajority(keeper, hash, context.signal);
   }
 
-  async stackPaths({ signal }: RequestContext, stack: string): Promise<StackPaths> {
-    return stackPaths(await this.#freshView(signal), stack);
+  async stackPaths({ signal, scope }: RequestContext, stack: string): Promise<StackPaths> {
+    requireStack(scope, stack);
+    const paths = stackPaths(await this.#freshView(signal), stack);
+    return { ...paths, Others: paths.Others.filter(({ Stack }) => isInScope(scope, Stack)) };
   }
 
-  async seedState({ signal }: RequestContext, volume: string): Promise<SeedState> {
+  async seedState({ signal, scope }: RequestContext, volume: string): Promise<SeedState> {
     const view = await this.#freshView(signal);
-    const Refusal = seedRefusal(view, checkedVolume(volume));
+    checkMayFill(view, scope, checkedVolume(volume));
+    const Refusal = seedRefusal(view, volume);
     return { Pending: pendingSeed(view, volume)?.id ?? '', Refusal };
   }
 
   async seed(context: RequestContext, volume: string, hash: string): Promise<void> {
-    const seed = newSeed({ volume: checkedVolume(volume), keepsSetId: context.role === 'admin' });
+    const { role, scope } = context;
+    const seed = newSeed({
+      volume: checkedVolume(volume),
+      keepsSetId: role === 'admin',
+      stacks: scope?.stacks ?? [],
+    });
     const keeper = await this.#keeper(context);
-    await keeper.submit(context, (view) => seedChange(view, checkedHash(hash), seed));
+    await keeper.submit(context, (view) => {
+      checkMayFill(view, scope, volume);
+      if (!mayUseTree(view, scope, checkedHash(hash)))
+        throw new ShoalError('notFound', `the file tree ${hash} has not been uploaded`);
+      return seedChange(view, hash, seed);
+    });
   }
 
   async findSeed({ volume }: FindSeedRequest, call: ServerCall): Promise<FindSeedResponse> {

@@ -24,6 +24,9 @@ import { volumeLabels } from '../../volumes/backup/restore-runner.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
 import { submitChange, type Change, type SubmitParts } from '../../proposer/submit.ts';
 import { earlierImport, exportNode, importNode, perNodeWarnings } from './archive-plan.ts';
+import { stacksOfVolume } from '../../releases/owners.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { checkMayFill } from '../limits/volumes.ts';
 
 /** How long an export waits for tasks that are stopping, and how often it checks. */
 const taskStopMs = 25_000;
@@ -53,6 +56,7 @@ export class ArchiveControl implements VolumeArchiveApi {
     const { signal } = context;
     await this.#parts.proposer.barrier(signal);
     const { view } = this.#parts.proposer;
+    checkMayFill(view, context.scope, name, stack ?? '');
     const isAdmin = context.role === 'admin';
     const earlier = dryRun ? earlierImport(view, query) : undefined;
     const node = earlier?.node ?? importNode(view, query, isAdmin);
@@ -77,14 +81,16 @@ export class ArchiveControl implements VolumeArchiveApi {
         `all files are in the volume's subdirectory ${onlyDirectory}; if they belong at its top, pack them with "tar -C DIRECTORY -c ."`,
       );
     try {
-      await submitChange(this.#parts, context, (now) =>
-        this.#begin(
+      await submitChange(this.#parts, context, (now) => {
+        // The upload takes long, and the node has created the volume by now, so only a new owner counts.
+        if (stacksOfVolume(now, name).length > 0) checkMayFill(now, context.scope, name);
+        return this.#begin(
           now,
           query,
           importNode(now, { ...query, node: node.id }, isAdmin),
           job.operationId,
-        ),
-      );
+        );
+      });
     } catch (error) {
       // If this fails too, the node removes the files after a while.
       await jobs
@@ -128,6 +134,7 @@ export class ArchiveControl implements VolumeArchiveApi {
       toNodeId: node.id,
       overwrite,
       importSource: source || 'archive',
+      stack: hasFeature(view, 'stackTokens') ? (query.stack ?? '') : '',
       startedAtMs: nowMs,
       ...(isAtHome && { state: VolumeOperationState.operationStopping, stoppedAtMs: nowMs }),
     });

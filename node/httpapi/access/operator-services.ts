@@ -1,14 +1,14 @@
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { registryOf } from '../../../common/pure/image-reference.ts';
 import { isOverlay } from '../../../common/pure/network-kinds.ts';
-import type { ClusterApi, ServiceView } from '../../../proto/ports/cluster-api.ts';
+import type { ClusterApi, NetworkView, ServiceView } from '../../../proto/ports/cluster-api.ts';
 import { TaskState } from '../../../proto/gen/objects.ts';
 import { newServiceSpec, type ServiceSpec, UpdateFailureAction } from '../../../proto/gen/specs.ts';
 import type { Call } from '../call.ts';
-import { privilegedSetting } from '../../../manager/specs/privileged.ts';
+import { privilegesOf, type Privilege } from '../../../manager/specs/privileged.ts';
 import { guardedShare } from './operator-shares.ts';
 import { borrowedVolume, guardedVolumes, localNetworkIds, volumesOf } from './operator-volumes.ts';
-import { requireRole } from './require-role.ts';
+import { requireRole, roleRefusal } from './require-role.ts';
 
 /**
  * Checks that the caller may run `spec`. Only an admin may run a spec that could give it root on a host.
@@ -22,17 +22,39 @@ export async function authorizeSpec(
 ): Promise<ServiceSpec> {
   if (call.caller.role === 'admin') return spec;
   const volumes = volumesOf(spec).map(({ source }) => source);
-  refuse(call, privilegedSetting(spec) ?? (await borrowedVolume(api, call.context, volumes)));
-  refuse(call, await guardedShare(api, call.context, spec));
-  if (spec.task === undefined) return spec;
+  const found = [...privilegesOf(spec)];
+  const borrowed = await borrowedVolume(api, call.context, volumes);
+  if (borrowed !== undefined) found.push({ key: 'volumes', what: borrowed });
+  // Any service that is linked with a privileged one would only repeat the refusal.
+  const shared = found.length === 0 ? await guardedShare(api, call.context, spec) : undefined;
+  if (shared !== undefined) found.push(shared);
   const networks = [];
-  for (const attachment of spec.task.networks) {
-    const { meta, spec: network } = await api.getNetwork(call.context, attachment.target);
+  for (const attachment of spec.task?.networks ?? []) {
+    const { meta, spec: network } = (await findNetwork(api, call, attachment.target)) ?? {};
     // `host`, `bridge` and the other networks that are no overlay put a task on the host's own networks.
-    if (!isOverlay(network)) refuse(call, `the ${network.driver} network ${network.name}`);
-    networks.push({ ...attachment, target: meta.id });
+    if (network !== undefined && !isOverlay(network)) {
+      const key = network.name === 'host' ? 'network_mode' : 'networks';
+      found.push({ key, what: `the ${network.driver} network ${network.name}` });
+    }
+    networks.push(meta && !call.context.scope ? { ...attachment, target: meta.id } : attachment);
   }
-  return { ...spec, task: { ...spec.task, networks } };
+  refuse(call, found);
+  return spec.task === undefined ? spec : { ...spec, task: { ...spec.task, networks } };
+}
+
+/** For a stack token, the manager refuses a missing network and a foreign one alike, and it must not learn the id of the latter. */
+async function findNetwork(
+  api: ClusterApi,
+  { context }: Call,
+  ref: string,
+): Promise<NetworkView | undefined> {
+  try {
+    return await api.getNetwork({ ...context, scope: undefined }, ref);
+  } catch (error) {
+    if (context.scope && (isShoalError(error, 'notFound') || isShoalError(error, 'ambiguous')))
+      return undefined;
+    throw error;
+  }
 }
 
 interface Update {
@@ -116,8 +138,12 @@ async function authorizeAutomaticRollback(
     await authorizeSpec(api, call, newServiceSpec({ task }));
 }
 
-function refuse({ caller }: Call, setting: string | undefined): void {
-  if (setting !== undefined) requireRole(caller, 'admin', `a service with ${setting}`);
+/** The message has one line for each setting. */
+function refuse({ caller }: Call, found: readonly Privilege[]): void {
+  const lines = found.map(
+    ({ key, what }) => `${key}: ${roleRefusal(caller, 'admin', `a service with ${what}`)}`,
+  );
+  if (lines.length > 0) throw new ShoalError('permissionDenied', [...new Set(lines)].join('\n'));
 }
 
 /** The engine would send the login to whichever registry the new image names. */

@@ -2,6 +2,8 @@ import { isOverlay } from '../../../common/pure/network-kinds.ts';
 import type { ClusterApi, RequestContext, ServiceView } from '../../../proto/ports/cluster-api.ts';
 import { type Mount, MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { isPrivilegedMount, privilegedSetting } from '../../../manager/specs/privileged.ts';
+import { isInScope } from '../../../common/pure/stack-scope.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 
 /**
  * Names a volume among `wanted` that belongs to a privileged service, or that maps a host path on some node. Undefined if there is none.
@@ -13,15 +15,18 @@ export async function borrowedVolume(
   wanted: readonly string[],
 ): Promise<string | undefined> {
   if (wanted.length === 0) return undefined;
+  const whole = { ...context, scope: undefined };
   const local = await localNetworkIds(api, context);
-  for (const other of await api.listServices(context, new Map(), false)) {
+  for (const other of await api.listServices(whole, new Map(), false)) {
     const shared = guardedVolumes(other, local).find((name) =>
       wanted.some((own) => mayMatch(own, name)),
     );
-    if (shared !== undefined)
-      return `the volume ${shared} of the privileged service ${other.spec.name}`;
+    if (shared === undefined) continue;
+    if (!isInScope(context.scope, other.spec.labels.get(stackNamespaceLabel)))
+      return 'a volume that only an admin may mount';
+    return `the volume ${shared} of the privileged service ${other.spec.name}`;
   }
-  for (const { meta, status } of await api.listNodes(context, new Map())) {
+  for (const { meta, status } of await api.listNodes(whole, new Map())) {
     const { hostname = meta.id, volumes } = status.description ?? {};
     const mapped = volumes?.hostPathVolumes.find((name) => wanted.includes(name));
     if (mapped !== undefined) return `the volume ${mapped}, which maps a host path on ${hostname},`;
@@ -53,7 +58,7 @@ export async function localNetworkIds(
   api: ClusterApi,
   context: RequestContext,
 ): Promise<ReadonlySet<string>> {
-  const networks = await api.listNetworks(context);
+  const networks = await api.listNetworks({ ...context, scope: undefined });
   return new Set(networks.filter(({ spec }) => !isOverlay(spec)).map(({ meta }) => meta.id));
 }
 

@@ -6,10 +6,11 @@ import type { Caller } from '../http.ts';
  * @param action what the caller tries, as the subject of a sentence: `changing a node's role`.
  * @throws ShoalError `permissionDenied` unless the caller has the role `needed` or a higher one.
  */
-export function requireRole({ role }: Caller, needed: ApiRole, action: string): void {
-  if (hasRole(role, needed)) return;
-  throw new ShoalError(
-    'permissionDenied',
-    `${action} needs the ${needed} role, and this token has the ${role} role`,
-  );
+export function requireRole(caller: Caller, needed: ApiRole, action: string): void {
+  if (!hasRole(caller.role, needed))
+    throw new ShoalError('permissionDenied', roleRefusal(caller, needed, action));
+}
+
+export function roleRefusal({ role }: Caller, needed: ApiRole, action: string): string {
+  return `${action} needs the ${needed} role, and this token has the ${role} role`;
 }

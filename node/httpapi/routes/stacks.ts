@@ -38,7 +38,8 @@ export function stackRoutes(parts: ApiParts, registries: RegistryLookups): reado
     );
     if (project.networks.some(({ spec }) => spec && (!isOverlay(spec) || spec.ingress)))
       requireRole(call.caller, 'admin', 'creating an ingress network, or one that is no overlay');
-    if (project.oneOff !== undefined) requireRole(call.caller, 'admin', 'running a one-off');
+    if (project.oneOff !== undefined && call.caller.scope === undefined)
+      requireRole(call.caller, 'admin', 'running a one-off');
     return project;
   };
   return [

@@ -218,7 +218,7 @@ test('a release obeys the rules of an operator, and its verdict quotes no variab
   };
   const refusal = {
     status: 403,
-    text: expect.stringContaining('web: a service with a bind mount'),
+    text: expect.stringContaining('web: volumes: a service with a bind mount'),
   };
   expect((await operator('POST', `${stack}/plan`, project(bind))).json.Errors).toHaveLength(1);
   expect(await operator('POST', `${stack}/releases`, project(bind))).toMatchObject(refusal);

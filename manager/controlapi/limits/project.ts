@@ -1,0 +1,142 @@
+// Limits a stack token's project. The request is checked before it is planned, because a plan would describe what it names.
+import { fileReferences } from '../../../common/pure/file-references.ts';
+import { canonicalTag } from '../../../common/pure/image-reference.ts';
+import { isInScope } from '../../../common/pure/stack-scope.ts';
+import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
+import type { Project, ProjectService } from '../../../proto/ports/stack-api.ts';
+import { routeSecretLabels, routeSecretName } from '../../../common/pure/route-secret-name.ts';
+import { ownsVolume } from '../../releases/owners.ts';
+import { stackOf } from '../../releases/stack.ts';
+import type { Nodes } from '../stacks/local-images.ts';
+import { fileTables } from '../stacks/plan-objects.ts';
+import type { ServicePlan } from '../stacks/plan-service.ts';
+import { isNameOfStack, serviceNameRefusals } from './names.ts';
+import { fileRefusals, networkOf, networkRefusals, type RequestLimit } from './references.ts';
+import { unlessGranted, type Limit, type Refusal } from './refusal.ts';
+import { engineRefusals, specRefusals } from './spec.ts';
+import { volumeRefusals } from './volumes.ts';
+
+/** Nodes route a network's subnet to its containers, so a public one would divert the traffic of other stacks. */
+const privateSubnet =
+  /^(?:10\.[\d.]+\/(?:[89]|\d\d)|172\.(?:1[6-9]|2\d|3[01])\.[\d.]+\/(?:1[2-9]|[23]\d)|192\.168\.[\d.]+\/(?:1[6-9]|[23]\d))$/;
+
+export function projectRefusals(given: Limit, project: Project): readonly Refusal[] {
+  const { services, networks, files, externalVolumes, oneOff } = project;
+  const brings = new Set([
+    ...newParts(given, project),
+    ...files.flatMap(({ kind, name, input }) => (input ? `${kind}:${name}` : [])),
+  ]);
+  const limit = { ...given, brings };
+  const ofServices = services.flatMap((service) => {
+    const labels = new Map(service.spec.labels).set(stackNamespaceLabel, limit.stack);
+    return [
+      ...specRefusals(limit, { ...service.spec, labels }),
+      ...linkRefusals(limit, service),
+    ].map((one) => ({
+      ...one,
+      service: service.name,
+    }));
+  });
+  const others = [
+    ...networks.flatMap((one) => [
+      ...networkRefusals(limit, one.name),
+      ...subnetRefusals(limit, one),
+    ]),
+    ...files.flatMap(({ kind, name, input }) => (input ? [] : fileRefusals(given, kind, name))),
+    ...externalVolumes.flatMap((name) => volumeRefusals(limit, name, false)),
+    ...(oneOff?.Name ? serviceNameRefusals(limit, oneOff.Name, '--name') : []),
+  ];
+  return [
+    ...ofServices,
+    ...others.filter(({ text }) => !ofServices.some((one) => one.text === text)),
+  ];
+}
+
+function newParts(
+  limit: Limit,
+  { pendingImages, pendingTrees, networks }: Project,
+): readonly string[] {
+  return [
+    ...[...pendingImages.keys()].map((tag) => `image:${canonicalTag(tag)}`),
+    ...pendingTrees.map((hash) => `tree:${hash}`),
+    ...networks
+      .filter(
+        ({ name, spec }) => spec && !networkOf(limit.view, name) && isNameOfStack(limit, name),
+      )
+      .map(({ name }) => `network:${name}`),
+  ];
+}
+
+function subnetRefusals(limit: Limit, { name, spec }: Project['networks'][number]): Refusal[] {
+  if (!spec?.subnet || privateSubnet.test(spec.subnet) || networkOf(limit.view, name)) return [];
+  const text = `the subnet ${spec.subnet} of ${name} is not a private one`;
+  return unlessGranted(limit, 'network', name, { key: 'networks', text });
+}
+
+/** On a shared network, any link but a guest's would draw the services of other stacks to its node. */
+function linkRefusals(limit: RequestLimit, { groupFacts }: ProjectService): Refusal[] {
+  return (groupFacts?.Links ?? []).flatMap(({ Network, Role }) => {
+    if (!Network) return [];
+    const [row, refusals] = [networkOf(limit.view, Network), networkRefusals(limit, Network)];
+    if (
+      refusals.length > 0 ||
+      Role === 'guest' ||
+      !row ||
+      isInScope(limit.scope, stackOf(row.spec))
+    )
+      return refusals;
+    return [
+      {
+        key: 'networks',
+        text: `only an admin can place the other services of the network ${Network}`,
+      },
+    ];
+  });
+}
+
+/** Drops the preferences for the homes of foreign volumes, which the plan's nodes would reveal. */
+export function withOwnPreferences({ view, scope }: Limit, project: Project): Project {
+  const services = project.services.map(({ groupFacts, ...service }) => ({
+    ...service,
+    groupFacts: groupFacts && {
+      ...groupFacts,
+      Volumes: groupFacts.Volumes.filter((name) => ownsVolume(view, scope, name)),
+    },
+  }));
+  return { ...project, services };
+}
+
+/** Checks the specs that a release would store. A rollback has no project. */
+export async function plannedRefusals(
+  given: Limit,
+  nodes: Nodes,
+  services: readonly ServicePlan[],
+  project: Project | undefined,
+): Promise<readonly Refusal[]> {
+  const { view } = given;
+  const uploads = project === undefined ? [] : newParts(given, project);
+  const check = async ({ name: service, spec }: ServicePlan): Promise<Refusal[]> => {
+    const files = [
+      ...fileReferences(spec.task?.container),
+      ...routeSecretLabels.map((label) => ({
+        kind: 'secret' as const,
+        name: routeSecretName(spec.labels.get(label)),
+      })),
+    ];
+    // Admission has found all of these, so the plan itself creates those that the store lacks.
+    const brings = new Set([
+      ...uploads,
+      ...(spec.task?.networks ?? []).flatMap(({ target }) =>
+        networkOf(view, target) ? [] : `network:${target}`,
+      ),
+      ...files.flatMap(({ kind, name }) =>
+        view.named(fileTables[kind], name).length > 0 ? [] : `${kind}:${name}`,
+      ),
+    ]);
+    const limit = { ...given, brings };
+    const refusals = [...specRefusals(limit, spec), ...(await engineRefusals(limit, nodes, spec))];
+    return refusals.map((one) => ({ ...one, service }));
+  };
+  const members = services.filter(({ action }) => action !== 'remove' && action !== 'orphan');
+  return (await Promise.all(members.map(check))).flat();
+}

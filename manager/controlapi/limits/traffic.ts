@@ -1,0 +1,97 @@
+// The host names, DNS names and ports by which a stack token's service could get the traffic of others. A stack keeps those that it has.
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { GuardLabel, RouteLabel } from '../../../common/pure/labels.ts';
+import { isOverlay } from '../../../common/pure/network-kinds.ts';
+import { isGranted, isInScope } from '../../../common/pure/stack-scope.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import { servicesOfStack, stackOf } from '../../releases/stack.ts';
+import { parseRouteLabels } from '../../specs/route-labels.ts';
+import { routeSettingsOf } from '../../specs/routes.ts';
+import { attempt } from '../stacks/draft.ts';
+import { networkOf, networkRefusals } from './references.ts';
+import { foreignSpecs, unlessGranted, type Limit, type Refusal } from './refusal.ts';
+
+const firstUserPort = 1024;
+/** The usual ports of the engine, the remote API, the cluster and VXLAN. */
+const clusterPorts: ReadonlySet<number> = new Set([2375, 2376, 2377, 2378, 4789]);
+
+export function trafficRefusals(limit: Limit, spec: ServiceSpec): Refusal[] {
+  const own = servicesOfStack(limit.view, limit.stack).map(({ current }) => current.spec);
+  const running = { ...limit, own, foreign: foreignSpecs(limit) };
+  return [routeRefusals, portRefusals, aliasRefusals].flatMap((check) => check(running, spec));
+}
+
+type Running = Limit & Readonly<Record<'own' | 'foreign', readonly ServiceSpec[]>>;
+
+function routeRefusals(running: Running, spec: ServiceSpec): Refusal[] {
+  const route = attempt(() => parseRouteLabels(spec.labels));
+  if (route === undefined || isShoalError(route)) return [];
+  const served = running.own.flatMap((one) =>
+    one.route?.path === route.path ? one.route.hosts : [],
+  );
+  const taken = running.foreign.flatMap((one) => one.route?.hosts ?? []);
+  return route.hosts.flatMap((host) => {
+    const covers = (other: string): boolean =>
+      other === host ||
+      (other.startsWith('*.') &&
+        host.endsWith(other.slice(1)) &&
+        !isGranted(running.scope, 'host', other));
+    const isWide = host.startsWith('*');
+    if (served.includes(host) || !(isWide || taken.some(covers))) return [];
+    const key = route.guards?.redirectFrom.includes(host)
+      ? GuardLabel.redirectFrom
+      : RouteLabel.host;
+    const text = isWide
+      ? `${host} can match the host names of other stacks`
+      : `the host name ${host} is not this stack's`;
+    return unlessGranted(running, 'host', host, { key, text });
+  });
+}
+
+function portRefusals(running: Running, spec: ServiceSpec): Refusal[] {
+  const { httpPort, httpsPort } = routeSettingsOf(running.view);
+  return (spec.endpoint?.ports ?? []).flatMap(({ publishedPort: port, protocol }) => {
+    const hasIt = ({ endpoint }: ServiceSpec): boolean =>
+      endpoint?.ports.some((one) => one.publishedPort === port && one.protocol === protocol) ===
+      true;
+    if (port === 0 || running.own.some(hasIt)) return [];
+    if (running.foreign.some(hasIt) && !isGranted(running.scope, 'port', String(port)))
+      return [{ key: 'ports', text: `port ${port} is taken: choose another one` }];
+    if (port >= firstUserPort && !clusterPorts.has(port) && port !== httpPort && port !== httpsPort)
+      return [];
+    const text = `port ${port} is reserved for the servers and for HTTP routes`;
+    return unlessGranted(running, 'port', String(port), { key: 'ports', text });
+  });
+}
+
+/** A neighbour looks a name up on all its networks and then on the internet, so a name on a shared network can hide either. */
+function aliasRefusals(running: Running, spec: ServiceSpec): Refusal[] {
+  const { view, scope, own, foreign } = running;
+  return networksOf(spec).flatMap((target) => {
+    const row = networkOf(view, target);
+    if (row === undefined || !isOverlay(row.spec) || networkRefusals(running, target).length > 0)
+      return [];
+    const neighbours = foreign.filter((one) => networksOf(one).includes(row.id));
+    if (neighbours.length === 0 && isInScope(scope, stackOf(row.spec))) return [];
+    const searched = [...new Set(neighbours.flatMap(networksOf))];
+    const taken = new Set(foreign.flatMap((one) => searched.flatMap((id) => namesOn(one, id))));
+    const held = new Set(own.flatMap((one) => namesOn(one, row.id)));
+    return namesOn(spec, target).flatMap((name) => {
+      const text = `the name ${name} could hide another host on the shared network ${row.spec.name}`;
+      if (name.includes('{{')) return [{ key: 'hostname', text: `${text}: use no template` }];
+      if (held.has(name) || !(taken.has(name) || name.includes('.'))) return [];
+      return unlessGranted(running, 'host', name, { key: 'networks', text });
+    });
+  });
+}
+
+function networksOf({ task }: ServiceSpec): readonly string[] {
+  return task?.networks.map(({ target }) => target) ?? [];
+}
+
+function namesOn({ name, task, oneOff }: ServiceSpec, network: string): readonly string[] {
+  const attachment = task?.networks.find(({ target }) => target === network);
+  if (attachment === undefined) return [];
+  const hostname = oneOff === undefined ? task?.container?.hostname : '';
+  return [name, ...attachment.aliases, hostname || name].map((one) => one.toLowerCase());
+}

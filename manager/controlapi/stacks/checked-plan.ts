@@ -1,0 +1,76 @@
+// Adds the refusals of the caller's role and of its limit to stacks to a plan.
+import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
+import type { Project, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import { maskedPlan } from '../limits/masks.ts';
+import { plannedRefusals, projectRefusals } from '../limits/project.ts';
+import { refusalNotes } from '../limits/refusal.ts';
+import { authorizePlan, authorizeUnplanned } from './authorize.ts';
+import type { Nodes } from './local-images.ts';
+import type { Planned } from './plan.ts';
+
+/** A plan of nothing but refusals, if a stack token's project names what it may not use. */
+export async function refusedProject(
+  { view }: Nodes,
+  caller: ReleaseCaller,
+  stack: string,
+  project: Project,
+): Promise<Planned | undefined> {
+  const { scope } = caller.context;
+  const notes = scope ? refusalNotes(scope, projectRefusals({ view, scope, stack }, project)) : [];
+  if (notes.length === 0) return undefined;
+  const denials = await authorizeUnplanned(view, caller, stack, project.services);
+  return refusedPlan(stack, [...project.errors, ...denials, ...notes]);
+}
+
+export async function checkedPlan(
+  nodes: Nodes,
+  caller: ReleaseCaller,
+  planned: Planned,
+  project: Project | undefined,
+): Promise<Planned> {
+  const [{ view }, { scope }, { services }, stack] = [
+    nodes,
+    caller.context,
+    planned,
+    planned.plan.Stack,
+  ];
+  const unplanned = project?.services.filter(
+    ({ name }) => !services.some((one) => one.name === name),
+  );
+  const denials = [
+    ...(await authorizePlan(view, caller, services)),
+    ...(await authorizeUnplanned(view, caller, stack, unplanned ?? [])),
+  ];
+  if (scope === undefined)
+    return denials.length === 0
+      ? planned
+      : { ...planned, plan: { ...withErrors(planned.plan, denials), Denied: true } };
+  const limit = { view, scope, stack };
+  const notes = [
+    ...denials,
+    ...refusalNotes(scope, await plannedRefusals(limit, nodes, services, project)),
+  ];
+  return notes.length > 0
+    ? refusedPlan(stack, notes)
+    : { ...planned, plan: maskedPlan(limit, planned) };
+}
+
+function refusedPlan(Stack: string, Errors: readonly PlanNote[]): Planned {
+  const lists = { Services: [], Creates: [], Questions: [], Warnings: [] };
+  const plan = {
+    Stack,
+    Basis: '',
+    Unchanged: false,
+    SupportsSharing: true,
+    ...lists,
+    Errors,
+    Denied: true,
+  };
+  return { plan, services: [], creations: [] };
+}
+
+export function withErrors(plan: StackPlan, errors: readonly PlanNote[]): StackPlan {
+  return errors.length === 0
+    ? plan
+    : { ...plan, Unchanged: false, Errors: [...plan.Errors, ...errors] };
+}
