@@ -104,6 +104,7 @@ import { attempt } from './stacks/draft.ts';
 import { unreportedLosses, withEmptyStarts } from './volumes/empty-start.ts';
 import { ClusterRestoreControl } from './volumes/cluster-restore-control.ts';
 import { viewFor } from './scope/scoped-view.ts';
+import { submitInScope } from './limits/service-request.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
@@ -288,8 +289,23 @@ export class ControlApi implements ClusterApi {
   }
 
   async #admit(context: RequestContext, request: ServiceRequest): Promise<readonly string[]> {
+    const { scope, signal } = context;
+    const submit = (): Promise<readonly string[]> => this.#submitService(context, request);
+    if (scope === undefined) return await submit();
+    const { proposer, ca } = this.#parts;
+    await proposer.barrier(signal);
+    const channelTo: ClusterApi['channelTo'] = (id) => this.channelTo(id);
+    const nodes = { view: proposer.view, clock: ca.clock, signal, channelTo };
+    return await submitInScope(nodes, scope, request, submit);
+  }
+
+  async #submitService(
+    context: RequestContext,
+    request: ServiceRequest,
+  ): Promise<readonly string[]> {
     const { calendar, certificates } = this.#parts;
-    const parts = { calendar, role: context.role, secrets: certificates?.secrets };
+    const { role, scope } = context;
+    const parts = { calendar, role, scope, secrets: certificates?.secrets };
     const seen = this.#parts.proposer.view;
     const hasMounts = 'spec' in request && (request.spec.task?.container?.mounts.length ?? 0) > 0;
     const tried = hasMounts && attempt(() => admitService(seen, request, parts));

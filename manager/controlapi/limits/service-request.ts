@@ -21,7 +21,8 @@ export async function submitInScope(
   submit: () => Promise<readonly string[]>,
 ): Promise<readonly string[]> {
   const { view } = nodes;
-  const spec = 'spec' in request ? request.spec : previousSpec(findService(view, request.ref));
+  const spec =
+    request.kind === 'rollback' ? previousSpec(findService(view, request.ref)) : request.spec;
   const stack = stackOf('ref' in request ? findService(view, request.ref).current.spec : spec);
   requireStack(scope, stack);
   checkStackName(stack);

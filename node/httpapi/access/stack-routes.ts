@@ -84,5 +84,19 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
 
   // Requests that change a stack, or that carry specs, files or images.
   'DELETE /shoal/stacks/:name': ofStack,
+  'POST /shoal/stacks/:name/plan': ofStack,
+  'POST /shoal/stacks/:name/releases': ofStack,
+  'POST /shoal/stacks/:name/rollback': ofStack,
+  'POST /shoal/stacks/:name/one-offs': { limit: 'stack', role: 'operator' },
+  'POST /shoal/stacks/:name/images': { limit: 'stack', role: 'operator' },
+  'GET /shoal/stacks/:name/paths': ofStack,
+  'POST /services/create': { limit: 'handler' },
+  'POST /services/:id/update': { limit: 'handler' },
+  'GET /shoal/images': { limit: 'handler' },
+  'POST /shoal/trees/missing': { limit: 'handler' },
+  'POST /shoal/trees/:hash/upload': { limit: 'handler' },
+  'GET /shoal/seeds': { limit: 'handler' },
+  'POST /shoal/seeds': { limit: 'handler' },
+  'POST /shoal/volumes/import': { limit: 'handler' },
   'POST /shoal/stacks/:name/resume-removal': ofStack,
 };

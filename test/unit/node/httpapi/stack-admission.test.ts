@@ -1,0 +1,290 @@
+// What a stack token may put into a request, beside the stack `shop_eu`.
+import { beforeAll, describe, expect, test } from 'vitest';
+
+import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
+import { pushedFor } from '../../../../manager/controlapi/images/pushed-for.ts';
+import { TreeControl } from '../../../../manager/controlapi/trees/tree-control.ts';
+import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
+import { authorizeSpec } from '../../../../node/httpapi/access/operator-services.ts';
+import { newImageVersion } from '../../../../proto/gen/objects.ts';
+import { newNetworkSpec, newPlatform, newSecretSpec } from '../../../../proto/gen/specs.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const hash = 'a'.repeat(64);
+const idOf = (digit) => `sha256:${String(digit).repeat(64)}`;
+const labels = (given) => ({ deploy: { labels: given } });
+const host = (name, more = {}) => labels({ 'shoal.http.host': name, ...more });
+const mounting = { volumes: [{ type: 'volume', source: 'v', target: '/data' }] };
+const volume = (name, external?) => ({ volumes: { v: { name, external } } });
+const joining = (aliases = []) => ({ networks: { default: null, n: { aliases } } });
+const network = (name, more: object = { external: true }, stack = 'shop') => ({
+  networks: { default: { name: `${stack}_default` }, n: { name, ...more } },
+});
+const port = (published, mode?) => ({ ports: [{ target: 80, published, mode }] });
+const bind = (source, read_only) => ({
+  volumes: [{ type: 'bind', source, target: source, read_only }],
+});
+
+class Rig extends ReleasesRig {
+  /** Makes the next requests an admin's, or those of a token of `stack`. */
+  as(stack?, ...grants) {
+    const caller = {
+      role: stack ? 'operator' : 'admin',
+      scope: stack && { stacks: [stack], grants },
+    };
+    const call = { caller, context: { ...context, ...caller } };
+    this.caller.context = call.context;
+    this.caller.authorizeSpec = (spec) => authorizeSpec(this.api, call, spec);
+    return this;
+  }
+
+  async errors(services, more?) {
+    const { Errors } = await this.plan(services, more);
+    return Errors.map(({ Service = '', Message }) => `${Service}: ${Message}`).join('\n');
+  }
+
+  push(stack, tag, digit) {
+    const owner = pushedFor(this.view, this.caller.context, { stack, tag });
+    const platform = newPlatform({ os: 'linux', architecture: 'amd64' });
+    const version = newImageVersion({ imageId: idOf(digit), platform, holders: ['n1'], ...owner });
+    this.fixture.change(pushChange(this.view, { id: `image${digit}`, tag, version }));
+  }
+
+  upload() {
+    const tree = { hash, nodeId: 'n1', hasSetId: false, isFile: false, wantedAtMs: 1 };
+    this.fixture.change(uploadChange(this.view, tree, this.caller.context.scope?.stacks));
+  }
+
+  image(name) {
+    return this.named(name).current.spec.task.container.image;
+  }
+}
+
+async function besideOthers() {
+  const rig = new Rig();
+  await rig.api.createNetwork(context, newNetworkSpec({ name: 'proxy', driver: 'overlay' }));
+  await rig.api.files.secret.create(context, {
+    spec: newSecretSpec({ name: 'users' }),
+    data: Buffer.from('ann:secret'),
+  });
+  await rig.api.logins.put(context, { registry: 'reg.test', username: 'u', password: 'p' });
+  rig.push('shop_eu', 'theirs:1', 9);
+  rig.upload();
+  const site = {
+    ...joining(),
+    ...host('eu.test,*.wild.test'),
+    ...port('8080', 'host'),
+    container_name: 'box',
+  };
+  await rig.deploy(
+    { db: mounting, site },
+    { name: 'shop_eu', ...volume('shop_eu_db'), ...network('proxy', undefined, 'shop_eu') },
+  );
+  return rig;
+}
+
+describe('a plan', () => {
+  let rig;
+  beforeAll(async () => {
+    rig = await besideOthers();
+  });
+
+  test.each([
+    ['volumes', 'volume:shop_eu_db', mounting, volume('shop_eu_db', true)],
+    ['volumes', 'volume:shop_eu_later', mounting, volume('shop_eu_later')],
+    ['volumes', 'volume:plain', mounting, volume('plain')],
+    ['volumes', 'volume:shop_*', mounting, volume('shop_{{.Task.Slot}}')],
+    ['volumes', 'volume:shop_us_db.1_x-01234567', mounting, volume('shop_us_db.1_x-01234567')],
+    ['networks', 'network:proxy', joining(), network('proxy')],
+    ['networks', 'network:plain', joining(), network('plain', {})],
+    [
+      'secrets',
+      'secret:users',
+      { secrets: [{ source: 's' }] },
+      { secrets: { s: { name: 'users', external: true } } },
+    ],
+    ['shoal.http.auth', 'secret:users', host('a.test', { 'shoal.http.auth': 'secret:users' })],
+    ['shoal.http.host', 'host:eu.test', host('EU.test', { 'shoal.http.path': '/pay' })],
+    ['shoal.http.host', 'host:*.eu.test', host('*.eu.test')],
+    ['shoal.http.host', 'host:*', host('*')],
+    [
+      'shoal.http.redirect-from',
+      'host:a.wild.test',
+      host('a.test', { 'shoal.http.redirect-from': 'a.wild.test' }),
+    ],
+    ['ports', 'port:22', port('22')],
+    ['image', 'image:theirs', { image: 'theirs:1' }],
+    ['image', 'image:other', { image: `other@${idOf(9)}` }],
+    ['image', 'image:reg.test/private', { image: 'reg.test/private' }],
+  ])('with %s needs the grant %s', async (key, grant, web, ...[more]) => {
+    const before = [rig.view.revision, rig.lookups.length];
+    expect((await rig.as('shop').errors({ web }, more)).replaceAll("'", '').split('\n')).toEqual([
+      expect.stringContaining(`web: ${key}: `),
+      expect.stringContaining(
+        `shoal token create --role operator --stack shop --grant ${grant} NAME`,
+      ),
+    ]);
+    await expect(rig.start({ web }, more)).rejects.toMatchObject({ code: 'permissionDenied' });
+    expect([rig.view.revision, rig.lookups.length]).toEqual(before);
+    expect((await rig.as('shop', grant).plan({ web }, more)).Denied).toBeUndefined();
+  });
+
+  test.each([
+    ['eu_db: name:', { eu_db: {} }],
+    ['--name:', { web: {} }, { options: { OneOff: { Name: 'other_db' } } }],
+    ['depends_on:', { web: labels({ 'shoal.depends-on': 'eu_db' }) }],
+    ['volumes_from:', { web: labels({ 'shoal.share.volumes': 'service:shop_eu_db' }) }],
+    ['container_name:', { web: { container_name: 'box' } }],
+    ['port 8080 is taken', { web: port('8080', 'host') }],
+    ['by its id', { web: { image: idOf(9) } }],
+    ['by its id', { web: { image: '999' } }],
+    ['by its id', { web: { image: `docker.io/library/shoal-pushed:${'9'.repeat(64)}` } }],
+    ['has not been uploaded', { web: labels({ 'shoal.files': `ro:${hash}:/x` }) }],
+    ['the name db could hide', { db: joining() }, network('proxy')],
+    ['the name bank.test could hide', { web: joining(['bank.test']) }, network('proxy')],
+    [
+      'not a private one',
+      { web: joining() },
+      network('shop_n', { ipam: { config: [{ subnet: '203.0.113.0/24' }] } }),
+    ],
+    ['declare it as external', { web: mounting }, volume('shop_eu_db')],
+  ])('is refused with "%s"', async (text, services, ...[more]) => {
+    expect(
+      await rig.as('shop', 'network:proxy', 'volume:shop_eu_db').errors(services, more),
+    ).toContain(text);
+  });
+
+  test('names every refused key at once', async () => {
+    const web = {
+      ...joining(),
+      ...bind('/etc/localtime', false),
+      privileged: true,
+      cap_add: ['CHOWN', 'SYS_ADMIN'],
+    };
+    const errors = await rig
+      .as('shop')
+      .errors({ web, db: { sysctls: { a: '1' } } }, network('proxy'));
+    expect(errors.match(/^\w+: \w+/gm).toSorted()).toEqual([
+      'db: sysctls',
+      'web: cap_add',
+      'web: networks',
+      'web: privileged',
+      'web: volumes',
+    ]);
+  });
+
+  test('does not name the other user of something granted', async () => {
+    const errors = await rig.as('shop', 'host:eu.test').errors({ web: host('eu.test') });
+    expect(errors).toContain('service (hidden) already has the route');
+  });
+
+  test('asks the nodes for a volume that none has reported', async () => {
+    rig.hostPaths = { n2: { shop_old: 'data' } };
+    expect(await rig.as('shop').errors({ web: mounting }, volume('shop_old'))).toContain(
+      'grant volume:shop_old',
+    );
+  });
+});
+
+test.each([
+  ['shop', undefined],
+  [undefined, 'shop'],
+])('%s and %s take turns on an ordinary project', async (first, second) => {
+  const rig = await besideOthers();
+  const services = {
+    web: {
+      ...host('shop.test', { 'shoal.files': `ro:${hash}:/site` }),
+      ...bind('/etc/localtime', true),
+      ...port('8081'),
+    },
+    db: {
+      ...mounting,
+      secrets: [{ source: 's' }],
+      shm_size: '1g',
+      cap_drop: ['ALL'],
+      cap_add: ['chown', 'CAP_SETUID'],
+    },
+  };
+  const more = { ...volume('shop_data'), secrets: { s: { name: 'shop_s', content: 'x' } } };
+  rig.as(first).push('shop', 'web:1', 1);
+  rig.upload();
+  expect((await rig.deploy(services, more)).State).toBe('succeeded');
+  expect((await rig.as(second).plan(services, more)).Unchanged).toBe(true);
+  rig.push('shop', 'web:1', 2);
+  await rig.deploy(services, more);
+  expect(rig.image('web')).toBe(`web:1@${idOf(2)}`);
+  await rig.as(first).rollBack();
+  expect(rig.image('web')).toBe(`web:1@${idOf(1)}`);
+});
+
+test.each([
+  ['shop', 'shop_eu'],
+  ['shop_eu', 'shop'],
+])("a volume that %s has left does not become %s's", async (first, second) => {
+  const rig = new Rig();
+  const project = (name) => [{ app: mounting }, { name, ...volume('shop_eu_db') }];
+  await rig.as(first).deploy(...project(first));
+  await rig.api.stacks.remove(rig.caller, first, false);
+  rig.run(2000);
+  expect(await rig.as(second).errors(...project(second))).toContain("is not this stack's");
+  expect(await rig.as().errors(...project(second))).toContain(`belongs to the stack ${first}:`);
+  expect(await rig.as(first).errors(...project(first))).toBe('');
+});
+
+test('a seed fills only a volume of the stack that sent it', async () => {
+  const rig = await besideOthers();
+  const treeKeeper = { submit: async (_, change) => rig.fixture.change(change(rig.view)) };
+  const trees = new TreeControl({ proposer: rig.proposer, treeKeeper });
+  const seed = (name) => trees.seed(rig.as('shop').caller.context, name, hash);
+  await expect(seed('shop_us_db')).rejects.toThrow('has not been uploaded');
+  rig.upload();
+  await expect(seed('shop_eu_db')).rejects.toThrow('does not belong');
+  await seed('shop_us_db');
+  expect(await rig.errors({ db: mounting }, volume('shop_us_db'))).toBe('');
+  expect(
+    await rig.as().errors({ db: mounting }, { name: 'shop_us', ...volume('shop_us_db') }),
+  ).toContain('belongs to the stack shop:');
+});
+
+test("a token's push changes its tag for no other stack and no privileged service, and goes with its stack", async () => {
+  const rig = new Rig();
+  rig.push('', 'web:1', 1);
+  for (const digit of [2, 3, 4, 5]) rig.as('shop').push('shop', 'web:1', digit);
+  await rig.deploy({ web: {} });
+  await rig.as().deploy({ web: {} }, { name: 'shop_eu' });
+  expect([rig.image('web'), rig.image('eu_web')]).toEqual([`web:1@${idOf(5)}`, `web:1@${idOf(1)}`]);
+  expect(await rig.errors({ web: { privileged: true } })).toContain(
+    'a stack token has pushed web:1',
+  );
+  rig.push('shop', 'web:1', 6);
+  await rig.deploy({ web: { privileged: true } });
+  expect(() => rig.as('shop').push('shop', 'web:1', 7)).toThrow('needs the admin role');
+  await rig.api.stacks.remove(rig.as().caller, 'shop', false);
+  expect((await rig.api.images.list(context)).map(({ ID }) => ID)).toEqual([idOf(6), idOf(1)]);
+});
+
+test('a token gets what an admin has given a service neither by an update, a rollback nor a sidecar', async () => {
+  const rig = await besideOthers();
+  const update = async (change, options = {}) => {
+    const { id, current } = rig.named('web');
+    await rig.api.updateService(
+      rig.caller.context,
+      id,
+      current.version,
+      { ...current.spec, ...change },
+      options,
+    );
+  };
+  await rig.deploy({ web: joining() }, network('proxy'));
+  const side = labels({ 'shoal.share.pid': 'service:shop_web' });
+  expect(await rig.as('shop').errors({ side })).toContain(
+    'side: pid: in shop_web, the network proxy',
+  );
+  await expect(update({})).rejects.toThrow('grant network:proxy');
+  await rig.deploy({ web: {} });
+  await expect(rig.rollBack()).rejects.toThrow('grant network:proxy');
+  await expect(update({}, { rollback: true })).rejects.toThrow('grant network:proxy');
+  await expect(update({ labels: new Map() })).rejects.toThrow('out of the stack shop');
+  await update({});
+});
