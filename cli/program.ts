@@ -29,6 +29,7 @@ import { addCompletionVerb, addSwarmVerbs } from './commands/swarm/options.ts';
 import { addTaskVerbs } from './commands/task/options.ts';
 import { type CommandBody, LazyCommands, type RunBody } from './verbs.ts';
 import { addVolumeVerbs } from './commands/volume/options.ts';
+import { addDashboardVerb } from './commands/dashboard/options.ts';
 
 /** The output streams and daemon access that the CLI gets from its process. */
 export interface ProgramPorts {
@@ -68,7 +69,7 @@ Run "shoal daemon --help" for the options of the node itself.
 const helpGroups: Readonly<Record<string, string>> = {
   'Swarm:':
     'daemon init join join-token unlock unlock-key ca encryption leave backup restore import node cluster',
-  'Diagnosis:': 'status risk doctor ps top explain timeline notify',
+  'Diagnosis:': 'status risk doctor ps top explain timeline notify dashboard',
   'Services:': 'deploy stack service compose job exec port-forward rebalance',
   'Resources:': 'network volume route address secret config',
   'Images:': 'push image registry',
@@ -118,6 +119,7 @@ export function buildProgram(ports: ProgramPorts): Program {
   addEncryptionVerbs(program, { run, lazy });
   addRiskVerbs(program, { run, lazy });
   addExecVerb(program, run);
+  addDashboardVerb(program, { run, lazy });
   addNodeVerbs(program, { run, lazy });
   addClusterVerbs(program, { run, lazy });
   addNetworkVerbs(program, { run, lazy });

@@ -3,8 +3,9 @@ import type { VNode } from 'preact';
 
 import { messageOf } from './api/client.ts';
 import { forgetToken, logIn, type Session, SessionContext, storedToken } from './api/session.ts';
-import { LoginPage } from './pages/login.tsx';
+import { LoginPage, RelayLoginPage } from './pages/login.tsx';
 import { Shell } from './shell.tsx';
+import { relayedHost } from './api/relay.ts';
 
 const session = signal<Session | undefined>(undefined);
 /** Why the login page is shown. */
@@ -12,6 +13,8 @@ const problem = signal('');
 
 /** Shows the login page until a token is accepted, and again once it no longer is. */
 export function App(): VNode {
+  if (session.value === undefined && relayedHost() !== undefined)
+    return <RelayLoginPage problem={problem.value} />;
   if (session.value === undefined) return <LoginPage problem={problem.value} onSubmit={submit} />;
   return (
     <SessionContext.Provider value={session.value}>

@@ -1,5 +1,6 @@
 import { errorCodeHeader } from '../../proto/http/error-codes.ts';
 import type { bearerProtocolPrefix } from '../../proto/http/terminal.ts';
+import { relayedHost } from './relay.ts';
 
 const bearerPrefix: typeof bearerProtocolPrefix = 'shoal.bearer.';
 
@@ -53,7 +54,12 @@ export class Client {
   async #send(path: string, init: RequestInit): Promise<Response> {
     const headers = { authorization: `Bearer ${this.#token}`, 'content-type': 'application/json' };
     const response = await fetch(path, { ...init, headers, cache: 'no-store' }).catch(() => {
-      throw new ApiError(0, 'the manager does not respond');
+      throw new ApiError(
+        0,
+        relayedHost() === undefined
+          ? 'the manager does not respond'
+          : '"shoal dashboard" has ended; run it again',
+      );
     });
     if (response.ok) return response;
     // 429 replaces 401 after many failed logins from one address.

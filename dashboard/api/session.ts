@@ -6,6 +6,8 @@ import type { ResponseOf } from '../../proto/http/shoal-routes.ts';
 import { Client } from './client.ts';
 import { EventFeed } from './event-feed.ts';
 import { StackRuns } from './stack-runs.ts';
+import { tokenStorageKey } from '../../proto/http/dashboard.ts';
+import { tokenStorage } from './relay.ts';
 
 export interface Session {
   readonly name: string;
@@ -20,8 +22,6 @@ export interface Session {
   readonly stackRuns: StackRuns;
 }
 
-const tokenKey = 'shoal.token';
-
 export const SessionContext: Context<Session | undefined> = createContext<Session | undefined>(
   undefined,
 );
@@ -32,13 +32,13 @@ export function useSession(): Session {
   return session;
 }
 
-/** Checks a token and keeps it for this tab. @param onRejected runs when the server no longer accepts it */
+/** Checks a token and stores it. @param onRejected runs when the server no longer accepts it */
 export async function logIn(token: string, onRejected: () => void): Promise<Session> {
   if (!/^[!-~]+$/.test(token))
     throw new Error('this is not a token: a token is one word of ASCII characters');
   const trial = new Client(token, forgetToken);
   const { Name, Role, Stacks } = await trial.get<ResponseOf<'GET /shoal/whoami'>>('/shoal/whoami');
-  sessionStorage.setItem(tokenKey, token);
+  tokenStorage().setItem(tokenStorageKey, token);
   const client = new Client(token, onRejected);
   return {
     name: Name,
@@ -53,9 +53,9 @@ export async function logIn(token: string, onRejected: () => void): Promise<Sess
 }
 
 export function storedToken(): string | undefined {
-  return sessionStorage.getItem(tokenKey) ?? undefined;
+  return tokenStorage().getItem(tokenStorageKey) ?? undefined;
 }
 
 export function forgetToken(): void {
-  sessionStorage.removeItem(tokenKey);
+  for (const storage of [sessionStorage, tokenStorage()]) storage.removeItem(tokenStorageKey);
 }

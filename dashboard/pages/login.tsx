@@ -9,6 +9,26 @@ interface LoginProps {
   readonly onSubmit: (token: string) => Promise<void>;
 }
 
+/** Takes the place of the login under `shoal dashboard`, which accepts no API token. */
+export function RelayLoginPage({ problem }: Pick<LoginProps, 'problem'>): VNode {
+  return (
+    <main class="login">
+      <div class="card">
+        <img src="icon.svg" alt="" width={44} height={44} />
+        <h1>Log in to Shoal</h1>
+        {problem !== '' && (
+          <p class="notice bad" role="alert">
+            {capitalize(problem)}
+          </p>
+        )}
+        <p class="muted">
+          Open the latest link that this command has printed:<code>shoal dashboard</code>
+        </p>
+      </div>
+    </main>
+  );
+}
+
 export function LoginPage({ problem, onSubmit }: LoginProps): VNode {
   const input = useRef<HTMLInputElement>(null);
   const isBusy = useSignal(false);

@@ -22,7 +22,6 @@ import { ProcessCommands } from '../../worker/network/kernel/process-commands.ts
 import { ProxyProcess } from '../../worker/proxy/process/spawn.ts';
 import { DataRoot } from '../dataroot/data-root.ts';
 import { EngineSocket } from '../httpapi/adapter/engine-http.ts';
-import { ApiServer } from '../httpapi/adapter/server.ts';
 import {
   taskContainerHandler,
   type TaskContainerHandlerParts,
@@ -44,6 +43,7 @@ import { notifyReady } from './notify-ready.ts';
 import { productInfo } from './product-info.ts';
 import { StopSignals } from './stop-signals.ts';
 import { serveRemoteApi } from './remote-api.ts';
+import { SocketApi } from './socket-api.ts';
 
 /** Grace period for in-flight API requests when the daemon stops, in milliseconds. */
 const apiGraceMs = 2_000;
@@ -196,7 +196,7 @@ async function serve(
     log,
     traceId: traceIdSource(random.fork('traces')),
   };
-  await using api = new ApiServer(served);
+  await using api = new SocketApi({ ...served, control: node, clock });
   const [gauges, dns] = [daemonMetrics(node, proxy, room), dnsMetrics(proxy, counted, clock)];
   await using metrics = new MetricsListener(clock, gauges, counted, dns);
   await using group = new TaskGroup();

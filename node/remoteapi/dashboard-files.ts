@@ -3,7 +3,7 @@ import { fileURLToPath } from 'node:url';
 
 import { runProgram } from '../../common/platform/programs.ts';
 import type { Log } from '../../common/ports/log.ts';
-import type { Response } from '../httpapi/http.ts';
+import type { Handler, Response } from '../httpapi/http.ts';
 import { messageReply, withHeaders } from '../httpapi/reply.ts';
 
 /** The dashboard's files by name. */
@@ -85,6 +85,15 @@ export class DashboardFiles {
       return undefined;
     }
   }
+}
+
+/** Adds `/ui/` to the API of the local socket, for `shoal dashboard`. */
+export function withDashboard(handler: Handler, log: Log): Handler {
+  const files = new DashboardFiles(log);
+  return (request, caller) =>
+    request.path.startsWith('/ui/')
+      ? files.respond(request.method, request.path)
+      : handler(request, caller);
 }
 
 async function readBuilt(): Promise<Files> {

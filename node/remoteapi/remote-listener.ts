@@ -7,18 +7,13 @@ import * as tls from 'node:tls';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import type { Credential } from '../../proto/ports/token-api.ts';
-import { awaitWithin } from '../../common/run/deadline.ts';
 import { Authenticator, type AuthenticatorParts } from '../httpapi/access/authenticator.ts';
 import { flatHeaders } from '../httpapi/adapter/engine-http.ts';
-import {
-  type Admission,
-  ApiServer,
-  type ApiServerParts,
-  type Upgrade,
-} from '../httpapi/adapter/server.ts';
+import { type Admission, ApiServer, type ApiServerParts } from '../httpapi/adapter/server.ts';
 import { DashboardFiles } from './dashboard-files.ts';
 import { ServerCertificate, type ServerCertificateParts } from './server-certificate.ts';
-import { adoptProtocolToken, terminalTaskId } from './terminal/request.ts';
+import { adoptProtocolToken } from './terminal/request.ts';
+import { Terminals } from './terminal/terminals.ts';
 
 /** Open connections to `--api-addr`. */
 const maxRemoteConnections = 2048;
@@ -32,8 +27,6 @@ const maxRemotePipelined = 16;
 const remoteAnonymousMs = 30_000;
 /** Interval at which the tokens of open connections are checked again. */
 const remoteRecheckMs = 1000;
-/** How long a daemon that stops waits for the processes of its terminals to be hung up. */
-const terminalGraceMs = 3000;
 
 export type RemoteListenerParts = ApiServerParts & AuthenticatorParts & ServerCertificateParts;
 
@@ -63,7 +56,7 @@ export class RemoteListener implements AsyncDisposable {
   /** Every TCP connection, with the client's address. */
   readonly #sockets = new Map<net.Socket, string>();
   readonly #connections = new Map<tls.TLSSocket, Connection>();
-  readonly #terminals = new Set<Promise<void>>();
+  readonly #terminals: Terminals;
 
   /** @throws ShoalError `invalidArgument` when `--api-cert` or `--api-key` cannot be used */
   constructor(parts: RemoteListenerParts) {
@@ -71,20 +64,13 @@ export class RemoteListener implements AsyncDisposable {
     this.#authenticator = new Authenticator(parts);
     this.#certificate = new ServerCertificate(parts);
     this.#dashboard = new DashboardFiles(parts.log);
+    this.#terminals = new Terminals(parts);
     this.#api = new ApiServer({
       ...parts,
       headBytesMax: maxRemoteHeadBytes,
       pipelinedMax: maxRemotePipelined,
       admit: (request) => this.#admit(request),
-      upgraderOf: (request) => {
-        const taskId = terminalTaskId(request);
-        if (taskId === undefined) return undefined;
-        return (upgrade) => {
-          const running = this.#runTerminal(upgrade, taskId);
-          this.#terminals.add(running);
-          void running.then(() => this.#terminals.delete(running));
-        };
-      },
+      upgraderOf: this.#terminals.upgraderOf,
     });
     this.#tls = tls.createServer({
       requestCert: true,
@@ -130,8 +116,7 @@ export class RemoteListener implements AsyncDisposable {
     const closed = once(this.#tcp.close(), 'close');
     for (const socket of [...this.#connections.keys(), ...this.#sockets.keys()]) socket.destroy();
     await closed;
-    const limit = { clock: this.#parts.clock, durationMs: terminalGraceMs };
-    await awaitWithin(limit, Promise.all(this.#terminals)).catch(() => undefined);
+    await this.#terminals[Symbol.asyncDispose]();
   }
 
   async #recheck(tokenId: string, credential: Credential, signal: AbortSignal): Promise<void> {
@@ -176,16 +161,6 @@ export class RemoteListener implements AsyncDisposable {
       connection.closed.abort(new ShoalError('cancelled', 'the client is gone'));
     });
     this.#api.accept(socket);
-  }
-
-  async #runTerminal(upgrade: Upgrade, taskId: string): Promise<void> {
-    try {
-      const { serveTerminal } = await import('./terminal/serve.ts');
-      await serveTerminal(this.#parts, upgrade, taskId);
-    } catch (error) {
-      this.#parts.log.at('error', 'a terminal failed', { traceId: upgrade.caller.traceId, error });
-      upgrade.socket.destroy();
-    }
   }
 
   async #admit(request: IncomingMessage): Promise<Admission> {

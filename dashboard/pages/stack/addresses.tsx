@@ -11,6 +11,8 @@ import { useFirst } from '../../components/use-first.tsx';
 import type { Cluster } from '../../model/cluster.ts';
 import { isLinkable } from '../../model/http-routes.ts';
 import { portAddresses } from '../../model/ports.ts';
+import { relayedHost } from '../../api/relay.ts';
+import { bracketed } from '../../../common/pure/port-addresses.ts';
 
 interface AddressesProps {
   readonly cluster: Cluster;
@@ -31,9 +33,11 @@ export function AddressesCard({ cluster, stack }: AddressesProps): VNode {
         target: `route to ${name}`,
       })),
     );
+  const host =
+    (relayedHost() ?? location.hostname) || bracketed(cluster.summary.Nodes[0]?.Address ?? '');
   const published = (services.data ?? []).flatMap(({ ID, Spec, Endpoint }) =>
     (Endpoint?.Ports ?? []).flatMap((port) =>
-      portAddresses(port, ID, cluster.summary, location.hostname).map(({ text, url }) => ({
+      portAddresses(port, ID, cluster.summary, host).map(({ text, url }) => ({
         text,
         url,
         target: `port ${port.TargetPort}/${port.Protocol} of ${Spec.Name}`,

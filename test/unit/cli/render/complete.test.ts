@@ -45,6 +45,7 @@ test.each([
       'risk',
       'exec',
       'port-forward',
+      'dashboard',
       'node',
       'rebalance',
       'cluster',
