@@ -11,6 +11,7 @@ import { readFile, readLine, readSecret, readVariable } from './platform/input.t
 import { Output } from './platform/output.ts';
 import { writePrivateFile } from './platform/private-file.ts';
 import { buildProgram } from './program.ts';
+import { systemClock } from './platform/system-clock.ts';
 import { TerminalScreen } from './platform/terminal-screen.ts';
 import { userTerminal } from './platform/user-terminal.ts';
 import type { CommandBody } from './verbs.ts';
@@ -36,7 +37,7 @@ const complain = (text: string): void => {
 async function main(argv: readonly string[]): Promise<number> {
   using interrupt = new Interrupt();
   const run = async (target: Target, body: CommandBody): Promise<void> => {
-    using api = new ApiClient(target);
+    using api = new ApiClient(target, complain);
     await body(contextOver(api), interrupt.signal);
   };
   try {
@@ -107,24 +108,6 @@ class Interrupt implements Disposable {
     process.off('SIGINT', this.#onSignal);
   }
 }
-
-const systemClock: CommandContext['clock'] = {
-  nowMs: () => performance.now(),
-  wallMs: () => Date.now(),
-  sleep: (durationMs, signal) =>
-    new Promise((resolve, reject) => {
-      const onAbort = (): void => {
-        clearTimeout(timer);
-        reject(signal.reason as Error);
-      };
-      const timer = setTimeout(() => {
-        signal.removeEventListener('abort', onAbort);
-        resolve();
-      }, durationMs);
-      if (signal.aborted) onAbort();
-      else signal.addEventListener('abort', onAbort, { once: true });
-    }),
-};
 
 // The CommonJS bundle cannot use top-level await.
 void main(process.argv.slice(2)).then((code) => {

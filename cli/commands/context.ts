@@ -47,6 +47,13 @@ export interface DaemonApi {
     input: AsyncIterable<Uint8Array> | undefined,
     signal: AbortSignal,
   ): Promise<AsyncIterable<Uint8Array>>;
+
+  /** Whether requests move to another manager when one fails. */
+  canFailOver?(): boolean;
+  /** The daemon at the context's own address; see `onOwnNode`. */
+  ownNode?(): DaemonApi;
+  /** The addresses at which the context looks for each manager, by node id. */
+  managerAddresses?(): ReadonlyMap<string, readonly string[]>;
 }
 
 /** The user's side of an interactive command. */
@@ -119,6 +126,11 @@ export interface CommandContext {
   readonly readLine: (signal: AbortSignal) => Promise<string>;
   /** Like `readLine`. On a terminal it shows `prompt` and does not echo the input. */
   readonly readSecret: (prompt: string, signal: AbortSignal) => Promise<string>;
+}
+
+/** For a command that means one node, and so must not fail over. */
+export function onOwnNode(context: CommandContext): CommandContext {
+  return { ...context, api: context.api.ownNode?.() ?? context.api };
 }
 
 /** The flags that choose how a command prints its result. */

@@ -18,6 +18,7 @@ import {
   isRefusal,
   usageError,
   type DaemonApi,
+  onOwnNode,
 } from './context.ts';
 
 /** The accepted values of each filter key, from `--filter key=value`. */
@@ -152,7 +153,7 @@ export async function getNode(
   node: string,
   signal: AbortSignal,
 ): Promise<Sparse<Node>> {
-  const ref = node === 'self' ? (await getInfo(context, signal)).nodeId : node;
+  const ref = node === 'self' ? (await getInfo(onOwnNode(context), signal)).nodeId : node;
   // A node outside a swarm has no id. Send the request anyway, so that the daemon returns its own
   // error.
   return getObject(context.api, '/nodes', ref || 'self', signal);

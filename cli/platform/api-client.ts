@@ -1,258 +1,61 @@
-import type { ClientRequest, IncomingMessage } from 'node:http';
-import type { Readable } from 'node:stream';
+import type { DaemonApi } from '../commands/context.ts';
+import { ClusterClient } from './cluster-client.ts';
+import { meansCluster, resolveEndpoint, type Target } from './contexts.ts';
+import { DaemonClient } from './daemon-client.ts';
+import { checkEndpoint, openTransport, type Transport } from './transport.ts';
 
-import { errorCodeHeader } from '../../proto/http/error-codes.ts';
-import { limits } from '../../common/pure/limits.ts';
-import { parseExactJson } from '../../common/pure/json.ts';
-import {
-  type ApiRequest,
-  CliError,
-  ConnectionError,
-  type DaemonApi,
-  DaemonError,
-} from '../commands/context.ts';
-import { resolveEndpoint, type Target } from './contexts.ts';
-import { at } from '../render/json-fields.ts';
-import { printable } from '../render/text.ts';
-import { openTransport, type Transport } from './transport.ts';
+type Client = DaemonApi & Disposable & { readonly transport: Transport };
 
-type Body = string | Uint8Array | undefined;
-
-/** A client of the daemon's API. It keeps connections open between calls: dispose it, or the process does not exit. */
+/** A client of one daemon, or of a context's cluster. It keeps connections open between calls: dispose it, or the process does not exit. */
 export class ApiClient implements DaemonApi, Disposable {
   readonly #target: Target | Transport;
-  #opened: Transport | undefined;
+  readonly #notify: (text: string) => void;
+  #opened: Client | undefined;
 
-  /** The target is resolved at the first call, so that `shoal context` works while the current context is broken. */
-  constructor(target: Target | Transport) {
+  /**
+   * The target is resolved at the first call, so that `shoal context` works while the current context is broken.
+   * @param notify receives the lines that report a failover
+   */
+  constructor(target: Target | Transport, notify: (text: string) => void = () => undefined) {
     this.#target = target;
+    this.#notify = notify;
   }
 
   get transport(): Transport {
-    const target = this.#target;
-    return (this.#opened ??= 'agent' in target ? target : openTransport(resolveEndpoint(target)));
+    return this.#client.transport;
   }
 
-  get #host(): string {
-    return this.transport.host;
+  get #client(): Client {
+    return (this.#opened ??= this.#open());
   }
 
-  async call(request: ApiRequest, signal: AbortSignal): Promise<unknown> {
-    const response = await this.#send(request, encodeBody(request.body), signal);
-    const text = await this.#readText(response, signal);
-    const status = response.statusCode ?? 0;
-    if (status >= 400) throw refusalOf(text, response);
-    return this.#decode(text);
+  call: DaemonApi['call'] = async (...rest) => await this.#client.call(...rest);
+
+  stream: DaemonApi['stream'] = async (...rest) => await this.#client.stream(...rest);
+
+  attach: DaemonApi['attach'] = async (...rest) => await this.#client.attach(...rest);
+
+  ownNode(): DaemonApi {
+    return this.#client.ownNode?.() ?? this;
   }
 
-  async stream(request: ApiRequest, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>> {
-    const response = await this.#send(request, encodeBody(request.body), signal);
-    const status = response.statusCode ?? 0;
-    if (status >= 400) {
-      throw refusalOf(await this.#readText(response, signal), response);
-    }
-    // Disable the socket timeout, because a followed log may be silent for days.
-    response.socket.setTimeout(0);
-    return this.#pieces(response, signal);
+  canFailOver(): boolean {
+    return this.#client.canFailOver?.() ?? false;
   }
 
-  async attach(
-    request: ApiRequest,
-    input: AsyncIterable<Uint8Array> | undefined,
-    signal: AbortSignal,
-  ): Promise<AsyncIterable<Uint8Array>> {
-    const upgrade = { Connection: 'Upgrade', Upgrade: 'tcp' };
-    const response = await this.#send(request, encodeBody(request.body), signal, upgrade);
-    const { statusCode = 0, socket } = response;
-    if (statusCode !== 101) throw refusalOf(await this.#readText(response, signal), response);
-    const streams = process.getBuiltinModule('node:stream');
-    streams.addAbortSignal(signal, socket.setTimeout(0));
-    // A failure of the input shows as its end, and one of the socket shows in the output.
-    if (input !== undefined)
-      streams.Readable.from(input)
-        .on('error', () => socket.end())
-        .pipe(socket);
-    return this.#pieces(socket, signal);
+  managerAddresses(): ReadonlyMap<string, readonly string[]> {
+    return this.#client.managerAddresses?.() ?? new Map();
   }
 
   [Symbol.dispose](): void {
-    this.#opened?.agent.destroy();
-    this.#opened?.close?.();
+    this.#opened?.[Symbol.dispose]();
   }
 
-  async #send(
-    request: ApiRequest,
-    body: Body,
-    signal: AbortSignal,
-    headers: Readonly<Record<string, string>> = {},
-  ): Promise<IncomingMessage> {
-    const query = new URLSearchParams(
-      Object.entries(request.query ?? {}).flatMap(([name, values]) =>
-        [values].flat().map((value): [string, string] => [name, value]),
-      ),
-    ).toString();
-    const { transport } = this;
-    const options = {
-      method: request.method,
-      path: query === '' ? request.path : `${request.path}?${query}`,
-      headers: { 'User-Agent': 'shoal', ...contentHeaders(body), ...request.headers, ...headers },
-      signal,
-    };
-    const source: { failure?: unknown } = {};
-    try {
-      const outgoing = transport.request(options);
-      const response = this.#responseTo(outgoing, request);
-      if (request.upload === undefined) outgoing.end(body);
-      else sendArchive(outgoing, request.upload, (error) => (source.failure = error));
-      return await response;
-    } catch (error) {
-      if (signal.aborted) throw signal.reason;
-      if ('failure' in source) throw source.failure;
-      throw this.#explain(error);
-    }
+  #open(): Client {
+    if ('agent' in this.#target) return new DaemonClient(this.#target);
+    const endpoint = resolveEndpoint(this.#target);
+    if (!meansCluster(endpoint)) return new DaemonClient(openTransport(endpoint));
+    checkEndpoint(endpoint);
+    return new ClusterClient(endpoint, this.#notify);
   }
-
-  #responseTo(request: ClientRequest, { isSlow }: ApiRequest): Promise<IncomingMessage> {
-    return new Promise((resolve, reject) => {
-      request.once('response', resolve);
-      request.once('upgrade', (response, socket, head) => {
-        if (head.length > 0) socket.unshift(head);
-        resolve(response);
-      });
-      request.on('error', reject);
-      request.setTimeout(isSlow === true ? 0 : limits.clientAnswerMs, () => {
-        const seconds = String(limits.clientAnswerMs / 1000);
-        request.destroy(
-          new ConnectionError(
-            `no answer from the Shoal daemon at ${this.#host} within ${seconds} seconds`,
-          ),
-        );
-      });
-    });
-  }
-
-  async #readText(response: IncomingMessage, signal: AbortSignal): Promise<string> {
-    const chunks: Buffer[] = [];
-    let bytes = 0;
-    try {
-      for await (const chunk of response as AsyncIterable<Buffer>) {
-        bytes += chunk.length;
-        if (bytes > limits.clientAnswerBytes) break;
-        chunks.push(chunk);
-      }
-    } catch (error) {
-      if (signal.aborted) throw signal.reason;
-      throw this.#explain(error);
-    }
-    if (bytes > limits.clientAnswerBytes) {
-      const limit = String(limits.clientAnswerBytes);
-      throw new CliError(`the answer of the daemon at ${this.#host} is longer than ${limit} bytes`);
-    }
-    return Buffer.concat(chunks).toString('utf8');
-  }
-
-  async *#pieces(response: Readable, signal: AbortSignal): AsyncGenerator<Uint8Array> {
-    try {
-      for await (const chunk of response as AsyncIterable<Buffer>) yield chunk;
-    } catch (error) {
-      if (signal.aborted) throw signal.reason;
-      throw this.#explain(error);
-    } finally {
-      response.destroy();
-    }
-  }
-
-  #decode(text: string): unknown {
-    if (text.trim() === '') return undefined;
-    try {
-      return parseExactJson(text);
-    } catch (error) {
-      const message = `the answer of ${this.#host} is not JSON: is it a Shoal daemon?`;
-      throw new CliError(message, undefined, error);
-    }
-  }
-
-  #explain(error: unknown): unknown {
-    if (error instanceof CliError) return error;
-    const code = String(at(error, 'code'));
-    const why = error instanceof Error ? error.message : String(error);
-    if (this.transport.isEngine === true)
-      return new ConnectionError(
-        `lost the Docker Engine at ${this.#host}: ${why}`,
-        undefined,
-        error,
-      );
-    if (!this.#host.startsWith('unix:')) {
-      const message = `cannot reach the Shoal daemon at ${this.#host}: ${why}${remoteHint(code)}`;
-      const isUntrusted = /CERT|SIGNATURE/.test(code);
-      return new (isUntrusted ? CliError : ConnectionError)(message, undefined, error);
-    }
-    if (code === 'EACCES' || code === 'EPERM') {
-      return new CliError(
-        `permission denied at ${this.#host}. Run as root, or join the group that owns the socket`,
-        undefined,
-        error,
-      );
-    }
-    if (['ENOENT', 'ECONNREFUSED', 'ENOTSOCK', 'EPROTOTYPE'].includes(code)) {
-      return new ConnectionError(
-        `cannot connect to the Shoal daemon at ${this.#host}. Start it with "systemctl start shoal", and see "journalctl -u shoal" if that fails. Without the systemd unit, run "shoal daemon"`,
-        undefined,
-        error,
-      );
-    }
-    return new ConnectionError(`lost the Shoal daemon at ${this.#host}: ${why}`, undefined, error);
-  }
-}
-
-/** An archive that fails breaks the connection off, so that the daemon does not take it for complete. */
-function sendArchive(
-  request: ClientRequest,
-  archive: AsyncIterable<Uint8Array>,
-  failed: (error: unknown) => void,
-): void {
-  const source = process
-    .getBuiltinModule('node:stream')
-    .Readable.from(archive, { objectMode: false });
-  source.on('error', (error) => {
-    failed(error);
-    request.destroy(error);
-  });
-  request.setHeader('Content-Type', 'application/x-tar').on('close', () => source.destroy());
-  source.pipe(request);
-}
-
-function remoteHint(code: string): string {
-  if (code === 'ERR_TLS_CERT_ALTNAME_INVALID') return ". Add the name to the daemon's --api-names";
-  if (/CERT|SIGNATURE/.test(code))
-    return '. Give the root CA that "shoal ca" prints, with "context create --ca" or SHOAL_CA_FILE';
-  if (code === 'ECONNREFUSED' || code === 'ECONNRESET')
-    return '. Is it a manager, and does it run with --api-addr?';
-  return '';
-}
-
-function encodeBody(body: unknown): Body {
-  return body === undefined || body instanceof Uint8Array ? body : JSON.stringify(body);
-}
-
-function contentHeaders(body: Body): Readonly<Record<string, string | number>> {
-  if (body === undefined) return {};
-  const type = typeof body === 'string' ? 'application/json' : 'application/octet-stream';
-  return { 'Content-Type': type, 'Content-Length': Buffer.byteLength(body) };
-}
-
-function refusalOf(text: string, response: IncomingMessage): DaemonError {
-  const code = response.headers[errorCodeHeader]?.toString();
-  return new DaemonError(response.statusCode ?? 0, refusalText(text, response), code);
-}
-
-function refusalText(text: string, response: IncomingMessage): string {
-  try {
-    const message = at(parseExactJson(text), 'message');
-    if (typeof message === 'string' && message !== '') return printable(message);
-  } catch {
-    // The error response is not JSON, so show its raw text.
-  }
-  const plain = printable(text.trim().slice(0, 500));
-  return plain === '' ? `status ${String(response.statusCode)}` : plain;
 }

@@ -2,10 +2,12 @@ import { isShoalError } from '../../common/pure/errors.ts';
 import { decodeSetting, decodeText } from '../../common/pure/text.ts';
 import { CliError, decoded, usageError } from '../commands/context.ts';
 import { replacePrivateFiles, writeFailure } from './private-file.ts';
+import { tryLock } from './process-lock.ts';
 import { at, textAt } from '../render/json-fields.ts';
 import { printable } from '../render/text.ts';
 
 const fs = process.getBuiltinModule('node:fs');
+const lockWaitMs = 15_000;
 
 export const defaultHost = 'unix:///var/run/shoal.sock';
 /** The built-in context of the local daemon. */
@@ -14,6 +16,10 @@ export const defaultContext = 'default';
 /** A daemon's address, with the credentials for a `tcp://` one. Certificates and keys are PEM; empty means none. */
 export interface Endpoint {
   readonly host: string;
+  /** Further addresses that the user gave. Older releases read only `host`. */
+  readonly otherHosts?: readonly string[];
+  /** The name of the context that the endpoint was read from. */
+  readonly context?: string;
   readonly ca: string;
   readonly token: string;
   readonly cert: string;
@@ -46,6 +52,25 @@ export function resolveEndpoint(target: Target): Endpoint {
   return endpoint;
 }
 
+export function hostsOf({ host, otherHosts = [] }: Endpoint): readonly string[] {
+  return [host, ...otherHosts];
+}
+
+/** Replaces the addresses with a comma-separated list. A socket's path may contain commas. */
+export function withHosts(endpoint: Omit<Endpoint, 'host'>, list: string): Endpoint {
+  const [host = '', ...otherHosts] = new Set(list.split(/\s*,\s*(?=\w+:\/\/)/));
+  return { ...endpoint, host, otherHosts };
+}
+
+/** A remote context and a list of addresses fail over. One address in `--host` means that daemon. */
+export function meansCluster({ context, host, otherHosts = [] }: Endpoint): boolean {
+  return otherHosts.length > 0 || (context !== undefined && !host.startsWith('unix:'));
+}
+
+export function usesTls(endpoint: Endpoint): boolean {
+  return hostsOf(endpoint).some((host) => !/^(?:unix|ssh):/.test(host));
+}
+
 export function unknownContext(name: string): CliError {
   return usageError(`context "${printable(name)}" does not exist; see "shoal context ls"`);
 }
@@ -55,8 +80,8 @@ function setting(name: string): string {
 }
 
 function endpointAt(host: string): Endpoint {
-  const endpoint = { host, ca: '', token: '', cert: '', key: '' };
-  if (/^(?:unix|ssh):/.test(host)) return endpoint;
+  const endpoint = withHosts({ ca: '', token: '', cert: '', key: '' }, host);
+  if (!usesTls(endpoint)) return endpoint;
   const path = setting('SHOAL_CA_FILE');
   const ca = path === '' ? '' : readTrimmed(path, `SHOAL_CA_FILE ${printable(path)}`);
   return { ...endpoint, ca, token: setting('SHOAL_TOKEN') };
@@ -89,7 +114,13 @@ export function readContexts(): Contexts {
       ([name, entry]): [string, Endpoint] => {
         const field = (key: keyof Endpoint): string => textAt(entry, key);
         const tls = { ca: field('ca'), cert: field('cert'), key: field('key') };
-        return [name, { host: field('host'), token: field('token'), ...tls }];
+        const otherHosts = [at(entry, 'otherHosts') ?? []]
+          .flat()
+          .filter((one) => typeof one === 'string');
+        return [
+          name,
+          { context: name, host: field('host'), otherHosts, token: field('token'), ...tls },
+        ];
       },
     );
     return { current: textAt(content, 'current') || defaultContext, endpoints: new Map(entries) };
@@ -102,9 +133,37 @@ export function readContexts(): Contexts {
   }
 }
 
-export async function writeContexts({ current, endpoints }: Contexts): Promise<void> {
-  const text = JSON.stringify({ current, contexts: Object.fromEntries(endpoints) }, undefined, 2);
-  await writePrivateFiles(contextsDirectory(), { 'contexts.json': `${text}\n` });
+/** Changes the contexts file, and returns its new content. */
+export function updateContexts(change: (before: Contexts) => Contexts): Promise<Contexts> {
+  return withSettingsLock(async () => {
+    const { current, endpoints } = change(readContexts());
+    const entries = [...endpoints].map(
+      ([name, endpoint]) => [name, { ...endpoint, context: undefined }] as const,
+    );
+    const text = JSON.stringify({ current, contexts: Object.fromEntries(entries) }, undefined, 2);
+    await writePrivateFiles(contextsDirectory(), { 'contexts.json': `${text}\n` });
+    return { current, endpoints };
+  });
+}
+
+/** Keeps concurrent commands from losing each other's changes to the files of `contextsDirectory`. */
+export async function withSettingsLock<Result>(work: () => Promise<Result>): Promise<Result> {
+  const path = `${contextsDirectory()}/lock`;
+  for (const endMs = performance.now() + lockWaitMs; performance.now() < endMs;) {
+    let release: (() => void) | undefined;
+    try {
+      fs.mkdirSync(contextsDirectory(), { recursive: true, mode: 0o700 });
+      release = tryLock(path);
+    } catch {
+      // The file system has no links, or the write fails too and says why.
+      return await work();
+    }
+    if (release !== undefined) return await work().finally(release);
+    await process.getBuiltinModule('node:timers/promises').setTimeout(20);
+  }
+  throw new CliError(
+    `another command is changing the contexts. If none runs, remove ${printable(path)}`,
+  );
 }
 
 /** Writes files with mode 0600 into a directory, which it creates with mode 0700 if necessary. */

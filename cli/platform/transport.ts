@@ -1,7 +1,8 @@
 import type { Agent, ClientRequest, OutgoingHttpHeaders, RequestOptions } from 'node:http';
+import type { checkServerIdentity } from 'node:tls';
 
 import { usageError } from '../commands/context.ts';
-import type { Endpoint } from './contexts.ts';
+import { type Endpoint, hostsOf } from './contexts.ts';
 import { printable } from '../render/text.ts';
 import { sshDialer } from './ssh-dial.ts';
 import { SshLogins } from './ssh-logins.ts';
@@ -23,10 +24,25 @@ export interface Transport {
   close?(): void;
 }
 
-/** @throws CliError if the endpoint's address or token is malformed */
-export function openTransport(endpoint: Endpoint): Transport {
-  if (endpoint.host.startsWith('ssh://')) return sshTransport(endpoint.host);
-  return endpoint.host.startsWith('unix:') ? unixTransport(endpoint.host) : tlsTransport(endpoint);
+export interface TransportOptions {
+  /** ssh fails rather than ask the user. */
+  readonly isBatch?: boolean;
+  /** The server's certificate must have one of these names, in place of the address's. */
+  readonly names?: readonly string[] | undefined;
+}
+
+/** Connects to the endpoint's first address. @throws CliError if the address or the token is malformed */
+export function openTransport(endpoint: Endpoint, options: TransportOptions = {}): Transport {
+  const { host } = endpoint;
+  if (host.startsWith('unix:')) return unixTransport(host);
+  if (!host.startsWith('ssh://')) return tlsTransport(endpoint, options.names);
+  const logins = new SshLogins(undefined, options.isBatch);
+  return { ...sshTransport(host, logins), close: () => logins[Symbol.dispose]() };
+}
+
+/** @throws CliError if any address or the token is malformed */
+export function checkEndpoint(endpoint: Endpoint): void {
+  for (const host of hostsOf(endpoint)) openTransport({ ...endpoint, host }).agent.destroy();
 }
 
 function unixTransport(host: string): Transport {
@@ -50,7 +66,10 @@ function unixTransport(host: string): Transport {
   };
 }
 
-function tlsTransport({ host, ca, token, cert, key }: Endpoint): Transport {
+function tlsTransport(
+  { host, ca, token, cert, key }: Endpoint,
+  names: TransportOptions['names'],
+): Transport {
   const match = /^(?:tcp|https):\/\/(?:\[([\da-f:.]+)\]|([\w.-]+)):(\d{1,5})\/?$/i.exec(host);
   const address = { host: match?.[1] ?? match?.[2], port: Number(match?.[3]) };
   if (address.host === undefined || address.port > 65_535) throw badHost(host);
@@ -59,6 +78,7 @@ function tlsTransport({ host, ca, token, cert, key }: Endpoint): Transport {
   const https = process.getBuiltinModule('node:https');
   const agent = new https.Agent({
     ...agentOptions,
+    ...(names === undefined ? {} : { checkServerIdentity: acceptAnyOf(names) }),
     ...(ca === '' ? {} : { ca }),
     ...(cert === '' ? {} : { cert, key }),
   });
@@ -71,9 +91,16 @@ function tlsTransport({ host, ca, token, cert, key }: Endpoint): Transport {
   };
 }
 
-/** @param shared logins that outlive the transport */
-export function sshTransport(host: string, shared?: SshLogins): Transport {
-  const logins = shared ?? new SshLogins();
+function acceptAnyOf(names: readonly string[]): typeof checkServerIdentity {
+  const tls = process.getBuiltinModule('node:tls');
+  return (_, certificate) => {
+    const errors = names.map((name) => tls.checkServerIdentity(name, certificate));
+    return errors.includes(undefined) ? undefined : errors[0];
+  };
+}
+
+/** The logins outlive the transport. */
+export function sshTransport(host: string, logins: SshLogins): Transport {
   const createConnection = sshDialer(host, logins);
   const http = process.getBuiltinModule('node:http');
   const agent = Object.assign(new http.Agent(agentOptions), { createConnection });
@@ -81,7 +108,6 @@ export function sshTransport(host: string, shared?: SshLogins): Transport {
     host,
     agent,
     request: (options) => http.request({ ...options, agent, host: 'shoal' }),
-    close: () => (shared === undefined ? logins[Symbol.dispose]() : undefined),
   };
 }
 

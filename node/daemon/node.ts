@@ -161,6 +161,7 @@ export class Node implements NodeControl, AsyncDisposable {
     return {
       swarmState: swarmState(this.#state),
       controlAvailable: isManager,
+      clusterId: identity?.clusterId,
       nodeId: identity?.nodeId ?? '',
       nodeAddress: identity === undefined ? '' : readHostPort(identity.advertiseAddress).host,
       error: this.#state.kind === 'error' ? this.#state.message : '',

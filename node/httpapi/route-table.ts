@@ -17,6 +17,7 @@ import { imageRoutes } from './routes/images.ts';
 import { infoRoutes } from './routes/info.ts';
 import { jobRoutes } from './routes/jobs.ts';
 import { explainingLocalNetworks, networkRoutes } from './routes/networks.ts';
+import { managersRoute } from './routes/managers.ts';
 import { moveRoutes } from './routes/moves.ts';
 import { nodeRoutes } from './routes/nodes.ts';
 import { notifierRoutes } from './routes/notifiers.ts';
@@ -58,6 +59,7 @@ export function allRoutes(
     ...infoRoutes(parts, engine),
     ...swarmRoutes(parts),
     ...nodeRoutes(parts, lists),
+    managersRoute(parts),
     ...moveRoutes(parts),
     ...serviceRoutes(parts, new ImagePinning(registries, parts.log), lists).map((route) =>
       explainingLocalNetworks(route, engine),

@@ -12,6 +12,7 @@ import type { History, HistoryQuery, HostsUse } from './history.ts';
 import type * as images from './images.ts';
 import type { Job } from './jobs.ts';
 import type { LogSearch } from './log-search.ts';
+import type { ManagerList } from './managers.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
 import type { NewNotifier, NotifierInfo, NotifierRequest } from './notifiers.ts';
 import type { OneOffCreated, OneOffStatus } from './one-offs.ts';
@@ -108,6 +109,8 @@ export const shoalRoutes = {
   'GET /shoal/services/:id/history': reader as Route<History, { query: HistoryQuery }>,
   /** The CPU and memory of a node's host over time. */
   'GET /shoal/nodes/:id/history': reader as Route<History, { query: HistoryQuery }>,
+  /** This node's cluster and state, and the managers' addresses, by which clients fail over. Every node responds. */
+  'GET /shoal/managers': reader as Route<ManagerList>,
   /** Each node's version of Shoal, or an empty text if it has not reported one. */
   'GET /shoal/node-versions': reader as Route<readonly { ID: string; Version: string }[]>,
 

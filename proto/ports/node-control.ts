@@ -9,6 +9,7 @@ export interface NodeFacts {
   readonly swarmState: SwarmState;
   /** True when this node holds the manager role and the manager serves. */
   readonly controlAvailable: boolean;
+  readonly clusterId?: string | undefined;
   readonly nodeId: string;
   readonly nodeAddress: string;
   /** A readable description of the node's error; empty if there is none. */

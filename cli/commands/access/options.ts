@@ -76,11 +76,13 @@ function addTokenVerbs(group: Command, run: RunBody): void {
 function addContextVerbs(group: Command, run: RunBody): void {
   group
     .command('create')
-    .description("save a daemon's address and your credentials under a name")
+    .description(
+      "save a cluster's address and your credentials under a name, and learn its managers",
+    )
     .argument('<name>', 'name of the context')
     .argument(
       '<address>',
-      'ssh://[USER@]HOST[:PORT] of a manager, tcp://HOST:PORT of its --api-addr, or unix:///PATH',
+      'ssh://[USER@]HOST[:PORT] of a manager, tcp://HOST:PORT of its --api-addr, or unix:///PATH; several with commas',
     )
     .option('--token-file <file>', 'file with a bearer token, or - for standard input')
     .option('--bundle <directory>', 'what "shoal token create --bundle" wrote')
@@ -99,6 +101,15 @@ function addContextVerbs(group: Command, run: RunBody): void {
       await run(async (context) => {
         runContextLs(context, format);
       });
+    });
+  group
+    .command('update')
+    .description("test the way to each of a context's managers, or give it a new address")
+    .argument('<name>', 'name of the context')
+    .argument('[address]', 'as for "context create"; the context then means the cluster there')
+    .action(async (name: string, host: string | undefined) => {
+      const { runContextUpdate } = await import('./platform/context-commands.ts');
+      await run((context, signal) => runContextUpdate(context, { name, host }, signal));
     });
   group
     .command('use')

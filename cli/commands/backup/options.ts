@@ -3,6 +3,7 @@ import { InvalidArgumentError, type Command } from 'commander';
 import { defaultListenAddress } from '../../../common/pure/node-address.ts';
 import { s3KeysHelp } from '../../../common/pure/s3-keys.ts';
 import type { BackupFlags, RestoreFlags } from './backup.ts';
+import { onOwnNode } from '../context.ts';
 import { availabilityOption, dataPathHelp, listenHelp } from '../swarm/options.ts';
 import { collect, yesOption, type RunBody } from '../../verbs.ts';
 
@@ -43,7 +44,7 @@ function addRestoreVerb(program: Command, run: RunBody): void {
     .addOption(availabilityOption())
     .action(async (file: string | undefined, flags: RestoreFlags) => {
       const { runRestore } = await import('./backup.ts');
-      await run((context, signal) => runRestore(context, { file, flags }, signal));
+      await run((context, signal) => runRestore(onOwnNode(context), { file, flags }, signal));
     });
 }
 

@@ -14,6 +14,8 @@ export interface HostHints {
   /** The destination of the daemon's address, if that starts with `ssh://`. */
   readonly entry: string | undefined;
   readonly sshUser: string | undefined;
+  /** The context's addresses of each manager, by node id. */
+  readonly learnt?: ReadonlyMap<string, readonly string[]> | undefined;
 }
 
 type Ports = Pick<ClusterPorts, 'ssh' | 'settings'>;
@@ -66,14 +68,20 @@ export class NodeHosts {
     ];
     const own = await orFailure(askInfo(api, signal));
     const named = new Map(await Promise.all(hosts.map(identify)));
-    if (isManager(own))
-      return new NodeHosts(ports, hints, { link: new ManagerLink({ ...own, api }), named });
+    if (isManager(own)) {
+      const link = new ManagerLink({ ...own, api });
+      return new NodeHosts(ports, { ...hints, learnt: api.managerAddresses?.() }, { link, named });
+    }
     const recorded = [...settings.records().values()]
-      .map(({ destinations }) => [...destinations.values()])
-      .find((all) => entry !== undefined && all.includes(entry));
-    for (const host of [...hosts, ...(recorded ?? []).filter((one) => one !== entry)]) {
+      .map(({ destinations }) => destinations)
+      .find((all) => entry !== undefined && [...all.values()].includes(entry));
+    for (const host of [
+      ...hosts,
+      ...[...(recorded?.values() ?? [])].filter((one) => one !== entry),
+    ]) {
       const info = named.get(host) ?? (await identify(host))[1];
-      if (!isManager(info)) continue;
+      // A recorded address may have gone to a node of another cluster.
+      if (!isManager(info) || !(named.has(host) || recorded?.has(info.nodeId))) continue;
       const link = new ManagerLink({ ...info, api: ssh.api(host) });
       return new NodeHosts(ports, hints, { link, named });
     }
@@ -129,7 +137,10 @@ export class NodeHosts {
     const silent = named.filter(([, info]) => info instanceof CliError).map(([host]) => host);
     const records = [...this.#ports.settings.records().values()];
     const recorded = records.flatMap(({ destinations }) => destinations.get(id) ?? []);
-    const entered = entry !== undefined && id === this.link.firstId ? [entry] : [];
+    const learnt = /^ssh:\/\/([^/]+)/.exec(this.#hints.learnt?.get(id)?.[0] ?? '')?.[1];
+    const known = learnt ?? (id === this.link.firstId ? entry : undefined);
+    const entered =
+      known !== undefined && (known === entry || sshUser === undefined) ? [known] : [];
     const model = hosts[0] ?? entry;
     const user = sshUser ?? (model === undefined ? undefined : parseDestination(model).user);
     // An unspecified or loopback address would lead to this machine.

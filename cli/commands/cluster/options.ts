@@ -40,8 +40,9 @@ async function runOverSsh(
   await run(async (context, signal) => {
     const packages = await openPackages(packageFiles ?? [], signal);
     using ssh = openSsh();
-    using settings = openSettings();
+    using settings = openSettings(context.err);
     await body(context, { ssh, packages, settings }, signal);
+    await settings.refreshContexts(signal);
   });
 }
 

@@ -6,12 +6,17 @@ import { detailsText, type LogLine, parseLogLine, sourceOf } from './render/log-
 import { printable, printableLog } from '../../render/text.ts';
 import { type ByteSink, CliError, type CommandContext, exitCodes } from '../context.ts';
 import { LogNames } from './log-names.ts';
+import { LogPosition } from './log-position.ts';
+import { isOutage } from '../outage.ts';
+import { waitFor } from '../waiter.ts';
 import { apiPath, getService, isNotFound, getObject } from '../resources.ts';
 import { sinceText } from '../since.ts';
 import { parseCount } from './spec/quantities.ts';
 
 /** Size of one log line that the CLI reassembles. */
 const maxClientLogFrameBytes = 4_194_304;
+const workingStreamMs = 2000;
+const resumePauseMs = 500;
 
 export interface ServiceLogsFlags {
   readonly follow?: boolean;
@@ -82,6 +87,10 @@ async function printLogs(
       throw new CliError('logs of services with a terminal have no lines: use --raw');
     }
     const path = `${found.path}/logs`;
+    if (flags.follow === true && !found.hasTerminal && context.api.canFailOver?.() === true) {
+      await followAcrossManagers(context, { path, query, flags }, signal);
+      return;
+    }
     const pieces = await context.api.stream({ method: 'GET', path, query }, signal);
     if (found.hasTerminal) await copy(pieces, context.sinks.out);
     else await printFrames(context, pieces, new LogPrinter(context, flags), signal);
@@ -89,6 +98,45 @@ async function printLogs(
     if (signal.aborted) throw new CliError('', exitCodes.interrupted);
     if (error instanceof LogStreamError) throw new CliError(printable(error.message));
     throw error;
+  }
+}
+
+/** Follows a log, and continues it on another manager when its own fails. */
+async function followAcrossManagers(
+  context: CommandContext,
+  log: {
+    readonly path: string;
+    readonly query: Readonly<Record<string, string>>;
+    readonly flags: ServiceLogsFlags;
+  },
+  signal: AbortSignal,
+): Promise<void> {
+  const position = new LogPosition(context.clock.wallMs());
+  const printer = new LogPrinter(context, log.flags, position);
+  const first = { ...log.query, details: '1', timestamps: '1' };
+  const open = (query: typeof log.query): Promise<AsyncIterable<Uint8Array>> =>
+    context.api.stream({ method: 'GET', path: log.path, query }, signal);
+  for (let pieces = await open(first); ;) {
+    const openedMs = context.clock.nowMs();
+    try {
+      await printFrames(context, pieces, printer, signal);
+      return;
+    } catch (error) {
+      // A manager that stops ends the stream with an error. A permanent error comes again at once.
+      const isCut =
+        error instanceof LogStreamError && context.clock.nowMs() - openedMs > workingStreamMs;
+      if (signal.aborted || !(isCut || isOutage(error))) throw error;
+    }
+    await context.clock.sleep(resumePauseMs, signal);
+    const query = position.resume(first);
+    pieces = await waitFor(
+      context,
+      {
+        observe: async () => ({ result: await open(query) }),
+        advice: () => 'The logs are incomplete.',
+      },
+      signal,
+    );
   }
 }
 
@@ -183,8 +231,11 @@ class LogPrinter {
   readonly #flags: ServiceLogsFlags;
   readonly #names: LogNames;
   readonly #decoder = new TextDecoder();
+  readonly #position: LogPosition | undefined;
 
-  constructor(context: CommandContext, flags: ServiceLogsFlags) {
+  /** @param position given if every frame has a time and details, whatever the flags */
+  constructor(context: CommandContext, flags: ServiceLogsFlags, position?: LogPosition) {
+    this.#position = position;
     this.#context = context;
     this.#flags = flags;
     this.#names = new LogNames(context, {
@@ -195,14 +246,18 @@ class LogPrinter {
   }
 
   async print(frame: LogFrame, sink: ByteSink, signal: AbortSignal): Promise<void> {
-    if (this.#flags.raw === true) {
+    if (this.#flags.raw === true && this.#position === undefined) {
       await sink.write(frame.bytes);
       return;
     }
-    const line = parseLogLine(frame.bytes, this.#hasTime());
+    const line = parseLogLine(frame.bytes, this.#hasTime() || this.#position !== undefined);
     if (line === undefined)
       throw new LogStreamError('a line of the logs does not say where it is from');
-    if (this.#flags.json === true) await this.#printJson(frame, line);
+    if (this.#position?.advance(line) === false) return;
+    if (this.#flags.raw === true) {
+      if (this.#hasTime()) await sink.write(encodeUtf8(`${line.time} `));
+      await sink.write(line.message);
+    } else if (this.#flags.json === true) await this.#printJson(frame, line);
     else await this.#printText(line, sink, signal);
   }
 
@@ -226,7 +281,7 @@ class LogPrinter {
   }
 
   async #printText(line: LogLine, sink: ByteSink, signal: AbortSignal): Promise<void> {
-    const time = line.time === '' ? '' : `${line.time} `;
+    const time = this.#hasTime() ? `${line.time} ` : '';
     const details = this.#flags.details === true ? `${detailsText(line)} ` : '';
     const name = await this.#names.prefix(sourceOf(line), signal);
     const head = `${time}${name}    | ${details}`;

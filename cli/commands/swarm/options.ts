@@ -2,7 +2,7 @@ import { Argument, type Command, type Option } from 'commander';
 
 import { defaultListenAddress } from '../../../common/pure/node-address.ts';
 import type { CaFlags } from './ca.ts';
-import { usageError } from '../context.ts';
+import { onOwnNode, usageError } from '../context.ts';
 import type { InitFlags } from './init.ts';
 import type { JoinTokenFlags } from './join-token.ts';
 import type { JoinFlags } from './join.ts';
@@ -24,7 +24,7 @@ export function addSwarmVerbs(program: Command, run: RunBody): void {
     .option('-f, --force', 'leave even as a manager; the last manager erases the swarm')
     .action(async (flags: { force?: boolean }) => {
       const { runLeave } = await import('./leave.ts');
-      await run((context, signal) => runLeave(context, flags, signal));
+      await run((context, signal) => runLeave(onOwnNode(context), flags, signal));
     });
   program
     .command('status')
@@ -84,7 +84,7 @@ function addInit(program: Command, run: RunBody): void {
     .addOption(availabilityOption())
     .action(async (flags: InitFlags) => {
       const { runInit } = await import('./init.ts');
-      await run((context, signal) => runInit(context, flags, signal));
+      await run((context, signal) => runInit(onOwnNode(context), flags, signal));
     });
 }
 
@@ -111,7 +111,7 @@ function addJoin(program: Command, run: RunBody): void {
     .addOption(availabilityOption())
     .action(async (managers: string[], flags: JoinFlags) => {
       const { runJoin } = await import('./join.ts');
-      await run((context, signal) => runJoin(context, { managers, flags }, signal));
+      await run((context, signal) => runJoin(onOwnNode(context), { managers, flags }, signal));
     });
 }
 
@@ -157,7 +157,7 @@ function addUnlock(program: Command, run: RunBody): void {
     .description('unlock this manager after a restart, with the key from standard input')
     .action(async () => {
       const { runUnlock } = await import('./unlock.ts');
-      await run(runUnlock);
+      await run((context, signal) => runUnlock(onOwnNode(context), signal));
     });
   program
     .command('unlock-key')

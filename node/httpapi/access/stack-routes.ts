@@ -24,6 +24,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'GET /_ping': shared,
   'HEAD /_ping': shared,
   'GET /version': shared,
+  'GET /shoal/managers': shared,
   'GET /shoal/whoami': shared,
   'GET /nodes': shared,
   'GET /nodes/:id': shared,

@@ -16,6 +16,7 @@ import { requestTarget } from '../target.ts';
 import { onClientEnd } from './client-end.ts';
 import type { EngineSocket } from './engine-http.ts';
 import { flatHeaders, maxHeaderSize } from './engine-http.ts';
+import { LocalCallers } from './local-callers.ts';
 import { LoginGate } from './login-gate.ts';
 import { isHijack, passHijack, takeSocket } from './pass-hijack.ts';
 import { passThrough } from './pass-through.ts';
@@ -57,13 +58,6 @@ export type Admission =
 
 type Admitted = Extract<Admission, { kind: 'caller' }>;
 
-/** The socket's mode and group decide who may connect. All who can are one user. */
-const localAdmin: Admitted = {
-  kind: 'caller',
-  actor: { kind: 'user', name: 'local' },
-  role: 'admin',
-};
-
 /**
  * Serves the Docker API on a unix socket. Requests that the handler does not answer are forwarded
  * to the engine.
@@ -75,6 +69,7 @@ export class ApiServer implements AsyncDisposable {
   /** The number of each connection's requests that wait for their responses. */
   readonly #waiting = new WeakMap<net.Socket, number>();
   readonly #gates = new WeakMap<Duplex, LoginGate>();
+  readonly #local = new LocalCallers();
   #path: string | undefined;
   #link: string | undefined;
 
@@ -181,7 +176,7 @@ export class ApiServer implements AsyncDisposable {
         await writeResponse(badTarget, request, response);
         return;
       }
-      const admission = (await this.#parts.admit?.(request)) ?? localAdmin;
+      const admission = (await this.#parts.admit?.(request)) ?? this.#local.admit(request);
       if (admission.kind !== 'caller') {
         await writeResponse(admission.response, request, response);
         return;
@@ -221,7 +216,9 @@ export class ApiServer implements AsyncDisposable {
     socket.on('error', () => socket.destroy());
     socket.off('end', onClientEnd);
     const admitted =
-      this.#parts.admit === undefined ? localAdmin : await this.#admitUpgrade(request, socket);
+      this.#parts.admit === undefined
+        ? this.#local.admit(request)
+        : await this.#admitUpgrade(request, socket);
     if (admitted === undefined) return;
     const upgrader = this.#parts.upgraderOf?.(request);
     if (upgrader !== undefined) {

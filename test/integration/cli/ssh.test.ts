@@ -33,7 +33,8 @@ beforeEach(async () => {
   await program('id', 'echo 0');
   await program(
     'ssh',
-    `for last; do line="$line$last|"; done; echo "$line" >>${bin}/log
+    `case "$*" in *' -G '*) exit; esac
+for last; do line="$line$last|"; done; echo "$line" >>${bin}/log
 echo Welcome; echo Banner >&2; PATH=${bin}:/usr/bin:/bin exec sh -c "$last"`,
   );
 });
@@ -52,7 +53,7 @@ test('scripts share one login, read their input and return their own output', as
   ]);
   const log = await readFile(`${bin}/log`, 'utf8');
   expect(log.match(/ControlMaster=\w+/g)?.join(' ')).toMatch(/^\S+yes \S+no \S+no$/);
-  expect(log).toMatch(/^-F\|my config\|.*\|-l\|me\|-p\|2222\|--\|web\|exec sh/);
+  expect(log).toMatch(/^-F\|my config\|.*\|-l\|me\|-p\|2222\|--\|web\|exec sh/m);
 });
 
 test.each([

@@ -70,7 +70,7 @@ beforeAll(async () => {
   // This `ssh` runs the remote command on this machine.
   await write(
     'ssh',
-    `#!/bin/sh\nfor last; do :; done\nPATH=${dirname(launcher)}:$PATH exec sh -c "$last"\n`,
+    `#!/bin/sh\n[ "$1" != -G ] || exit\nfor last; do :; done\nPATH=${dirname(launcher)}:$PATH exec sh -c "$last"\n`,
   );
   const SHOAL_TOKEN = (await shoal('token create ci --role admin')).trim();
   variables = {

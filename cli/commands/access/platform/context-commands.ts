@@ -1,4 +1,4 @@
-/** The verbs of `shoal context`, which edit the user's contexts file and call no daemon. */
+/** The verbs of `shoal context`, which edit the user's contexts file. */
 import { CliError, type CommandContext, usageError } from '../../context.ts';
 import { readText } from '../../read-text.ts';
 import {
@@ -7,11 +7,18 @@ import {
   type Endpoint,
   readContexts,
   unknownContext,
-  writeContexts,
+  hostsOf,
+  meansCluster,
+  updateContexts,
+  usesTls,
+  withHosts,
 } from '../../../platform/contexts.ts';
 import { isPlainTable, renderList } from '../../../render/format.ts';
 import { printable } from '../../../render/text.ts';
-import { openTransport } from '../../../platform/transport.ts';
+import { forgetKnown, parseKnown, readKnown, saveKnown } from '../../../platform/known-managers.ts';
+import { ManagerDirectory } from '../../../platform/manager-directory.ts';
+import { checkEndpoint } from '../../../platform/transport.ts';
+import { learnManagers, managerNames, testManagers } from './learn-managers.ts';
 
 const fileBytesMax = 262_144;
 
@@ -27,7 +34,7 @@ interface NewContext {
   readonly flags: ContextFlags;
 }
 
-/** `create`: copies the credentials into the contexts file. */
+/** `create`: copies the credentials into the contexts file, and learns the managers if one responds. */
 export async function runContextCreate(
   context: CommandContext,
   { name, host, flags }: NewContext,
@@ -35,9 +42,11 @@ export async function runContextCreate(
 ): Promise<void> {
   if (!/^[a-z0-9][\w.-]{0,63}$/i.test(name))
     throw usageError('a context name has up to 64 letters, digits, "_", "." and "-"');
-  const { current, endpoints } = readContexts();
-  if (name === defaultContext || endpoints.has(name))
-    throw new CliError(`context "${name}" already exists`);
+  const checkName = (endpoints: ReadonlyMap<string, Endpoint>): void => {
+    if (name === defaultContext || endpoints.has(name))
+      throw new CliError(`context "${name}" already exists`);
+  };
+  checkName(readContexts().endpoints);
   const read = async (path: string | undefined, marker = ''): Promise<string> => {
     if (path === undefined) return '';
     // The argument of --token-file may be the token itself, typed by mistake.
@@ -49,28 +58,71 @@ export async function runContextCreate(
   };
   const bundled = (file: string): string | undefined =>
     flags.bundle === undefined ? undefined : `${flags.bundle}/${file}`;
-  const endpoint: Endpoint = {
-    host,
+  const login = {
     ca: await read(flags.ca ?? bundled('ca.pem'), 'CERTIFICATE'),
     cert: await read(bundled('cert.pem'), 'CERTIFICATE'),
     key: await read(bundled('key.pem'), 'PRIVATE KEY'),
     token: await read(flags.tokenFile),
   };
-  openTransport(endpoint).agent.destroy();
-  if (!/^(?:unix|ssh):/.test(host) && endpoint.token === '' && endpoint.cert === '')
-    throw usageError('a tcp:// address needs --token-file or --bundle');
-  await writeContexts({ current, endpoints: new Map(endpoints).set(name, endpoint) });
+  const endpoint = withHosts({ ...login, context: name }, host);
+  checkLogin(endpoint);
+  await updateContexts(({ current, endpoints }) => {
+    checkName(endpoints);
+    return { current, endpoints: new Map(endpoints).set(name, endpoint) };
+  });
   context.out(`${name}\n`);
+  if (!meansCluster(endpoint)) return;
+  const directory = new ManagerDirectory(endpoint, parseKnown());
+  await saveKnown(endpoint, directory.known);
+  try {
+    await learnManagers(directory, signal);
+    context.err(await testManagers(directory, signal));
+  } catch (error) {
+    if (!(error instanceof CliError)) throw error;
+    context.err(`WARNING: the context is saved, but does not work yet: ${error.message}\n`);
+  }
+}
+
+function checkLogin(endpoint: Endpoint): void {
+  checkEndpoint(endpoint);
+  if (usesTls(endpoint) && endpoint.token === '' && endpoint.cert === '')
+    throw usageError('a tcp:// address needs --token-file or --bundle');
+}
+
+/** `update`: tests the managers again. With an address, the context then means the cluster that responds there. */
+export async function runContextUpdate(
+  context: CommandContext,
+  { name, host }: { readonly name: string; readonly host: string | undefined },
+  signal: AbortSignal,
+): Promise<void> {
+  if (name === defaultContext) throw usageError('the default context cannot be changed');
+  const before = readContexts().endpoints.get(name);
+  if (before === undefined) throw unknownContext(name);
+  const endpoint = host === undefined ? before : withHosts(before, host);
+  checkLogin(endpoint);
+  const directory = new ManagerDirectory(endpoint, host === undefined ? undefined : parseKnown());
+  if (meansCluster(endpoint)) await learnManagers(directory, signal);
+  if (hostsOf(endpoint).join(',') !== hostsOf(before).join(','))
+    await updateContexts(({ current, endpoints }) => ({
+      current,
+      endpoints: new Map(endpoints).set(name, endpoint),
+    }));
+  await saveKnown(endpoint, directory.known);
+  if (endpoint.host !== before.host) await forgetKnown(before);
+  context.out(`${name}\n`);
+  context.err(await testManagers(directory, signal));
 }
 
 /** `ls`: the table marks the current context with a `*`. A template gets the bare name and `.Current`. */
 export function runContextLs(context: CommandContext, format: string | undefined): void {
   const { current, endpoints } = readContexts();
   const isPlain = isPlainTable(format);
+  const managers = (endpoint?: Endpoint): string =>
+    managerNames((endpoint && readKnown(endpoint))?.managers ?? []);
   const row = (name: string, host: string, login: string): (string | boolean)[] =>
     isPlain
       ? [name === current ? `${name} *` : name, host, login]
-      : [name, host, login, name === current];
+      : [name, host, login, name === current, managers(endpoints.get(name))];
   const rows = [...endpoints].map(([name, { host, token, cert }]) =>
     row(
       name,
@@ -78,14 +130,15 @@ export function runContextLs(context: CommandContext, format: string | undefined
       host.startsWith('ssh:') ? 'ssh' : token === '' ? cert && 'certificate' : 'token',
     ),
   );
-  const fields = ['Name', 'Host', 'Login', ...(isPlain ? [] : ['Current'])];
+  const fields = ['Name', 'Host', 'Login', ...(isPlain ? [] : ['Current', 'Managers'])];
   context.out(renderList(fields, [row(defaultContext, defaultHost, ''), ...rows], format));
 }
 
 export async function runContextUse(context: CommandContext, name: string): Promise<void> {
-  const { endpoints } = readContexts();
-  if (name !== defaultContext && !endpoints.has(name)) throw unknownContext(name);
-  await writeContexts({ current: name, endpoints });
+  await updateContexts(({ endpoints }) => {
+    if (name !== defaultContext && !endpoints.has(name)) throw unknownContext(name);
+    return { current: name, endpoints };
+  });
   context.out(`${name}\n`);
   if (context.variable('SHOAL_HOST')) context.err('SHOAL_HOST is set, and overrides the context\n');
 }
@@ -93,9 +146,12 @@ export async function runContextUse(context: CommandContext, name: string): Prom
 /** `rm`: removing the current context makes `default` the current one. */
 export async function runContextRm(context: CommandContext, name: string): Promise<void> {
   if (name === defaultContext) throw usageError('the default context cannot be removed');
-  const { current, endpoints } = readContexts();
-  const rest = new Map(endpoints);
-  if (!rest.delete(name)) throw unknownContext(name);
-  await writeContexts({ current: current === name ? defaultContext : current, endpoints: rest });
+  const endpoint = readContexts().endpoints.get(name);
+  if (endpoint === undefined) throw unknownContext(name);
+  await updateContexts(({ current, endpoints }) => ({
+    current: current === name ? defaultContext : current,
+    endpoints: new Map([...endpoints].filter(([other]) => other !== name)),
+  }));
+  await forgetKnown(endpoint);
   context.out(`${name}\n`);
 }

@@ -1,3 +1,6 @@
+import type { Transform } from 'node:stream';
+
+import { sshUserHeader } from '../../../../proto/http/managers.ts';
 import { CliError, type DaemonApi, usageError } from '../../context.ts';
 import { ApiClient } from '../../../platform/api-client.ts';
 import { textAt } from '../../../render/json-fields.ts';
@@ -11,7 +14,7 @@ export async function runDialStdio(api: DaemonApi, signal: AbortSignal): Promise
   const ended = Promise.withResolvers<void>();
   socket.on('error', ended.reject).on('end', ended.resolve);
   process.stdout.on('error', ended.reject);
-  process.stdin.on('error', ended.reject).pipe(socket).pipe(process.stdout);
+  process.stdin.on('error', ended.reject).pipe(namingUser()).pipe(socket).pipe(process.stdout);
   try {
     await ended.promise;
   } catch (error) {
@@ -23,4 +26,21 @@ export async function runDialStdio(api: DaemonApi, signal: AbortSignal): Promise
     socket.destroy();
     process.stdin.destroy();
   }
+}
+
+/** Adds the header with the user's name after the first request line. */
+function namingUser(): Transform {
+  const streams = process.getBuiltinModule('node:stream');
+  const { SUDO_USER, LOGNAME, USER } = process.env;
+  const user = SUDO_USER || LOGNAME || USER || '';
+  let isNamed = user === '';
+  return new streams.Transform({
+    transform: (chunk: Buffer, _, done) => {
+      const end = isNamed ? 0 : chunk.indexOf('\n') + 1;
+      if (end === 0) return done(null, chunk);
+      isNamed = true;
+      const header = Buffer.from(`${sshUserHeader}: ${user.replaceAll(/[^\w.@-]/g, '_')}\r\n`);
+      done(null, Buffer.concat([chunk.subarray(0, end), header, chunk.subarray(end)]));
+    },
+  });
 }

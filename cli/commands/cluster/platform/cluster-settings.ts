@@ -1,64 +1,64 @@
-import { decodeText } from '../../../../common/pure/text.ts';
 import { ApiClient } from '../../../platform/api-client.ts';
-import type { ClusterRecord, ClusterSettings } from '../ports.ts';
-import { CliError } from '../../context.ts';
+import { readRecords, writeRecord } from '../../../platform/cluster-records.ts';
 import {
-  contextsDirectory,
   defaultContext,
   defaultHost,
   readContexts,
-  writeContexts,
-  writePrivateFiles,
+  updateContexts,
 } from '../../../platform/contexts.ts';
-import { at, textAt } from '../../../render/json-fields.ts';
-import { sortedPairs } from '../../../render/text.ts';
+import { forgetKnown } from '../../../platform/known-managers.ts';
+import { CliError } from '../../context.ts';
+import type { ClusterSettings } from '../ports.ts';
+import { bindContext, refreshContext } from './refresh-context.ts';
 
-const fs = process.getBuiltinModule('node:fs');
-const recordsFile = 'clusters.json';
+interface OpenSettings extends ClusterSettings, Disposable {
+  /** Lets the contexts of the saved records learn their managers. */
+  refreshContexts(signal: AbortSignal): Promise<void>;
+}
 
-/** The user's contexts, and the records in `clusters.json` beside them. Dispose it, or the process does not exit. */
-export function openSettings(): ClusterSettings & Disposable {
+/** The user's contexts and records. Dispose it, or the process does not exit. */
+export function openSettings(notify: (text: string) => void): OpenSettings {
   const clients = new DisposableStack();
+  const changed = new Set<string>();
+  const removed = new Set<string>();
   return {
     records: readRecords,
     saveRecord: async (clusterId, record) => {
-      const entries = [...readRecords().set(clusterId, record)].map(
-        ([id, { context, destinations }]) =>
-          [id, { context, destinations: Object.fromEntries(destinations) }] as const,
-      );
-      const text = JSON.stringify(Object.fromEntries(entries), undefined, 2);
-      await writePrivateFiles(contextsDirectory(), { [recordsFile]: `${text}\n` });
+      for (const [id, destination] of readRecords().get(clusterId)?.destinations ?? [])
+        if (!record.destinations.has(id)) removed.add(`ssh://${destination}`);
+      await writeRecord(clusterId, record);
+      await bindContext(clusterId, record);
+      changed.add(record.context);
     },
     context: (name) => {
       const host = name === defaultContext ? defaultHost : readContexts().endpoints.get(name)?.host;
       if (host === undefined) return undefined;
-      return { host, api: clients.use(new ApiClient({ context: name })) };
+      return { host, api: clients.use(new ApiClient({ context: name }, notify)) };
     },
     addContext: async (name, host, replaces = false) => {
-      const before = readContexts();
-      if (!replaces && before.endpoints.has(name))
-        throw new CliError(`context "${name}" already exists`);
-      const current = before.current === defaultContext ? name : before.current;
-      const endpoint = { host, ca: '', token: '', cert: '', key: '' };
-      await writeContexts({ current, endpoints: new Map(before.endpoints).set(name, endpoint) });
-      return current === name;
+      const endpoint = { context: name, host, ca: '', token: '', cert: '', key: '' };
+      const after = await updateContexts(({ current, endpoints }) => {
+        if (!replaces && endpoints.has(name))
+          throw new CliError(`context "${name}" already exists`);
+        return {
+          current: current === defaultContext ? name : current,
+          endpoints: new Map(endpoints).set(name, endpoint),
+        };
+      });
+      await forgetKnown(endpoint);
+      return after.current === name;
+    },
+    refreshContexts: async (signal) => {
+      // This frees their ssh connections for reuse.
+      clients.dispose();
+      for (const name of changed) {
+        await refreshContext(name, removed, signal).then(notify, (error: unknown) => {
+          if (signal.aborted) return;
+          if (!(error instanceof CliError)) throw error;
+          notify(`WARNING: the context could not learn its managers: ${error.message}\n`);
+        });
+      }
     },
     [Symbol.dispose]: () => clients.dispose(),
   };
-}
-
-function readRecords(): Map<string, ClusterRecord> {
-  const path = `${contextsDirectory()}/${recordsFile}`;
-  try {
-    const text = fs.existsSync(path) ? decodeText(fs.readFileSync(path)).trim() : '';
-    const content: unknown = JSON.parse(text || '{}');
-    const read = (id: string): ClusterRecord => ({
-      context: textAt(content, id, 'context'),
-      destinations: new Map(sortedPairs(at(content, id, 'destinations'))),
-    });
-    return new Map(Object.keys(content ?? {}).map((id) => [id, read(id)]));
-  } catch (error) {
-    const reason = error instanceof SyntaxError ? 'it is not valid JSON' : textAt(error, 'message');
-    throw new CliError(`cannot read ${path}: ${reason}`, undefined, error);
-  }
 }

@@ -1,0 +1,66 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { parseCidr, subnetsOverlap } from '../../../common/pure/ipv4.ts';
+import { withDeadline } from '../../../common/run/deadline.ts';
+import type { HostNetwork } from '../../../proto/gen/objects.ts';
+import type { ManagerInfo, ManagerList } from '../../../proto/http/managers.ts';
+import type { RequestContext } from '../../../proto/ports/cluster-api.ts';
+import type { Route } from '../call.ts';
+import type { ApiParts } from '../parts.ts';
+import { shoalRoute } from '../shoal-route.ts';
+
+/** How long a manager may take to confirm its quorum. The client then tries another. */
+const quorumMs = 2000;
+
+const unroutedBlocks = [
+  '10.0.0.0/8',
+  '100.64.0.0/10',
+  '169.254.0.0/16',
+  '172.16.0.0/12',
+  '192.168.0.0/16',
+].flatMap((text) => parseCidr(text) ?? []);
+
+/** `/shoal/managers`, which responds in every state of the node. */
+export function managersRoute(parts: ApiParts): Route {
+  return shoalRoute('GET /shoal/managers', async ({ context }): Promise<ManagerList> => {
+    const { clusterId = '', nodeId, swarmState, controlAvailable } = parts.control.facts();
+    const node = { ClusterID: clusterId, NodeID: nodeId, Managers: [] };
+    if (!controlAvailable)
+      return { ...node, State: swarmState === 'active' ? 'worker' : swarmState };
+    try {
+      const deadline = { clock: parts.clock, durationMs: quorumMs, signal: context.signal };
+      const Managers = await withDeadline(deadline, (signal) =>
+        listManagers(parts, { ...context, signal }),
+      );
+      return { ...node, State: 'ready', Managers };
+    } catch (error) {
+      if (!isShoalError(error)) throw error;
+      return { ...node, State: 'no-quorum' };
+    }
+  });
+}
+
+async function listManagers(
+  { control }: ApiParts,
+  context: RequestContext,
+): Promise<readonly ManagerInfo[]> {
+  const nodes = await control.cluster().listNodes(context, new Map([['role', ['manager']]]));
+  return [...nodes].flatMap(({ meta, manager, status: { description } }) =>
+    manager === undefined
+      ? []
+      : {
+          ID: meta.id,
+          Hostname: description?.hostname ?? '',
+          Addr: manager.address.replace(/:\d+$/, ''),
+          PublicAddrs: (description?.hostNetworks ?? [])
+            .filter(isPublicAddress)
+            .map(({ subnet }) => subnet.replace('/32', '')),
+          Reachable: manager.reachable,
+        },
+  );
+}
+
+/** Only the stored description tells an address from a route or a resolver. */
+function isPublicAddress({ subnet, description }: HostNetwork): boolean {
+  const address = description.startsWith('address ') ? parseCidr(subnet) : undefined;
+  return address !== undefined && !unroutedBlocks.some((block) => subnetsOverlap(block, address));
+}
