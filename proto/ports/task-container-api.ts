@@ -39,8 +39,11 @@ export interface TaskContainerApi {
    */
   firstRunning(service: string): TaskContainer | undefined;
   ofTask(taskId: string, scope?: StackScope): TaskContainer | undefined;
-  /** The spec from which the task was created. */
-  specOf(context: RequestContext, taskId: string): ServiceSpec | undefined;
+  /**
+   * The spec from which the task was created, for a caller who wants to run a command in it.
+   * @throws ShoalError `permissionDenied` if the task reaches something that a stack token may not
+   */
+  specToEnter(context: RequestContext, taskId: string): ServiceSpec | undefined;
   /** Adds `text` to the timeline of the service, under the caller's name. */
   recordAccess(context: RequestContext, serviceId: string, text: string): Promise<void>;
 }

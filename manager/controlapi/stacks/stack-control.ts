@@ -24,6 +24,7 @@ import { hasFeature } from '../../store/levels.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
+import { viewFor } from '../scope/scoped-view.ts';
 import { findService } from '../services/service.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { askNodes } from '../volumes/survey.ts';
@@ -95,7 +96,7 @@ export class StackControl implements StackApi {
   }
 
   async list(context: RequestContext): Promise<readonly http.StackSummary[]> {
-    return listStacks(await this.#fresh(context));
+    return listStacks(viewFor(await this.#fresh(context), context));
   }
 
   async get(context: RequestContext, stack: string): Promise<http.Stack> {
@@ -115,7 +116,7 @@ export class StackControl implements StackApi {
   }
 
   async compare(context: RequestContext, ref: string, range: SpecRange): Promise<SpecComparison> {
-    const view = await this.#fresh(context);
+    const view = viewFor(await this.#fresh(context), context);
     return compareSpecs(view, findService(view, ref), range);
   }
 

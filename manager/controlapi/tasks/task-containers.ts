@@ -19,6 +19,7 @@ import { isKeptStopped } from '../../specs/stopped.ts';
 import type { StackScope } from '../../../common/pure/stack-scope.ts';
 import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { viewFor } from '../scope/scoped-view.ts';
+import { usesForeign } from '../limits/references.ts';
 
 /** Finds the containers of tasks by the names that users type, and records who uses them. */
 export class TaskContainers implements TaskContainerApi {
@@ -57,8 +58,15 @@ export class TaskContainers implements TaskContainerApi {
     return task && containerOf(view, task);
   }
 
-  specOf(context: RequestContext, taskId: string): ServiceSpec | undefined {
-    return viewFor(this.#parts.proposer.view, context).task(asId(taskId))?.revision.spec;
+  specToEnter({ scope }: RequestContext, taskId: string): ServiceSpec | undefined {
+    const { view } = this.#parts.proposer;
+    const spec = viewFor(view, { scope }).task(asId(taskId))?.revision.spec;
+    if (spec && scope && usesForeign(view, scope, spec))
+      throw new ShoalError(
+        'permissionDenied',
+        `this task of ${spec.name} uses a network, secret, config or volume from outside the token's stacks: entering it needs a token with a --grant for that`,
+      );
+    return spec;
   }
 
   /** The change set is empty: the timeline keeps its actor and reason. */

@@ -32,7 +32,7 @@ export async function authorizeEntry(
   call: Call,
   { taskId, name }: TaskContainer,
 ): Promise<void> {
-  const spec = api.containers.specOf(call.context, taskId);
+  const spec = api.containers.specToEnter(call.context, taskId);
   if (spec === undefined) throw new ShoalError('notFound', `task ${name} no longer exists`);
   await authorizeSpec(api, call, spec);
 }

@@ -16,6 +16,8 @@ export interface StackRule {
 
 const shared: StackRule = { limit: 'shared' };
 const inView: StackRule = { limit: 'view' };
+/** `stack-exec.ts` has the further checks. */
+const inContainer: StackRule = { limit: 'view', role: 'operator' };
 const ofStack: StackRule = { limit: 'stack' };
 
 /** The key is a route's method and path. */
@@ -47,10 +49,19 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'POST /shoal/jobs/:id/run': inView,
   'POST /shoal/services/:id/promote': inView,
   'GET /shoal/services/:id/explain': inView,
+  'GET /shoal/services/:id/changes': inView,
   'GET /shoal/services/:id/history': inView,
   'GET /containers/:id/json': inView,
   'GET /containers/:id/logs': inView,
   'GET /containers/:id/stats': inView,
+  'POST /containers/:id/exec': inContainer,
+  'POST /containers/:id/kill': inContainer,
+  'POST /containers/:id/resize': inContainer,
+  'POST /exec/:id/start': inContainer,
+  'POST /exec/:id/resize': inContainer,
+  'GET /exec/:id/json': inContainer,
+  'POST /shoal/one-offs/:id/follow': inContainer,
+  'POST /shoal/one-offs/tasks/:id/start': inContainer,
 
   // What services use.
   'GET /networks': inView,
@@ -78,6 +89,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'GET /shoal/nodes/:id/history': inView,
 
   // Stacks.
+  'GET /shoal/stacks': inView,
   'GET /shoal/stacks/:name': ofStack,
   'GET /shoal/stacks/:name/logs': ofStack,
   'GET /shoal/stacks/:name/logs/search': ofStack,

@@ -1,6 +1,8 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import type { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { Project, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
+import { authorizeRemoval } from '../access/operator-services.ts';
+import { authorizeEntry } from '../access/stack-exec.ts';
 import type { Call, Route } from '../call.ts';
 import { askNode } from '../containers/node-request.ts';
 import { withErrorInBand } from '../containers/output.ts';
@@ -35,8 +37,12 @@ export function oneOffRoutes(
     ),
     rawShoalRoute(
       'POST /shoal/one-offs/:id/follow',
-      async ({ context, params }) =>
-        streamReply(lines(await control.cluster().stacks.followOneOff(context, params.id))),
+      async (call) => {
+        const api = control.cluster();
+        // The end of this request may remove the one-off.
+        const id = await authorizeRemoval(api, call, call.params.id);
+        return streamReply(lines(await api.stacks.followOneOff(call.context, id)));
+      },
       unlimited,
     ),
     rawShoalRoute(
@@ -54,8 +60,9 @@ async function* lines(values: AsyncIterable<unknown>): AsyncGenerator<Uint8Array
 /** The container starts only after the engine has confirmed the attachment, so no output is lost. */
 async function attachAndStart(parts: ApiParts, call: Call, taskId: string): Promise<Response> {
   const { containers, stacks } = parts.control.cluster();
-  const container = containers.ofTask(taskId);
+  const container = containers.ofTask(taskId, call.caller.scope);
   if (!container?.containerId) throw new ShoalError('notFound', `task ${taskId} has no container`);
+  if (call.caller.role !== 'admin') await authorizeEntry(parts.control.cluster(), call, container);
   const query = new URLSearchParams({ stream: '1', stdin: '1', stdout: '1', stderr: '1' });
   const { status, headers, body, stream } = await askNode(
     parts,
