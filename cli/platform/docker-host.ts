@@ -7,6 +7,7 @@ import { decodeText } from '../../common/pure/text.ts';
 import { ApiClient } from './api-client.ts';
 import type { DockerHost, DockerRun } from '../commands/image/build/host.ts';
 import { CliError } from '../commands/context.ts';
+import { dockerLogin } from './docker-login.ts';
 import { readFailure } from './input.ts';
 import { at, textAt } from '../render/json-fields.ts';
 import type { Transport } from './transport.ts';
@@ -47,6 +48,9 @@ export function dockerHost(env: Environment = process.env): DockerHost {
     },
     run: program === undefined ? undefined : (run, signal) => runDocker(program, env, run, signal),
     logins: () => logins(directory),
+    login: (registry, signal) =>
+      dockerLogin({ config: readJson(`${directory}/config.json`), env }, registry, signal),
+    hashFile,
     readChunks,
   };
 }
@@ -151,6 +155,12 @@ function logins(directory: string): string {
   });
   const json = JSON.stringify(Object.fromEntries(all.filter(([, { username }]) => username)));
   return Buffer.from(json).toString('base64').replaceAll('+', '-').replaceAll('/', '_');
+}
+
+async function hashFile(path: string): Promise<string> {
+  const hash = createHash('sha256');
+  for await (const chunk of readChunks(path)) hash.update(chunk);
+  return hash.digest('hex');
 }
 
 async function* readChunks(path: string): AsyncGenerator<Uint8Array> {

@@ -53,11 +53,17 @@ function unpinned(image: string, why: string): ImageAnswer {
   };
 }
 
-/** Attestations have the platform `unknown`. A 32-bit ARM node reports a variant such as `armv7l`, so that architecture is left out. */
+/**
+ * Attestations have the platform `unknown`. A node that runs 32-bit ARM images reports another name, such as `armv7l`. Like the Docker
+ * client, this then allows every architecture, but not if that would put the image on x86 nodes that cannot run it.
+ */
 export function platformsOf(body: JsonFields): Platform[] {
-  return body
+  const all = body
     .children('Platforms')
     .map((one) => newPlatform({ os: one.text('os'), architecture: one.text('architecture') }))
-    .filter(({ os }) => os !== 'unknown')
-    .map((one) => (one.architecture === 'arm' ? { ...one, architecture: '' } : one));
+    .filter(({ os }) => os !== 'unknown');
+  const arm = all.some(({ architecture }) => architecture === 'amd64') ? [''] : ['armv7l', 'arm64'];
+  return all.flatMap((one) =>
+    one.architecture === 'arm' ? arm.map((architecture) => ({ ...one, architecture })) : one,
+  );
 }

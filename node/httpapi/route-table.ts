@@ -13,6 +13,7 @@ import { containerViewRoutes } from './routes/container-views.ts';
 import { distributionRoutes } from './routes/distribution.ts';
 import { eventRoutes } from './routes/events.ts';
 import { httpRouteRoutes } from './routes/http-routes.ts';
+import { buildRoutes } from './routes/builds.ts';
 import { imageRoutes } from './routes/images.ts';
 import { infoRoutes } from './routes/info.ts';
 import { jobRoutes } from './routes/jobs.ts';
@@ -90,6 +91,7 @@ export function allRoutes(
     ...riskRoutes(parts),
     ...notifierRoutes(parts),
     ...imageRoutes(parts),
+    ...buildRoutes(parts),
     ...volumeRoutes(parts),
     ...volumeArchiveRoutes(parts),
     volumeRemovalRoute(parts, engine),

@@ -24,6 +24,8 @@ export interface ReleaseService {
   readonly DependsOn: readonly ReleaseDependency[];
   /** Looks the image's tag up again. Otherwise an unchanged tag keeps its digest. */
   readonly Pull?: boolean;
+  /** A value of `X-Registry-Auth` for the image's registry. It is stored with the service and never shown. Without it, a stored one stays. */
+  readonly RegistryAuth?: string | undefined;
   readonly Volumes?: ReleaseVolumes | undefined;
   /** If absent, the service stays in the placement group that it is in. */
   readonly Group?: ReleaseGroup | undefined;

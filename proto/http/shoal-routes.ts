@@ -5,6 +5,7 @@ import type { AddressRequest, FloatingAddressInfo } from './addresses.ts';
 import type { ApiRole } from '../../common/pure/api-roles.ts';
 import type * as restores from './cluster-restore.ts';
 import type { RepairRequest } from './backup-checks.ts';
+import type * as builds from './builds.ts';
 import type { ClusterSummary } from './cluster-summary.ts';
 import type { DoctorReport } from './doctor-report.ts';
 import type { ServiceExplanation } from './explanation.ts';
@@ -287,6 +288,18 @@ export const shoalRoutes = {
   >,
   /** Copies an image from one node's engine to other nodes. The last line names the image. */
   'POST /shoal/images/push': admin as Post<images.ImagePush, AsyncIterable<images.PushLine>>,
+  /** The platform to build an image for that these services will run. It changes nothing. */
+  'POST /shoal/stacks/:name/builds/platform': operator as Post<
+    builds.PlatformQuery,
+    builds.BuildPlatform
+  >,
+  /** Finds the image that was built for the stack from the same inputs. It changes nothing. */
+  'POST /shoal/stacks/:name/builds/find': operator as Post<builds.BuildQuery, builds.FoundBuild>,
+  /** Makes a pushed version the newest of its tag, and stores the key of its build. A change needs the admin role or a stack token. */
+  'POST /shoal/stacks/:name/builds/record': { ...operator, status: 204 } as Post<
+    builds.BuildRecord,
+    void
+  >,
   /** Removes a pushed tag and its copies. */
   'DELETE /shoal/images/**:name': { ...admin, status: 204 } as Route<void>,
 

@@ -86,6 +86,8 @@ export interface StackPlan {
   readonly MayRestore?: boolean | undefined;
   /** The daemon knows the labels `shoal.share.*` and `shoal.hooks.*`. */
   readonly SupportsSharing?: boolean | undefined;
+  /** The daemon knows a service's `RegistryAuth`. */
+  readonly SupportsRegistryAuth?: boolean | undefined;
   readonly Questions: readonly { readonly ID: string; readonly Text: string }[];
   /** A release is refused unless this is empty. */
   readonly Errors: readonly PlanNote[];

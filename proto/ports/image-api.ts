@@ -1,6 +1,7 @@
 import type { ImageVersion } from '../gen/objects.ts';
 import type { ListedImage, PushProgress, StoredLogin } from '../http/images.ts';
 import type { RequestContext } from '../../common/ports/api-call.ts';
+import type { BuildApi } from './build-api.ts';
 
 export interface Login {
   readonly registry: string;
@@ -47,6 +48,7 @@ export interface Push {
 
 /** The images that nodes fetch from each other. */
 export interface ImageApi {
+  readonly builds: BuildApi;
   push(context: RequestContext, request: PushRequest): Promise<Push>;
   upload(context: RequestContext, request: ImageUpload): Promise<Push>;
   list(context: RequestContext, stack?: string): Promise<readonly ListedImage[]>;

@@ -1,7 +1,7 @@
 /** `compose build` and `pull`. */
 import { VerbLabel } from '../../../common/pure/labels.ts';
 import { withDependencies, withLabels } from '../../../proto/http/stop-start.ts';
-import { readRecipes } from '../../compose/build/recipes.ts';
+import { readRecipes, withBases } from '../../compose/build/recipes.ts';
 import { printable } from '../../render/text.ts';
 import { readService } from '../../render/views.ts';
 import { CliError, type CommandContext } from '../context.ts';
@@ -47,22 +47,25 @@ export async function runComposeBuild(
     flags.withDependencies === true
       ? withDependencies(dependenciesOf(model), named)
       : new Set(named);
-  const overrides = {
-    ...(!flags.cache && { no_cache: true }),
-    ...(flags.pull === true && { pull: true }),
-  };
   const builds = Object.entries(model.services).flatMap(([service, { build, image, platform }]) =>
-    build && names.has(service)
+    build
       ? {
           service,
           tag: imageOf(model.name, service, image),
           platform,
-          build: { ...build, ...overrides },
+          build: flags.pull === true ? { ...build, pull: true } : build,
         }
       : [],
   );
-  const { recipes, findings } = readRecipes(project, builds, disk);
-  const refused = findings.filter(({ kind }) => kind === 'refused');
+  const { recipes: all, findings } = readRecipes(project, builds, disk);
+  const recipes = withBases(
+    all.filter(({ users }) => users.some(({ Name }) => names.has(Name))),
+    all,
+  );
+  const used = new Set(recipes.flatMap(({ users }) => users.map(({ Name }) => Name)));
+  const refused = findings.filter(
+    ({ kind, path }) => kind === 'refused' && used.has(String(path[1])),
+  );
   if (refused.length > 0)
     throw new CliError(
       refused
@@ -71,8 +74,14 @@ export async function runComposeBuild(
     );
   if (recipes.length === 0) context.err('no service to build\n');
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
-  using images = new ProjectImages({ context, docker, disk, locate });
-  await images.build(recipes, signal);
+  const parts = { context, docker, disk, locate, stack: model.name, forceFlag: '--no-cache' };
+  using images = new ProjectImages({
+    ...parts,
+    mode: flags.cache ? 'changed' : 'all',
+    noCache: !flags.cache,
+  });
+  await images.decide(recipes, signal);
+  await images.build(signal);
   await images.push(signal);
 }
 

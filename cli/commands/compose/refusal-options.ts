@@ -60,7 +60,6 @@ const missingFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
     ),
     ...same('leave it out: a failed build is reported either way', '--quiet-build'),
     '--always-recreate-deps': 'name the dependencies too, with --force-recreate',
-    '--no-build': 'leave it out: an unchanged build comes from the cache',
     '--no-recreate': 'use "shoal compose start"',
     '--no-start': 'use --dry-run, or "shoal compose build"',
     '-V, --renew-anon-volumes': 'declare the path disposable in x-shoal.mounts',
@@ -98,11 +97,11 @@ const missingFlags: Readonly<Record<string, Readonly<Record<string, string>>>> =
   build: {
     ...dryRun,
     '--build-arg [value]': `${inBuild('args')}, because "up" builds from that file`,
+    '--builder [name]': 'select it with "docker buildx use" or BUILDX_BUILDER',
     '--ssh [key]': inBuild('ssh'),
     '--push': 'leave it out: the images go to the nodes, and to no registry',
     ...same(
       'use "docker compose build"',
-      '--builder [name]',
       '--check',
       '-m, --memory [bytes]',
       '--print',

@@ -1,5 +1,6 @@
 import { type Command, Option } from 'commander';
 
+import { addLoginOption } from '../stack/image-options.ts';
 import type { RunFlags } from './run.ts';
 import { choiceOption, collect, type RunBody, yesOption } from '../../verbs.ts';
 
@@ -49,5 +50,6 @@ export function addRunVerb(compose: Command, run: RunBody): void {
       const given = words[0] === '--' ? words.slice(1) : words;
       await run((context, signal) => runOneOff(context, { ...args, command: given }, signal));
     });
+  addLoginOption(command);
   command.addOption(new Option('--no-TTY').hideHelp().implies({ tty: false }));
 }

@@ -41,6 +41,7 @@ export interface RunFlags {
   readonly capDrop?: readonly string[];
   readonly volume?: readonly string[];
   readonly build?: boolean;
+  readonly withRegistryAuth?: boolean;
   readonly deps: boolean;
   readonly pull?: string;
   readonly quietPull?: boolean;

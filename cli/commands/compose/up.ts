@@ -17,6 +17,8 @@ export interface UpFlags {
   readonly wait?: boolean;
   readonly waitTimeout?: string;
   readonly deps: boolean;
+  readonly build?: boolean;
+  readonly withRegistryAuth?: boolean;
   readonly pull?: 'always' | 'missing' | 'policy';
   readonly removeOrphans?: boolean;
   readonly forceRecreate?: boolean;
@@ -43,6 +45,8 @@ export async function runComposeUp(
     plan: flags.dryRun === true,
     prune: flags.removeOrphans === true,
     pull: flags.pull === 'always',
+    build: flags.build,
+    withRegistryAuth: flags.withRegistryAuth,
     yes: flags.yes === true,
     ...(Number(flags.waitTimeout) > 0 && { timeout: `${flags.waitTimeout}s` }),
   };

@@ -11,6 +11,7 @@ import type { BuildFlags, PullFlags } from './images.ts';
 import type { ListFlags, LogsFlags, PsFlags } from './inspect.ts';
 import type { StopFlags } from './lifecycle.ts';
 import type { UpFlags } from './up.ts';
+import { addImageOptions } from '../stack/image-options.ts';
 
 type Verb<Args> = (context: CommandContext, args: Args, signal: AbortSignal) => Promise<void>;
 
@@ -64,10 +65,12 @@ function always(flags: string, what: string): Option {
 }
 
 function addUpAndDown(compose: Command, runner: Runner): void {
-  verbOn(
-    compose,
-    'up',
-    'build and release services with their dependencies, then follow their logs',
+  addImageOptions(
+    verbOn(
+      compose,
+      'up',
+      'build and release services with their dependencies, then follow their logs',
+    ),
   )
     .option('-d, --detach', 'end after the verdict, without following the logs')
     .option('--wait', 'the same as --detach')
@@ -85,7 +88,6 @@ function addUpAndDown(compose: Command, runner: Runner): void {
     .option('--dry-run', 'print the plan and change nothing')
     .option('--timestamps', 'print the time of each log line')
     .addOption(yesOption())
-    .addOption(always('--build', 'it always builds'))
     .addOption(always('--quiet-pull', 'pulls print no progress'))
     .addOption(always('--no-color', 'Shoal adds no colours'))
     .action(async (services: string[], flags: UpFlags) => {
@@ -231,7 +233,7 @@ function addImageVerbs(compose: Command, runner: Runner): void {
       await runner.change((await import('./images.ts')).runComposePull, { services, flags });
     });
   verbOn(compose, 'build', 'build images for the next up or run')
-    .option('--no-cache', 'use no cached layers')
+    .option('--no-cache', 'build also unchanged images, and use no cached layers')
     .option('--pull', 'pull newer base images')
     .option('--with-dependencies', 'also for the dependencies of the named services')
     .option('-q, --quiet', 'print only failures')

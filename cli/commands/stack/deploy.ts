@@ -26,12 +26,16 @@ import { pathQuestions, pathText, prepareProject, type PreparedProject } from '.
 import { getStackPaths } from './stack-paths.ts';
 import { uploadTrees, withLostData } from './upload-trees.ts';
 import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
-import { checkSharingSupport } from './older-sharing.ts';
+import { buildAndPlan } from './build-and-plan.ts';
+import { withLogins } from './registry-auth.ts';
 import { preferredNodes } from './preferred-nodes.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly prune?: boolean;
   readonly pull?: boolean;
+  /** True builds every image, and false none. */
+  readonly build?: boolean | undefined;
+  readonly withRegistryAuth?: boolean | undefined;
 }
 
 export interface DeployArgs {
@@ -62,13 +66,18 @@ export async function runDeploy(
     await checkMeantAsStack(context, { stack, flags, host }, signal);
   const known = await remembered(context, name, signal);
   const cluster = await getStackPaths(context, project, signal);
-  const whole = prepareProject(project, disk, known.PathClasses, cluster);
+  const whole = prepareProject(
+    { ...project, skipsBuilds: flags.build === false },
+    disk,
+    known.PathClasses,
+    cluster,
+  );
   const prepared = chosenPart(project, args, whole);
   const part = { name, part: prepared, whole: (): PreparedProject => whole, stack: known };
-  const { request, paths, recipes } = prepared;
+  const { request, paths } = prepared;
   const body: DeployRequest = {
     ...request,
-    Services: request.Services.map((one) => (flags.pull === true ? { ...one, Pull: true } : one)),
+    Services: await servicesOf(args, prepared, signal),
     Prune: flags.prune,
     Origin: disk.origin(project.directory),
     NamedByFolder: project.isNamedByFolder,
@@ -78,20 +87,16 @@ export async function runDeploy(
     TimeoutSeconds,
   };
   const locate = (service: string): string => `${project.locate(['services', service])}: services.`;
-  using images = new ProjectImages({ context, docker, disk, locate });
-  const unbuilt = recipes.flatMap(({ tags }) => tags.map((Tag) => ({ Tag })));
-  const pending = {
-    PendingImages: flags.plan === true ? unbuilt : await images.build(recipes, signal),
-    PendingTrees: paths.flatMap(({ tree }) => tree?.hash ?? []),
-  };
-  const planned = await callRoute(
+  using images = new ProjectImages({
     context,
-    'POST /shoal/stacks/:name/plan',
-    { name, body: { ...body, ...pending } },
-    signal,
-  );
-  checkSharingSupport(body, planned);
-  const plan = await images.withHints(withoutLeftOut(planned, project), signal);
+    docker,
+    disk,
+    locate,
+    stack: name,
+    mode: modeOf(flags),
+  });
+  const planning = { name, body, prepared, images, isPlanOnly: flags.plan === true };
+  const plan = withoutLeftOut(await buildAndPlan(context, planning, signal), project);
   const offer = new SnapshotOffer(context, { plan, paths, flags });
   printPlan(context, plan, { ...prepared, offers: await offer.find(signal) }, flags);
   const consent = await acceptAndUpload(
@@ -111,6 +116,27 @@ export async function runDeploy(
   await offer.afterRelease(known.Volumes, signal);
   if (flags.detach !== true) await warnOfMissingCertificates(context, started.Plan, signal);
   return plan;
+}
+
+function modeOf({ build }: DeployFlags): 'changed' | 'all' | 'none' {
+  if (build === undefined) return 'changed';
+  return build ? 'all' : 'none';
+}
+
+async function servicesOf(
+  { flags, docker }: DeployArgs,
+  { request, recipes }: PreparedProject,
+  signal: AbortSignal,
+): Promise<DeployRequest['Services']> {
+  const Services = request.Services.map((one) =>
+    flags.pull === true ? { ...one, Pull: true } : one,
+  );
+  if (flags.withRegistryAuth !== true) return Services;
+  return await withLogins(
+    docker,
+    { Services, built: flags.build === false ? [] : recipes },
+    signal,
+  );
 }
 
 function chosenPart(

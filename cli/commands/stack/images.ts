@@ -1,103 +1,237 @@
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
-import { missingImageIn } from '../../../common/pure/older-texts.ts';
-import type { DeployRequest, PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
-import type { Recipe } from '../../compose/build/recipes.ts';
+import type { ListedImage } from '../../../proto/http/images.ts';
+import type { DeployRequest } from '../../../proto/http/stacks.ts';
+import { basesOf, type Recipe, withBases } from '../../compose/build/recipes.ts';
+import { imageOf } from '../../compose/translate/service.ts';
+import { at, textAt } from '../../render/json-fields.ts';
 import { printable } from '../../render/text.ts';
+import { BaseImages } from '../image/build/base-images.ts';
 import { buildImages, type BuildParts, type BuiltImage } from '../image/build/build-images.ts';
-import { findCopy, findOwnImage, portableId } from '../image/build/engine.ts';
-import { pushImage, uploadImage } from '../image/build/push-image.ts';
-import { CliError, type DaemonApi, DaemonError } from '../context.ts';
-import { callRoute } from '../shoal-api.ts';
+import { buildKeys, cloneAdvice, readInputs } from '../image/build/build-inputs.ts';
+import { type BuildSite, chooseSite, withPlatforms } from '../image/build/build-site.ts';
+import { isSameImage, pushBuilt } from '../image/build/push-image.ts';
+import { decideBuilds, type Decision, decisionLines } from '../image/build/reuse.ts';
+import { StackBuilds } from '../image/build/stack-builds.ts';
+import { CliError, type DaemonApi } from '../context.ts';
 
-/** A built image that the cluster lacks under this tag. */
-interface NewImage extends Omit<BuiltImage, 'tags'> {
-  readonly tag: string;
+interface ImageParts extends Omit<BuildParts, 'site' | 'bases'> {
+  readonly stack: string;
+  /** Which images are built: those whose inputs have changed, all, those that the cluster lacks, or none. */
+  readonly mode: 'changed' | 'all' | 'missing' | 'none';
+  /** The command's flag for `all`, if that is not `--build`. */
+  readonly forceFlag?: string;
 }
 
-/** The images of one deploy: builds them before the plan, and pushes the new ones after it. */
+/** What one tag is to mean. With neither an id nor an image, it has yet to be built. */
+interface Target {
+  readonly tag: string;
+  decision: Decision;
+  /** The id of an image that the cluster has. */
+  id: string | undefined;
+  /** An image to push. */
+  built?: BuiltImage;
+}
+
+interface Setup {
+  readonly recipes: readonly Recipe[];
+  readonly site: BuildSite | undefined;
+  readonly bases: BaseImages;
+}
+
+/** The images of one deploy: builds those that the cluster lacks before the plan, and pushes them after it. */
 export class ProjectImages implements Disposable {
-  readonly #parts: Omit<BuildParts, 'local'>;
+  readonly #parts: ImageParts;
+  readonly #builds: StackBuilds;
   #local: Promise<(DaemonApi & Disposable) | undefined> | undefined;
   #opened: Disposable | undefined;
-  readonly #fresh: NewImage[] = [];
+  #setup: Setup | undefined;
+  #current = new Map<string, ListedImage>();
+  #targets: readonly Target[] = [];
 
-  constructor(parts: Omit<BuildParts, 'local'>) {
+  constructor(parts: ImageParts) {
     this.#parts = parts;
+    this.#builds = new StackBuilds(parts.context, parts.stack);
   }
 
-  /** Builds the images, and returns those that are to be pushed. */
-  async build(
-    recipes: readonly Recipe[],
-    signal: AbortSignal,
-  ): Promise<DeployRequest['PendingImages']> {
-    if (recipes.length === 0) return [];
-    const { context } = this.#parts;
-    const local = await this.#engine(signal);
-    const built = await buildImages({ ...this.#parts, local }, recipes, signal);
-    const pushed = await callRoute(context, 'GET /shoal/images', {}, signal);
-    const pending: { Tag: string; ID: string }[] = [];
-    for (const { tags, engine, image } of built) {
-      for (const tag of tags) {
-        const current = pushed.find(({ Tag, Current }) => Current && Tag === canonicalTag(tag));
-        const isHeld = current?.Nodes.some(({ Down }) => !Down) === true;
-        if (isHeld && current.ID === image.id) continue;
-        // This is also the first request that an operator's token is refused.
-        const lookup = this.#asAdmin(tag, findCopy(context.api, current?.ID ?? image.id, signal));
-        const held = await lookup.catch(() => undefined);
-        if (isHeld && held?.content === image.content) continue;
-        if (isHeld && !held && (await portableId(engine, image, signal)) === current.ID) continue;
-        await lookup;
-        this.#fresh.push({ tag, engine, image });
-        pending.push({ Tag: tag, ID: image.id });
+  /** Finds out what must be built, and says so. It changes nothing. @throws CliError if the caller cannot build that */
+  async decide(given: readonly Recipe[], signal: AbortSignal): Promise<void> {
+    if (given.length === 0) return;
+    const { mode, forceFlag = '--build' } = this.#parts;
+    this.#current = await this.#builds.current(signal);
+    if (mode === 'none') return this.#checkUnbuilt(given);
+    const setup = (this.#setup = await this.#setUp(given, signal));
+    const all = await decideBuilds(
+      { ...this.#parts, ...setup, builds: this.#builds },
+      mode === 'all',
+      signal,
+    );
+    for (const tag of all.flatMap(({ lost }) => lost)) this.#current.delete(canonicalTag(tag));
+    const decisions = mode === 'missing' ? all.filter((one) => !this.#keeps(one)) : all;
+    if (mode !== 'all') this.#say(decisionLines(decisions, forceFlag));
+    this.#targets = decisions.flatMap((decision) =>
+      decision.recipe.tags.map((tag, index) => ({ tag, decision, id: decision.ids?.[index] })),
+    );
+    if (setup.site === undefined && this.#due().length > 0)
+      throw new CliError(
+        'this machine has no Docker Engine that responds, and building on a node needs the admin role. Start Docker here, or set DOCKER_HOST to an engine\nnothing was changed',
+      );
+    for (const { tag, id } of this.#targets)
+      if (id !== undefined && id !== this.#held(tag)?.ID) await this.#checkMayPush(tag, signal);
+  }
+
+  /** True if a build is due and the caller is no admin, whose plan is then worth checking first. */
+  async mayBuildInVain(signal: AbortSignal): Promise<boolean> {
+    return this.#due().length > 0 && (await this.#builds.access(signal)) !== 'admin';
+  }
+
+  async build(signal: AbortSignal): Promise<void> {
+    const [setup, due] = [this.#setup, this.#due()];
+    if (setup?.site === undefined || due.length === 0) return;
+    const parts = { ...this.#parts, ...setup, site: setup.site };
+    // A base that the cluster has is built only for the engine, and is not pushed.
+    const all = await buildImages(parts, withBases(due, setup.recipes), signal);
+    for (const built of all.filter(({ recipe }) => due.includes(recipe))) {
+      const after = await readInputs(parts, built.recipe, signal);
+      if (after.unknown === undefined) this.#say([cloneAdvice(parts, built.recipe) ?? []].flat());
+      for (const target of this.#targetsOf(built.recipe)) {
+        // If files have changed during the build, no key describes the image.
+        if (after.hashes.at(-1) !== target.decision.inputs.hashes.at(-1))
+          target.decision = { ...target.decision, inputs: { hashes: [] } };
+        target.id = await this.#idOfEqual(target.tag, built, signal);
+        if (target.id !== undefined) continue;
+        await this.#checkMayPush(target.tag, signal);
+        target.built = built;
       }
     }
-    return pending;
   }
 
-  /** A node that does not get its copy now fetches it when a task needs it. */
+  /** The request for a plan, with the images that will change and their platforms. */
+  withPending(request: DeployRequest): DeployRequest {
+    const pending = this.#targets.filter(({ tag, id }) => !id || id !== this.#held(tag)?.ID);
+    const Services = request.Services.map((service) => {
+      const task = at(service.Spec, 'TaskTemplate') as object;
+      const target = pending.find(({ tag }) => tag === textAt(task, 'ContainerSpec', 'Image'));
+      const platform = target?.built?.image.platform ?? target?.decision.recipe.platform;
+      if (platform === undefined) return service;
+      const [OS, Architecture] = platform.split('/');
+      const Placement = { ...(at(task, 'Placement') as object), Platforms: [{ OS, Architecture }] };
+      return { ...service, Spec: { ...service.Spec, TaskTemplate: { ...task, Placement } } };
+    });
+    const PendingImages = pending.map(({ tag, id, built }) => ({
+      Tag: tag,
+      ID: id ?? built?.image.id,
+    }));
+    return { ...request, Services, PendingImages };
+  }
+
+  /** Makes each tag mean its image, and records the keys of the builds. */
   async push(signal: AbortSignal): Promise<void> {
-    const { context } = this.#parts;
-    const report = (line: string): void => context.err(`  ${line}\n`);
-    for (const one of this.#fresh) {
-      context.err(`pushing ${printable(one.tag)}\n`);
-      const Image = await uploadImage(context, one, report, signal);
-      const { failures } = await pushImage(context, { Image, As: one.tag }, () => {}, signal);
-      for (const line of failures) report(`warning: ${line}`);
+    const { context, stack } = this.#parts;
+    for (const target of this.#targets) {
+      const { tag, built, decision } = target;
+      const access = await this.#builds.access(signal);
+      if (built) target.id = await pushBuilt(context, { ...built, stack, tag, access }, signal);
+      if (target.id === undefined || !decision.storesKeys) continue;
+      const Key =
+        decision.ids !== undefined || access === 'none' ? undefined : this.#keyOf(decision);
+      await this.#builds.record({ Tag: tag, ID: target.id, Key }, signal);
     }
   }
 
-  /** Adds the remedy to the plan's notes about images that only the client's engine has. */
-  async withHints(plan: StackPlan, signal: AbortSignal): Promise<StackPlan> {
-    const hinted = async (note: PlanNote): Promise<PlanNote> => {
-      const image = note.MissingImage ?? missingImageIn(note.Message);
-      if (!image) return note;
-      const local = await this.#engine(signal);
-      if (!(local && (await findOwnImage(local, image, signal)))) return note;
-      const Message = `${note.Message}, but this machine's engine has it: run "shoal push ${image}"`;
-      return { ...note, Message };
-    };
-    const Errors = await Promise.all(plan.Errors.map(hinted));
-    return { ...plan, Errors, Warnings: await Promise.all(plan.Warnings.map(hinted)) };
+  /** The client's own engine, if it has one. */
+  async engine(signal: AbortSignal): Promise<DaemonApi | undefined> {
+    const engine = await (this.#local ??= this.#parts.docker.openEngine(signal));
+    this.#opened = engine;
+    return engine;
   }
 
   [Symbol.dispose](): void {
     this.#opened?.[Symbol.dispose]();
   }
 
-  async #engine(signal: AbortSignal): Promise<DaemonApi | undefined> {
-    const engine = await (this.#local ??= this.#parts.docker.openEngine(signal));
-    this.#opened = engine;
-    return engine;
+  async #setUp(given: readonly Recipe[], signal: AbortSignal): Promise<Setup> {
+    const { context, docker } = this.#parts;
+    const recipes = await withPlatforms({ context, builds: this.#builds }, given, signal);
+    const local = await this.engine(signal);
+    const site = await chooseSite({ api: context.api, local }, recipes, signal);
+    // The manager gets the client's logins only if it builds.
+    const login = site ? docker.login : (): Promise<undefined> => Promise.resolve(undefined);
+    const engines = { engine: site?.engine ?? context.api, asker: local ?? context.api };
+    return { recipes, site, bases: new BaseImages({ ...engines, login }) };
   }
 
-  async #asAdmin<Result>(tag: string, request: Promise<Result>): Promise<Result> {
-    try {
-      return await request;
-    } catch (error) {
-      if (!(error instanceof DaemonError && error.status === 403)) throw error;
-      throw new CliError(
-        `the image ${printable(tag)} is new, and pushing it needs the admin role. Use an admin's token, or name an image of a registry in place of "build"\nnothing was changed`,
+  /** A tag that the project names may be in a registry, but one that Shoal has named is not. */
+  #checkUnbuilt(recipes: readonly Recipe[]): void {
+    const { stack, locate } = this.#parts;
+    for (const { service, tags, users } of recipes) {
+      const unnamed = new Set(users.map(({ Name }) => imageOf(stack, Name, undefined)));
+      const lost = tags.find(
+        (tag) => !this.#held(tag) && (unnamed.has(tag) || this.#current.has(canonicalTag(tag))),
       );
+      const text = `${locate(service)}${service}.build: no node that is up has the image ${lost}: leave out --no-build`;
+      if (lost !== undefined) throw new CliError(`${printable(text)}\nnothing was changed`);
+      const source = tags.some((tag) => this.#held(tag))
+        ? 'that was pushed last'
+        : 'from its registry';
+      this.#say([
+        printable(`not building ${service}: it runs the image ${source}, whatever these files say`),
+      ]);
     }
+  }
+
+  /** True if the cluster has some image for the recipe. Warns unless that is from these files. */
+  #keeps({ recipe: { service, tags, isAlwaysBuilt }, ids }: Decision): boolean {
+    if (isAlwaysBuilt || !tags.every((tag) => this.#held(tag))) return false;
+    if (tags.some((tag, index) => this.#held(tag)?.ID !== ids?.[index]))
+      this.#say([
+        printable(
+          `! ${service}: the cluster's image may not be from these files. To build them, pass --build`,
+        ),
+      ]);
+    return true;
+  }
+
+  /** The id of the tag's current image, if the build has made the same one. */
+  async #idOfEqual(
+    tag: string,
+    built: BuiltImage,
+    signal: AbortSignal,
+  ): Promise<string | undefined> {
+    const held = this.#held(tag);
+    // Only an admin's push lets a privileged service run the image.
+    if (!held || (held.Confined === true && (await this.#builds.access(signal)) === 'admin'))
+      return undefined;
+    return (await isSameImage(this.#parts.context, built, held.ID, signal)) ? held.ID : undefined;
+  }
+
+  #keyOf({ recipe, inputs }: Decision): string | undefined {
+    const bases = basesOf(recipe, this.#setup?.recipes ?? []);
+    const ids = bases.map((base) => this.#targetsOf(base)[0]?.id ?? '');
+    return ids.includes('') ? undefined : buildKeys(this.#parts.disk, inputs, ids).at(-1);
+  }
+
+  async #checkMayPush(tag: string, signal: AbortSignal): Promise<void> {
+    if ((await this.#builds.access(signal)) !== 'none') return;
+    const text = `the image ${tag} is new, and pushing it needs the admin role or a stack token. An admin creates one with "shoal token create --role operator --stack ${this.#parts.stack} NAME"`;
+    throw new CliError(`${printable(text)}\nnothing was changed`);
+  }
+
+  #due(): readonly Recipe[] {
+    const due = this.#targets.filter(({ decision }) => decision.ids === undefined);
+    return due.map(({ decision }) => decision.recipe);
+  }
+
+  #targetsOf(recipe: Recipe): readonly Target[] {
+    return this.#targets.filter(({ decision }) => decision.recipe === recipe);
+  }
+
+  /** The tag's current image, if a node that is up has it. */
+  #held(tag: string): ListedImage | undefined {
+    const current = this.#current.get(canonicalTag(tag));
+    return current?.Nodes.some(({ Down }) => !Down) === true ? current : undefined;
+  }
+
+  #say(lines: readonly string[]): void {
+    for (const line of lines) this.#parts.context.err(`${line}\n`);
   }
 }

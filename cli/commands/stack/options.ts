@@ -7,6 +7,7 @@ import type { DeployFlags } from './deploy.ts';
 import type { ReleaseFlags } from './plan.ts';
 import type { StackRmFlags } from './remove.ts';
 import { addComposeOptions } from '../compose/options.ts';
+import { addImageOptions } from './image-options.ts';
 import { addLogOptions } from '../service/spec-options.ts';
 import {
   collect,
@@ -24,7 +25,7 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
     .description('build a Compose project and release it as a stack')
     .argument('[stack]', "name of the stack; else the project's");
   lazy.add(program, deploy, () => {
-    addReleaseOptions(addComposeOptions(deploy))
+    addImageOptions(addReleaseOptions(addComposeOptions(deploy)))
       .option('--prune', "remove the stack's services that the project no longer has")
       .option('--pull', "look every image's tag up again")
       .option('--restore', 'first restore the volumes that would start empty from their snapshots')

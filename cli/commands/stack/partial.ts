@@ -1,3 +1,4 @@
+import { withBases } from '../../compose/build/recipes.ts';
 import type { PreparedProject } from './project.ts';
 
 /**
@@ -27,7 +28,10 @@ export function onlyServices(
       Configs: request.Configs.filter(({ Name }) => isUsed(Name)),
       ExternalVolumes: request.ExternalVolumes.filter(isUsed),
     },
-    recipes: project.recipes.filter(({ tags }) => tags.some((tag) => isUsed(JSON.stringify(tag)))),
+    recipes: withBases(
+      project.recipes.filter(({ tags }) => tags.some((tag) => isUsed(JSON.stringify(tag)))),
+      project.recipes,
+    ),
     paths,
     states:
       project.states &&

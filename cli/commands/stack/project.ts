@@ -39,7 +39,7 @@ export interface PreparedProject extends Pick<Translation, 'request'> {
  * @throws CliError with every key that is refused
  */
 export function prepareProject(
-  loaded: ComposeProject & ProjectSource,
+  loaded: ComposeProject & ProjectSource & { readonly skipsBuilds?: boolean },
   disk: ProjectDisk,
   remembered: Readonly<Record<string, string>>,
   cluster?: StackPaths,
@@ -59,7 +59,11 @@ export function prepareProject(
     readFile: (path) => readFile(disk, absolute(path)),
   });
   const { recipes, ...built } = readRecipes(project, builds, disk);
-  const all = [...read.findings, ...findings, ...built.findings];
+  const all = [
+    ...read.findings,
+    ...findings,
+    ...(loaded.skipsBuilds === true ? [] : built.findings),
+  ];
   const text = ({ kind, path, message }: Finding): string =>
     printable(
       `${project.locate(path)}: ${keyText(path)}: ${kind === 'ignored' ? 'ignored: ' : ''}${message}`,

@@ -28,6 +28,16 @@ export class IgnoreRules {
     return rule?.isException === false;
   }
 
+  /** True if an exception with a wildcard may match in an ignored directory. Only BuildKit then searches it. */
+  hasPatternIn(directory: string): boolean {
+    return this.#rules.some(({ text, isException }) => {
+      const start = /^[^*?[\\]*(?=[*?[\\])/.exec(text)?.[0];
+      return (
+        isException && start !== undefined && /\/|\*\*/.test(text) && directory.startsWith(start)
+      );
+    });
+  }
+
   /** True if an ignored directory must be searched all the same. Like Docker, this compares the exceptions as plain text. */
   hasExceptionIn(directory: string): boolean {
     return this.#rules.some(

@@ -1,13 +1,14 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import type { BuildUser } from '../../../proto/http/builds.ts';
 import type { ComposeProject } from '../load/load.ts';
 import { resolvePath } from '../load/posix-path.ts';
 import type { ComposeBuild } from '../model.ts';
 import type { ProjectDisk } from '../paths/disk.ts';
 import { Place, type Finding } from '../translate/findings.ts';
 import type { ImageBuild } from '../translate/translate.ts';
-import { scanDockerfile } from './dockerfile.ts';
+import { type DockerfileFacts, scanDockerfile } from './dockerfile.ts';
 
 const handledKeys = `context dockerfile dockerfile_inline target args labels tags platforms network
   no_cache no_cache_filter pull cache_from cache_to shm_size extra_hosts ulimits secrets ssh
@@ -24,19 +25,23 @@ export const buildKitKeys = [
 ] as const;
 
 /** One build, which several services may share. */
-export interface Recipe {
+export interface Recipe extends DockerfileFacts {
   /** The first service that has this build. */
   readonly service: string;
   /** The tags that services run. */
   readonly tags: readonly string[];
+  readonly users: readonly BuildUser[];
+  /** True if one of them has `pull_policy: build`. */
+  readonly isAlwaysBuilt: boolean;
   readonly build: ComposeBuild;
   readonly platform: string | undefined;
+  /** True if the project leaves the platform to the cluster. */
+  readonly isPlatformChosen?: boolean;
   readonly args: ReadonlyMap<string, string>;
   /** Undefined if it is in a remote context. An inline one has no path. */
   readonly dockerfile:
     | { readonly path: string | undefined; readonly bytes: Uint8Array }
     | undefined;
-  readonly needsBuildKit: boolean;
   readonly secrets: readonly BuildSecret[];
   /** `additional_contexts`, with the images of services in place of their names. */
   readonly contexts: readonly (readonly [name: string, source: string])[];
@@ -66,7 +71,12 @@ export function readRecipes(
     const first = byContent.get(key) ?? recipe;
     const rival = [...byContent.values()].find((other) => other !== first && makes(other, one.tag));
     if (rival) place.refused(`${rival.service} builds the same image differently: give it another`);
-    byContent.set(key, { ...first, tags: [...new Set([...first.tags, one.tag])] });
+    byContent.set(key, {
+      ...first,
+      tags: [...new Set([...first.tags, one.tag])],
+      users: [...new Set([...first.users, ...recipe.users])],
+      isAlwaysBuilt: first.isAlwaysBuilt || recipe.isAlwaysBuilt,
+    });
   }
   const waiting = new Set(byContent.values());
   const recipes: Recipe[] = [];
@@ -86,6 +96,30 @@ export function basesOf(recipe: Recipe, all: readonly Recipe[]): readonly Recipe
   return all.filter(
     (other) => other !== recipe && recipe.sources.some((image) => makes(other, image)),
   );
+}
+
+/** The recipes with all that they are built from, in the order of `all`. */
+export function withBases(recipes: readonly Recipe[], all: readonly Recipe[]): readonly Recipe[] {
+  const needed = new Set(recipes);
+  for (const recipe of needed) for (const base of basesOf(recipe, all)) needed.add(base);
+  return all.filter((recipe) => needed.has(recipe));
+}
+
+/** The images that `recipe` uses and no other build makes. */
+export function outsideImages(recipe: Recipe, all: readonly Recipe[]): readonly string[] {
+  return recipe.sources.filter(
+    (image) => !all.some((other) => other !== recipe && makes(other, image)),
+  );
+}
+
+/** A Dockerfile may choose its bases by `TARGETARCH`. */
+export function forPlatform(recipe: Recipe, platform: string): Recipe {
+  return {
+    ...recipe,
+    platform,
+    isPlatformChosen: recipe.platform === undefined,
+    ...factsOf({ ...recipe, platform }),
+  };
 }
 
 export function isRemoteContext({ context }: ComposeBuild): boolean {
@@ -129,22 +163,31 @@ function readRecipe({ project, builds, disk }: Inputs, one: ImageBuild, place: P
   if (/(?<!\\)\\u0000/.test(JSON.stringify([build, secrets])))
     place.refused('a value has a NUL character');
   const dockerfile = readDockerfile(build, disk, place);
-  const facts = scanDockerfile(asciiOf(dockerfile?.bytes), args);
-  const images = contexts.flatMap(([, source]) => /^docker-image:\/\/(.+)/.exec(source)?.[1] ?? []);
   const platform = one.platform ?? (platforms.length === 1 ? platforms[0] : undefined);
-  const sources = [...facts.sources, ...images];
-  return {
-    ...facts,
-    service,
-    tags: [tag],
-    build,
-    platform,
-    args,
-    dockerfile,
-    secrets,
-    contexts,
-    sources,
-  };
+  const recipe = { service, tags: [tag], build, platform, args, dockerfile, secrets, contexts };
+  const isAlwaysBuilt = project.model.services[service]?.pull_policy === 'build';
+  return { ...recipe, ...factsOf(recipe), users: [userOf(project, service)], isAlwaysBuilt };
+}
+
+function factsOf({
+  dockerfile,
+  args,
+  platform,
+  contexts,
+}: Pick<Recipe, 'dockerfile' | 'args' | 'platform' | 'contexts'>): DockerfileFacts {
+  const facts = scanDockerfile(asciiOf(dockerfile?.bytes), args, platform);
+  const replaced = new Set(contexts.map(([name]) => canonicalTag(name)));
+  const images = contexts.flatMap(([, source]) => /^docker-image:\/\/(.+)/.exec(source)?.[1] ?? []);
+  const kept = facts.sources.filter((name) => !replaced.has(canonicalTag(name)));
+  return { ...facts, sources: [...kept, ...images] };
+}
+
+function userOf({ model }: ComposeProject, Name: string): BuildUser {
+  const { deploy, volumes = [] } = model.services[Name] ?? {};
+  const Volumes = volumes.flatMap(({ source }) =>
+    source ? (model.volumes?.[source]?.name ?? source) : [],
+  );
+  return { Name, Constraints: deploy?.placement?.constraints ?? [], Volumes };
 }
 
 function readDockerfile(

@@ -52,6 +52,7 @@ import { pushedVersion } from '../services/image.ts';
 import { nodesWithImage } from '../stacks/local-images.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
 import { isImageReference } from '../validate/image-reference.ts';
+import { BuildControl } from './build-control.ts';
 import { listImages } from './image-list.ts';
 import { pushedFor } from './pushed-for.ts';
 
@@ -73,6 +74,7 @@ interface Nodes extends StreamOpener {
 
 /** The use cases of pushed images on one manager, and the directory in which nodes look them up. */
 export class ImageControl implements ImageApi, ImageDirectoryServer {
+  readonly builds: BuildControl;
   readonly #parts: ImageParts;
   readonly #nodes: Nodes;
   readonly #searches = new Map<
@@ -83,6 +85,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
   constructor(parts: ImageParts, nodes: Nodes) {
     this.#parts = parts;
     this.#nodes = nodes;
+    this.builds = new BuildControl(parts, nodes);
   }
 
   async push(context: RequestContext, request: PushRequest): Promise<Push> {

@@ -22,6 +22,8 @@ import type { Change } from '../../proposer/submit.ts';
 const maxPushedTags = 1000;
 /** Versions of a pushed tag that are kept besides those that a service uses. */
 const maxPushedVersions = 3;
+/** Keys of one version. Inputs that a build does not read give the same image another key. */
+const maxBuildKeys = 8;
 
 const claimSpace = 'image-tag';
 
@@ -30,6 +32,8 @@ export interface NewVersion {
   readonly id: string;
   readonly tag: string;
   readonly version: ImageVersion;
+  /** Forgets no version, for a caller that does not remove copies. */
+  readonly keepsAll?: boolean;
 }
 
 /** Makes a version the tag's newest, and forgets old versions that no service needs. The result lists their image ids. */
@@ -38,8 +42,8 @@ export function pushChange(view: StoreView, pushed: NewVersion): Change<readonly
   const { imageId } = pushed.version;
   const known = holdersOf(view, imageId).map(({ nodeId }) => nodeId);
   const holders = [...new Set([...pushed.version.holders, ...known])];
-  const version = { ...pushed.version, holders };
   const [row] = view.rowsBy(Table.pushedImages, tagKey(tag));
+  const [version, ...older] = withNewest(row?.spec.versions ?? [], { ...pushed.version, holders });
   const isSame = row?.spec.versions[0]?.imageId === imageId;
   const reason = reasonAs(isSame ? 'sameImage' : 'imagePush', tag);
   const change = { reason, reads: [], claims: [], needsFreshView: true };
@@ -55,14 +59,30 @@ export function pushChange(view: StoreView, pushed: NewVersion): Change<readonly
     return { ...change, claims: [take(claimSpace, tag, id)], ops, result: [] };
   }
   const users = imageUsers(view);
-  const all = [
-    version,
-    ...row.spec.versions.filter((old) => old.imageId !== imageId || !hasSameOwner(old, version)),
-  ];
-  const surplus = all.filter((each) => hasSameOwner(each, version)).slice(maxPushedVersions);
+  const all = [version, ...older];
+  const surplus = all
+    .filter((each) => hasSameOwner(each, version))
+    .slice(pushed.keepsAll === true ? all.length : maxPushedVersions);
   const kept = all.filter((each) => !surplus.includes(each) || users.has(`${tag}@${each.imageId}`));
   const result = all.filter((each) => !kept.includes(each)).map((each) => each.imageId);
   return { ...change, ...rewrite(row, kept), result };
+}
+
+/** Puts a version first. It keeps the keys that it had, and takes its new ones from the images of earlier builds. */
+function withNewest(
+  versions: readonly ImageVersion[],
+  newest: ImageVersion,
+): readonly [ImageVersion, ...ImageVersion[]] {
+  const same = versions.find((old) => old.imageId === newest.imageId && hasSameOwner(old, newest));
+  const buildKeys = [...new Set([...newest.buildKeys, ...(same?.buildKeys ?? [])])].slice(
+    0,
+    maxBuildKeys,
+  );
+  const superseded = (old: ImageVersion): ImageVersion =>
+    old.stack === newest.stack && (old.isConfined || !newest.isConfined)
+      ? { ...old, buildKeys: old.buildKeys.filter((key) => !newest.buildKeys.includes(key)) }
+      : old;
+  return [{ ...newest, buildKeys }, ...versions.filter((old) => old !== same).map(superseded)];
 }
 
 /** A stack token's push never displaces a version that is not its stack's own. */

@@ -6,10 +6,12 @@ import type {
   ReleaseCaller,
 } from '../../../proto/ports/stack-api.ts';
 import { canonicalTag, digestOf, registryOf } from '../../../common/pure/image-reference.ts';
+import type { ImageVersion } from '../../../proto/gen/objects.ts';
 import { newPlacement, type Platform, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { stackOf } from '../../releases/stack.ts';
 import type { StoreView } from '../../store/view.ts';
-import { pushedVersion, type ImageUser } from '../services/image.ts';
+import { platformText } from '../images/image-copies.ts';
+import { isPushed, pushedVersion, type ImageUser } from '../services/image.ts';
 import { serviceNamed } from '../services/service.ts';
 import { isImageReference } from '../validate/image-reference.ts';
 
@@ -73,16 +75,36 @@ function knownChoice(
   // An admin's push of the same image lifts its confinement.
   const isLifted = scope === undefined && pushed?.isConfined === true;
   if (pendingId !== undefined && (pendingId !== pushed?.imageId || isLifted)) {
-    const isSameTag = current && canonicalTag(imageOf(current)) === canonicalTag(image);
-    const kept = isSameTag && withImage(spec, imageOf(current), platformsOf(current));
-    if (!kept) return { spec, pending: 'a new image is pushed' };
-    if (pendingId === '') return { spec: kept, pending: 'the image changes if its build does' };
-    const isRunning = digestOf(imageOf(current)) === pendingId;
-    return { spec: kept, pending: isRunning ? undefined : 'a new image is pushed' };
+    return pendingChoice(spec, current, { pendingId, pushed });
   }
   if (pushed !== undefined) return { spec };
   const kept = pull ? undefined : keptImage(spec, current);
   return kept && { spec: kept };
+}
+
+/** Plans with the image that the service runs now in place of one that is yet to be pushed. `pendingId` is empty before its build. */
+function pendingChoice(
+  spec: ServiceSpec,
+  current: ServiceSpec | undefined,
+  { pendingId, pushed }: { readonly pendingId: string; readonly pushed: ImageVersion | undefined },
+): ImageChoice {
+  const tag = canonicalTag(imageOf(spec));
+  const [wanted] = platformsOf(spec).map(platformText);
+  const used = [
+    pushed?.platform ?? [],
+    current && isPushed(current) ? platformsOf(current) : [],
+  ].flat();
+  // Admission would give the spec the platform of an image that the cluster has.
+  if (wanted !== undefined && used.some((one) => platformText(one) !== wanted)) {
+    const image = `${tag}@${pendingId || `sha256:${'0'.repeat(64)}`}`;
+    return { spec: withImage(spec, image, []), pending: `an image for ${wanted} is pushed` };
+  }
+  if (!current || canonicalTag(imageOf(current)) !== tag)
+    return { spec, pending: 'a new image is pushed' };
+  const kept = withImage(spec, imageOf(current), platformsOf(current));
+  if (pendingId === '') return { spec: kept, pending: 'the image changes if its build does' };
+  const isRunning = digestOf(imageOf(current)) === pendingId;
+  return { spec: kept, pending: isRunning ? undefined : 'a new image is pushed' };
 }
 
 /** The spec with the image that the service runs now, if that is what its reference names. */
@@ -95,9 +117,10 @@ function keptImage(spec: ServiceSpec, current: ServiceSpec | undefined): Service
   return isSame ? withImage(spec, running, platformsOf(current)) : undefined;
 }
 
-/** Keeps the login that `docker stack deploy --with-registry-auth` stored, for the same registry only. */
+/** Keeps the login that `--with-registry-auth` stored, for the same registry only, unless the request has another. */
 function withLoginOf(current: ServiceSpec | undefined, spec: ServiceSpec): ServiceSpec {
   const { task } = spec;
+  if (task?.container?.registryAuth) return spec;
   const { image = '', registryAuth = '' } = current?.task?.container ?? {};
   if (task?.container === undefined || registryOf(image) !== registryOf(imageOf(spec))) return spec;
   return { ...spec, task: { ...task, container: { ...task.container, registryAuth } } };

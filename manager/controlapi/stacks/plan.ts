@@ -173,6 +173,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
     EmptyVolumes: emptyVolumes(context, members, outcomes, HostPaths),
     MayRestore: context.admission.role === 'admin',
     SupportsSharing: true,
+    SupportsRegistryAuth: true,
     Questions: draft.questions,
     Errors: draft.errors,
     Warnings: draft.warnings,

@@ -96,6 +96,9 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'GET /shoal/stacks/:name/releases/:number': ofStack,
 
   // Requests that change a stack, or that carry specs, files or images.
+  'POST /shoal/stacks/:name/builds/platform': ofStack,
+  'POST /shoal/stacks/:name/builds/find': ofStack,
+  'POST /shoal/stacks/:name/builds/record': ofStack,
   'DELETE /shoal/stacks/:name': ofStack,
   'POST /shoal/stacks/:name/plan': ofStack,
   'POST /shoal/stacks/:name/releases': ofStack,

@@ -3,6 +3,7 @@ import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import type { FileKind } from '../../../common/pure/file-references.ts';
 import { plainRemote } from '../../../common/pure/git-remote.ts';
 import { newStackOrigin, type StackOrigin } from '../../../proto/gen/objects.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { JsonFields } from '../../../common/pure/json-fields.ts';
 import type { JsonValue } from '../../../common/pure/json.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
@@ -19,6 +20,7 @@ const objectsMax = 200;
 const nameLengthMax = 255;
 const pathClassesLengthMax = 16_384;
 const originLengthMax = 1024;
+const loginLengthMax = 16_384;
 const timeoutSecondsMax = 86_400;
 
 const conditions: Readonly<Record<string, ReleaseDependency['Condition']>> = {
@@ -132,7 +134,7 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
   );
   return {
     name,
-    spec: readServiceSpec(new JsonFields(json)),
+    spec: withLogin(readServiceSpec(new JsonFields(json)), fields.text('RegistryAuth')),
     dependsOn,
     pull: fields.flag('Pull'),
     groupFacts: readGroup(fields.child('Group')),
@@ -144,6 +146,18 @@ function readService(fields: JsonFields, name: string, names: ReadonlySet<string
       ),
     },
   };
+}
+
+function withLogin(spec: ServiceSpec, registryAuth: string): ServiceSpec {
+  const { task } = spec;
+  if (registryAuth === '' || task?.container === undefined) return spec;
+  // The value becomes a header of a request to the engine.
+  if (registryAuth.length > loginLengthMax || !/^[\w+/=-]+$/.test(registryAuth))
+    throw new ShoalError(
+      'invalidArgument',
+      `RegistryAuth must be base64 of at most ${loginLengthMax} characters`,
+    );
+  return { ...spec, task: { ...task, container: { ...task.container, registryAuth } } };
 }
 
 function fileReader(

@@ -26,6 +26,8 @@ beforeEach(async () => {
   for (const one of [daemon, engine])
     one.answer('GET /version', version).answer('POST /build', { text: '{"error":"no luck"}\n' });
   daemon.answer('GET /shoal/stacks/shop', { status: 404, json: { message: 'no stack' } });
+  daemon.answer('GET /shoal/images', { json: [] });
+  daemon.answer('GET /shoal/whoami', { json: { Role: 'admin' } });
   write('app/Dockerfile', 'FROM base\n');
   write(
     'bin/docker',
@@ -57,7 +59,7 @@ const recorded = (name: string) => readFileSync(join(daemon.folder, `bin/docker.
 
 test('the values of arguments and secrets reach docker only through its environment', async () => {
   expect(await deploy('args: { KEY: hunter2 }, secrets: [s], no_cache: true')).toBe(
-    'building web\ncompose.yaml:1: services.web.build: the build failed:\n  bad ***\nnothing was changed\n',
+    'cannot skip the build of web: a manager runs an older version of Shoal\nbuilding web\ncompose.yaml:1: services.web.build: the build failed:\n  bad ***\nnothing was changed\n',
   );
   expect(recorded('args')).toContain(
     '--build-arg=KEY --no-cache=true --secret="id=s","env=SHOAL_BUILD_SECRET_0" --',
@@ -71,6 +73,40 @@ test("the output hides a secret's file and the login in a context's URL", async 
   expect(await deploy('secrets: [f]', 'https://me:p%40ss@git.invalid/a.git')).toContain(
     '\n  *** https://***@git.invalid/a.git\n',
   );
+});
+
+test('the output shows short arguments, and hides long ones', async () => {
+  write('bin/docker', '#!/bin/sh\necho "$DIR/config.$ENV.json $URL: exit code: $USE_KEY"; exit 1');
+  const args = 'args: { DIR: /app, ENV: production, USE_KEY: 1, URL: "pg://me:hunter2@db" }';
+  expect(await deploy(args)).toContain('/app/config.production.json ***: exit code: 1');
+});
+
+test("a token's own engine builds for the nodes' platform", async () => {
+  const json = { Platform: 'linux/arm64', Others: ['linux/amd64'] };
+  daemon.answer('POST /shoal/stacks/shop/builds/platform', { json });
+  daemon.answer('GET /images/shoal-build/json', { status: 403, json: { message: 'no' } });
+  write('bin/docker', '#!/bin/sh\necho "$* exec format error"; exit 1');
+  expect(await deploy('')).toMatch(/no linux\/amd64 node runs it.*--platform=linux\/arm64.*QEMU/s);
+});
+
+test('logins come from credential helpers and from the file', async () => {
+  const credHelpers = { 'https://index.docker.io/v1/': 'a', 'out.test': 'a', 'bad.test': 'gone' };
+  const auths = { 'https://file.test': { auth: btoa('ann:a:b') } };
+  write('config.json', JSON.stringify({ auths, credHelpers }));
+  write(
+    'bin/docker-credential-a',
+    `#!/bin/sh\nread s; [ $s = out.test ] && echo credentials not found in native keychain && exit 1
+    echo '{"Username":"<token>","Secret":"'$s'"}'`,
+  );
+  const host = dockerHost({ DOCKER_CONFIG: daemon.folder, PATH: `${daemon.folder}/bin` });
+  const login = async (registry) => {
+    const auth = await host.login(registry, new AbortController().signal);
+    return auth && JSON.parse(Buffer.from(auth, 'base64url').toString());
+  };
+  expect(await login('file.test')).toMatchObject({ username: 'ann', password: 'a:b' });
+  expect(await login('docker.io')).toMatchObject({ identitytoken: 'https://index.docker.io/v1/' });
+  expect([await login('out.test'), await login('other.test')]).toEqual([undefined, undefined]);
+  await expect(login('bad.test')).rejects.toThrow('from docker-credential-gone');
 });
 
 test('an argument that would redirect docker goes through the API', async () => {

@@ -85,6 +85,13 @@ export class Testbed implements AsyncDisposable {
     return host;
   }
 
+  /** Starts a host that has only an empty engine, as a laptop does. */
+  async addClient({ prefersContainerd = false }): Promise<Host> {
+    this.#lastNumber += 1;
+    const containerdHosts = prefersContainerd ? [this.#lastNumber] : [];
+    return await this.#openHost(this.#lastNumber, { containerdHosts });
+  }
+
   /** Ends a host for good. Its cluster is not told. */
   async removeHost(host: Host): Promise<void> {
     this.hosts.splice(this.hosts.indexOf(host), 1);

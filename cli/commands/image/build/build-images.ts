@@ -1,12 +1,14 @@
 import { buildRepository } from '../../../../common/pure/image-reference.ts';
 import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
-import { basesOf, type Recipe } from '../../../compose/build/recipes.ts';
+import { basesOf, outsideImages, type Recipe } from '../../../compose/build/recipes.ts';
 import type { ProjectDisk } from '../../../compose/paths/disk.ts';
 import { printable } from '../../../render/text.ts';
-import { CliError, type CommandContext, type DaemonApi, DaemonError } from '../../context.ts';
+import { CliError, type CommandContext, type DaemonApi } from '../../context.ts';
+import type { BaseImages } from './base-images.ts';
 import { BuildOutput, hiddenValues } from './build-output.ts';
-import { runBuild } from './builders.ts';
-import { type EngineImage, findImage, getJson, platformOf } from './engine.ts';
+import { type BuildSite, isPlatform, selectedBuilder } from './build-site.ts';
+import { type BuildJob, runBuild } from './builders.ts';
+import { type EngineImage, findImage } from './engine.ts';
 import type { DockerHost } from './host.ts';
 import { isSameEngine, NodeBuild } from './node-builds.ts';
 
@@ -18,14 +20,16 @@ export interface BuildParts {
   readonly context: CommandContext;
   readonly docker: DockerHost;
   readonly disk: ProjectDisk;
-  /** The client's own engine, if it has one. */
-  readonly local: DaemonApi | undefined;
+  readonly site: BuildSite;
+  readonly bases: BaseImages;
+  /** Uses no cached layers. */
+  readonly noCache?: boolean;
   /** Returns the start of an error line about a service. */
   readonly locate: (service: string) => string;
 }
 
 export interface BuiltImage {
-  readonly tags: readonly string[];
+  readonly recipe: Recipe;
   readonly image: EngineImage;
   /** The engine that has it. */
   readonly engine: DaemonApi;
@@ -40,15 +44,16 @@ export async function buildImages(
   recipes: readonly Recipe[],
   signal: AbortSignal,
 ): Promise<readonly BuiltImage[]> {
-  if (recipes.length === 0) return [];
-  const { context } = parts;
-  const { engine, cluster, own } = await chooseEngine(parts, recipes, signal);
-  const isLocal = engine === parts.local;
+  const { context, site } = parts;
+  const { engine, isLocal } = site;
+  const builders = await prepareBuilders(parts, recipes, signal);
   const isOnNode = !isLocal || (await isSameEngine([engine, context.api], signal));
   const failed = new AbortController();
   const inner = AbortSignal.any([signal, failed.signal]);
   const names = recipes.map(({ service }) => service).join(', ');
-  context.err(`building ${printable(names)}${isLocal ? '' : " on the manager's engine"}\n`);
+  const [builder] = builders.values();
+  const where = builder === undefined ? '' : ` with the builder ${printable(builder)}`;
+  context.err(`building ${printable(names)}${isLocal ? where : " on the manager's engine"}\n`);
   using progress = new Progress(parts, recipes);
   const build = async (recipe: Recipe): Promise<BuiltImage> => {
     const { service, tags } = recipe;
@@ -57,8 +62,7 @@ export async function buildImages(
     const scratch = `${buildRepository}:${parts.disk.sha256(encodeUtf8(tags.join(' '))).slice(0, 32)}`;
     const named = isLocal || isBase ? [...tags, ...(recipe.build.tags ?? [])] : [];
     const given = isOnNode ? [...named, scratch] : named;
-    const platform = recipe.platform ?? (own === cluster ? undefined : cluster);
-    const job = { ...parts, recipe, engine, isLocal, tags: given, platform };
+    const job = { ...parts, ...settingsOf(parts, recipe, builders), engine, isLocal, tags: given };
     try {
       const onNode = isOnNode ? await NodeBuild.begin(engine, scratch, inner) : undefined;
       const output = (text: string): void => {
@@ -68,8 +72,8 @@ export async function buildImages(
       const isBuilt = await runBuild({ ...job, output }, inner);
       await onNode?.end(isBuilt, inner);
       const image = isBuilt ? await findImage(engine, given[0] ?? '', inner) : undefined;
-      if (image !== undefined) return { tags, image, engine };
-      throw new CliError(['the build failed:', ...progress.lastLines(recipe)].join('\n  '));
+      if (image !== undefined) return { recipe, image, engine };
+      throw new CliError(failureText(site, recipe, progress.lastLines(recipe)));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;
       const start = printable(`${parts.locate(service)}${service}.build`);
@@ -93,32 +97,58 @@ export async function buildImages(
   }
 }
 
-/** One engine builds all images, because they may be built from each other. */
-async function chooseEngine(
-  { context: { api }, local }: BuildParts,
+/** Returns the recipes that the selected builder can build. For the others, it updates the engine's base images. */
+async function prepareBuilders(
+  { context, docker, site, bases }: BuildParts,
   recipes: readonly Recipe[],
   signal: AbortSignal,
-): Promise<{ readonly engine: DaemonApi; readonly own: string; readonly cluster: string }> {
-  const [cluster, own] = await Promise.all([
-    platformOf(api, signal),
-    local && platformOf(local, signal),
-  ]);
-  const isWanted = (one: string): boolean =>
-    recipes.some(({ platform = cluster }) => `${platform}/`.startsWith(`${one}/`));
-  if (local && own && (own === cluster || !isWanted(cluster)))
-    return { engine: local, own, cluster };
-  try {
-    await getJson(api, '/images/shoal-build/json', signal);
-  } catch (error) {
-    if (!(error instanceof DaemonError && error.status === 403)) throw error;
-    const why = own
-      ? `this machine's engine is ${own}, not ${cluster}`
-      : 'this machine has no Docker Engine that responds';
-    throw new CliError(
-      `${why}, and building on a node needs the admin role. Use an admin's token, or name an image of a registry in place of "build"`,
-    );
+): Promise<ReadonlyMap<Recipe, string>> {
+  const selected = site.isLocal ? await selectedBuilder(docker, signal) : undefined;
+  const [builders, used] = [new Map<Recipe, string>(), new Set<string>()];
+  const report = (line: string): void => context.err(`${printable(line)}\n`);
+  for (const recipe of recipes) {
+    const images = recipe.build.pull === true ? [] : outsideImages(recipe, recipes);
+    const found = await Promise.all(images.map((image) => bases.find(image, false, signal)));
+    const own =
+      basesOf(recipe, recipes)[0]?.tags[0] ?? images.find((_, at) => found[at]?.isEngineOnly);
+    if (selected !== undefined && own === undefined) {
+      builders.set(recipe, selected);
+      continue;
+    }
+    for (const image of images) used.add(image);
+    if (selected !== undefined)
+      report(
+        `! ${recipe.service}: the engine builds it, because the builder ${selected} cannot read the engine's image ${own}`,
+      );
   }
-  return { engine: api, own: cluster, cluster };
+  for (const image of used) await bases.refresh(image, report, signal);
+  return builders;
+}
+
+function settingsOf(
+  { site, noCache }: BuildParts,
+  recipe: Recipe,
+  builders: ReadonlyMap<Recipe, string>,
+): Pick<BuildJob, 'recipe' | 'builder' | 'platform'> {
+  const builder = builders.get(recipe);
+  const isNative = recipe.isPlatformChosen === true && recipe.platform === site.platform;
+  return {
+    recipe: noCache === true ? { ...recipe, build: { ...recipe.build, no_cache: true } } : recipe,
+    builder,
+    platform: builder === undefined && isNative ? undefined : recipe.platform,
+  };
+}
+
+/** Builders report these causes only as text. */
+function failureText(site: BuildSite, recipe: Recipe, lines: readonly string[]): string {
+  const text = ['the build failed:', ...lines].join('\n  ');
+  if (/exec format error/i.test(text) && !isPlatform(recipe, site.platform))
+    return `${text}\nThe image is for ${printable(recipe.platform ?? '')} and the engine is ${printable(site.platform)}: install QEMU's binfmt handlers there, or select a buildx builder of that platform.`;
+  if (/pull access denied|no basic auth credentials|failed to authorize/i.test(text))
+    return `${text}\nIf a base image is private, run "docker login" for its registry on this machine.`;
+  if (/cache export.* not supported/i.test(text))
+    return `${text}\nFor cache_to, select another builder with "docker buildx create --use". An image that starts from a local image needs the containerd image store instead.`;
+  return text;
 }
 
 /** Keeps the output of the builds, and shows the last line of each on a terminal. */

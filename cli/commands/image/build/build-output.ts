@@ -10,10 +10,19 @@ const shortValue = 4;
 /** Of a larger secret, such as a package, the lines would make too large a pattern. */
 const maxSecretBytes = 65_536;
 
-/** The values of a build's arguments and secrets, and the login in the URL of its context. */
+/** A shorter argument, such as `production` or `/app`, is a setting, unless its name says otherwise. */
+const longArgument = 16;
+const secretName = /pass|pwd|secret|token|key|auth|credential/i;
+
+function mayBeSecret([name, value]: readonly [string, string]): boolean {
+  if (value.length >= longArgument) return true;
+  return secretName.test(name) && value.length >= shortValue && !/^(?:true|false)$/i.test(value);
+}
+
+/** The values of a build's secrets and of the arguments that may be secret, and the login in the URL of its context. */
 export function hiddenValues({ args, secrets, build }: Recipe, disk: ProjectDisk): string[] {
   return [
-    ...args.values(),
+    ...[...args].filter(mayBeSecret).map(([, value]) => value),
     ...secrets.map(({ file, value }) => (file === undefined ? value : secretText(disk, file))),
     /^https?:\/\/([^/]*)@/.exec(build.context)?.[1] ?? '',
   ];

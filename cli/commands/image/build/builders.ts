@@ -21,6 +21,8 @@ export interface BuildJob {
   /** The tags that the image gets; at least one. */
   readonly tags: readonly string[];
   readonly platform: string | undefined;
+  /** A buildx builder outside the engine. */
+  readonly builder: string | undefined;
   readonly docker: DockerHost;
   readonly disk: ProjectDisk;
   readonly output: (text: string) => void;
@@ -33,6 +35,7 @@ export async function runBuild(job: BuildJob, signal: AbortSignal): Promise<bool
   const keys = buildKitKeys.filter((key) => isSet(recipe.build[key]));
   const needsBuildKit = recipe.needsBuildKit || keys.length > 0;
   if (docker.run !== undefined && clash === undefined) {
+    if (job.builder !== undefined) return await docker.run(dockerRun(job), signal);
     if (needsBuildKit || (await isRepeatable(job, docker.run, signal)))
       return await buildByProgram(job, { run: docker.run, needsBuildKit }, signal);
   }
@@ -50,15 +53,21 @@ export async function runBuild(job: BuildJob, signal: AbortSignal): Promise<bool
 
 type RunDocker = NonNullable<DockerHost['run']>;
 
-/** Without buildx, `docker` adds a Dockerfile from outside the context to `.dockerignore` under a random name, which changes every `COPY .`. */
+/**
+ * Without buildx, `docker` adds a Dockerfile from outside the context to `.dockerignore` under a random name, which changes every `COPY .`.
+ * It also passes over the Dockerfile's own ignore file, and would send files that the build's key does not cover.
+ */
 async function isRepeatable(
   { recipe, disk }: BuildJob,
   run: RunDocker,
   signal: AbortSignal,
 ): Promise<boolean> {
   const { build, dockerfile } = recipe;
-  if (isRemoteContext(build) || isWithin(dockerfile?.path ?? '', build.context)) return true;
-  if (disk.status(`${build.context}/.dockerignore`) === undefined) return true;
+  if (isRemoteContext(build)) return true;
+  const path = dockerfile?.path;
+  const isAdded =
+    !isWithin(path ?? '', build.context) && disk.status(`${build.context}/.dockerignore`);
+  if (!isAdded && !(path && disk.status(`${path}.dockerignore`))) return true;
   const probe = { args: ['buildx', 'version'], env: {}, input: '', through: undefined };
   return await run({ ...probe, output: () => {} }, signal);
 }
@@ -144,11 +153,12 @@ function dockerRun(job: BuildJob): DockerRun {
     BUILDKIT_PROGRESS: 'plain',
     // An attestation has the time of its build, which would give an unchanged image a new id.
     BUILDX_NO_DEFAULT_ATTESTATIONS: '1',
-    // Another builder would not put the image into the engine.
-    BUILDX_BUILDER: '',
+    // Without it, `docker build` uses the engine's own builder.
+    BUILDX_BUILDER: job.builder ?? '',
   };
+  const verb = job.builder === undefined ? ['build', '--force-rm'] : ['buildx', 'build', '--load'];
   return {
-    args: ['build', '--force-rm', ...options.flat(), '--', build.context],
+    args: [...verb, ...options.flat(), '--', build.context],
     env,
     input: build.dockerfile_inline ?? '',
     through: job.isLocal ? undefined : job.engine,

@@ -27,19 +27,33 @@ export function contextArchive(
   disk: ProjectDisk,
   host: Pick<DockerHost, 'readChunks'>,
 ): { readonly name: string; readonly chunks: AsyncIterable<Uint8Array> } {
-  const own = dockerfile?.path === undefined ? [] : [`${dockerfile.path}.dockerignore`];
-  const ignoreFile = [...own, `${context}/.dockerignore`].find((path) => disk.realPath(path));
-  const parts = { disk, context, rules: readRules(disk, ignoreFile) };
-  const entries = [...walk(parts, '')];
+  const entries = contextEntries(disk, context, { dockerfile: dockerfile?.path });
   const inside = entries.find(
     ({ name, type }) => type === '0' && resolvePath(context, name) === dockerfile?.path,
   );
   const added = inside === undefined ? dockerfile?.bytes : undefined;
-  return { name: inside?.name ?? addedName, chunks: pack({ ...parts, ...host }, entries, added) };
+  return {
+    name: inside?.name ?? addedName,
+    chunks: pack({ disk, context, ...host }, entries, added),
+  };
+}
+
+/** The files that `.dockerignore` leaves in a context. A Dockerfile may have such a file of its own. */
+export function contextEntries(
+  disk: ProjectDisk,
+  context: string,
+  {
+    dockerfile,
+    ...options
+  }: Pick<Walk, 'isLeftOut' | 'isThorough'> & { readonly dockerfile?: string | undefined },
+): readonly TarEntry[] {
+  const own = dockerfile === undefined ? [] : [`${dockerfile}.dockerignore`];
+  const ignoreFile = [...own, `${context}/.dockerignore`].find((path) => disk.realPath(path));
+  return [...walk({ disk, context, rules: readRules(disk, ignoreFile), ...options }, '')];
 }
 
 async function* pack(
-  { disk, context, readChunks }: Walk & Pick<DockerHost, 'readChunks'>,
+  { disk, context, readChunks }: Pick<Walk, 'disk' | 'context'> & Pick<DockerHost, 'readChunks'>,
   entries: readonly TarEntry[],
   added: Uint8Array | undefined,
 ): AsyncGenerator<Uint8Array> {
@@ -80,6 +94,9 @@ interface Walk {
   readonly disk: ProjectDisk;
   readonly context: string;
   readonly rules: IgnoreRules;
+  /** Also lists what only BuildKit would send. */
+  readonly isThorough?: boolean;
+  readonly isLeftOut?: ((name: string) => boolean) | undefined;
 }
 
 function* walk(parts: Walk, prefix: string): Generator<TarEntry> {
@@ -88,8 +105,10 @@ function* walk(parts: Walk, prefix: string): Generator<TarEntry> {
     .list(`${context}/${prefix}`)
     .map((one) => prefix + one)
     .toSorted()) {
+    if (parts.isLeftOut?.(name) === true) continue;
     const isIgnored = rules.ignores(name);
-    if (isIgnored && !rules.hasExceptionIn(name)) continue;
+    if (isIgnored && !rules.hasExceptionIn(name) && !(parts.isThorough && rules.hasPatternIn(name)))
+      continue;
     const { kind = 'special', mode = 0, size = 0 } = disk.status(`${context}/${name}`) ?? {};
     if (kind === 'special') continue;
     const link = kind === 'link' ? decodeUtf8(disk.readLink(`${context}/${name}`)) : '';

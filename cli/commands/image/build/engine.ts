@@ -1,5 +1,5 @@
 import { isShoalError } from '../../../../common/pure/errors.ts';
-import { keeperTag } from '../../../../common/pure/image-reference.ts';
+import { digestOf, keeperTag } from '../../../../common/pure/image-reference.ts';
 import {
   archiveAbove,
   countHeldLayers,
@@ -14,6 +14,11 @@ import { printable } from '../../../render/text.ts';
 import { CliError, type DaemonApi, DaemonError } from '../../context.ts';
 import { isNotFound } from '../../resources.ts';
 
+interface InspectedImage extends Image {
+  readonly Os: string;
+  readonly RepoDigests: readonly string[] | null;
+}
+
 export interface EngineImage {
   readonly id: string;
   readonly layers: readonly string[];
@@ -22,6 +27,11 @@ export interface EngineImage {
   readonly isIndex: boolean;
   /** Equal for the same image in both kinds of image store, which compute different ids. */
   readonly content: string;
+  readonly platform: string;
+  /** `name@digest` for each repository that it was pulled from or pushed to. */
+  readonly digests: readonly string[];
+  /** True in the containerd image store, whose `digests` also name an image that no registry has. */
+  readonly hasOwnDigest: boolean;
 }
 
 /** Reads a path of the Engine API. Undefined for status 404. */
@@ -47,7 +57,7 @@ export async function findImage(
   reference: string,
   signal: AbortSignal,
 ): Promise<EngineImage | undefined> {
-  const image = await getJson<Image>(api, `${imagePath(reference)}/json`, signal);
+  const image = await getJson<InspectedImage>(api, `${imagePath(reference)}/json`, signal);
   if (image === undefined) return undefined;
   const layers = image?.RootFS?.Layers ?? [];
   // Engines differ in the empty settings that they list, and in the classic builder's records.
@@ -58,7 +68,15 @@ export async function findImage(
   const content = JSON.stringify([image?.Architecture ?? '', layers, settings.toSorted()]);
   const isTagged = (image?.RepoTags ?? []).length > 0;
   const isIndex = /index|list/.test(image?.Descriptor?.mediaType ?? '');
-  return { id: image?.Id ?? '', layers, isTagged, isIndex, content };
+  return { ...originOf(image), layers, isTagged, isIndex, content };
+}
+
+function originOf(
+  image: Sparse<InspectedImage>,
+): Pick<EngineImage, 'id' | 'platform' | 'digests' | 'hasOwnDigest'> {
+  const [id, digests] = [image?.Id ?? '', image?.RepoDigests ?? []];
+  const platform = `${image?.Os ?? ''}/${image?.Architecture ?? ''}`;
+  return { id, platform, digests, hasOwnDigest: digests.map(digestOf).includes(id) };
 }
 
 /** Finds an image by its id, or as the copy of the pushed image with that id. */
@@ -84,6 +102,15 @@ export async function findOwnImage(
   }
 }
 
+/** Streams what `docker save` writes. */
+export function saveImage(
+  api: DaemonApi,
+  { id }: Pick<EngineImage, 'id'>,
+  signal: AbortSignal,
+): Promise<AsyncIterable<Uint8Array>> {
+  return api.stream({ method: 'GET', path: `${imagePath(id)}/get`, isSlow: true }, signal);
+}
+
 /** The id that a push gives an image. With the containerd image store, it reads the whole image. */
 export async function portableId(
   api: DaemonApi,
@@ -91,8 +118,7 @@ export async function portableId(
   signal: AbortSignal,
 ): Promise<string> {
   if (!(await usesContainerdStore((path) => getJson(api, path, signal)))) return id;
-  const request = { method: 'GET', path: `${imagePath(id)}/get`, isSlow: true } as const;
-  await using archive = readerOf(await api.stream(request, signal));
+  await using archive = readerOf(await saveImage(api, { id }, signal));
   try {
     return await configDigest(archive.reader);
   } catch (error) {

@@ -20,6 +20,10 @@ export interface DockerHost {
   readonly run: ((run: DockerRun, signal: AbortSignal) => Promise<boolean>) | undefined;
   /** The logins of `docker login` that need no credential helper, as a value of `X-Registry-Config`. */
   logins(): string;
+  /** The login of `docker login` for a registry, as a value of `X-Registry-Auth`. @throws CliError if a credential helper fails */
+  readonly login: (registry: string, signal: AbortSignal) => Promise<string | undefined>;
+  /** The SHA-256 of a file, in hex. @throws ShoalError */
+  readonly hashFile: (path: string) => Promise<string>;
   /** Reads a file of a build context. @throws ShoalError */
   readChunks(path: string): AsyncIterable<Uint8Array>;
 }

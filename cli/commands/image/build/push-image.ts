@@ -1,9 +1,18 @@
 import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { digestOf } from '../../../../common/pure/image-reference.ts';
 import type { ImagePush, PushLine, PushProgress } from '../../../../proto/http/images.ts';
 import { printable } from '../../../render/text.ts';
-import { CliError, type CommandContext, type DaemonApi } from '../../context.ts';
+import { CliError, type CommandContext, type DaemonApi, DaemonError } from '../../context.ts';
 import { routeRequest } from '../../shoal-api.ts';
-import { copyImage, type EngineImage, jsonLines } from './engine.ts';
+import {
+  copyImage,
+  type EngineImage,
+  findCopy,
+  jsonLines,
+  portableId,
+  saveImage,
+} from './engine.ts';
+import type { PushAccess } from './stack-builds.ts';
 
 export interface Pushed {
   /** `name:tag@id` */
@@ -12,10 +21,62 @@ export interface Pushed {
   readonly failures: readonly string[];
 }
 
+interface OwnImage {
+  readonly engine: DaemonApi;
+  readonly image: EngineImage;
+}
+
+/** True if an engine's image is the pushed image with this id. */
+export async function isSameImage(
+  { api }: CommandContext,
+  { engine, image }: OwnImage,
+  id: string,
+  signal: AbortSignal,
+): Promise<boolean> {
+  if (id === image.id) return true;
+  // Only an admin may read the manager's engine.
+  const copy = await findCopy(api, id, signal).catch((error: unknown) => {
+    if (!(error instanceof DaemonError)) throw error;
+  });
+  return copy ? copy.content === image.content : (await portableId(engine, image, signal)) === id;
+}
+
+/** Pushes an image for a stack, and returns its id in the cluster. A node that does not get its copy now fetches it when a task needs it. */
+export async function pushBuilt(
+  context: CommandContext,
+  built: OwnImage & { readonly stack: string; readonly tag: string; readonly access: PushAccess },
+  signal: AbortSignal,
+): Promise<string> {
+  const { engine, image, stack, tag } = built;
+  const report = (line: string): void => context.err(`  ${line}\n`);
+  context.err(`pushing ${printable(tag)}\n`);
+  let pushed: Pushed;
+  if (built.access === 'admin') {
+    const Image = await uploadImage(context, built, report, signal);
+    pushed = await pushImage(context, { Image, As: tag, Stack: stack }, () => {}, signal);
+  } else {
+    const query = { tag, id: await portableId(engine, image, signal) };
+    const route = routeRequest('POST /shoal/stacks/:name/images', {
+      name: stack,
+      query,
+      body: new Uint8Array(0),
+    });
+    const request = {
+      ...route,
+      body: undefined,
+      upload: await saveImage(engine, image, signal),
+      isSlow: true,
+    };
+    pushed = await readPush(await context.api.stream(request, signal), () => {});
+  }
+  for (const line of pushed.failures) report(`warning: ${line}`);
+  return digestOf(pushed.pinned);
+}
+
 /** Sends an image to the manager's engine, unless that has it. Returns its id there. */
 export async function uploadImage(
   context: CommandContext,
-  { engine, image }: { readonly engine: DaemonApi; readonly image: EngineImage },
+  { engine, image }: OwnImage,
   report: (line: string) => void,
   signal: AbortSignal,
 ): Promise<string> {
@@ -32,6 +93,13 @@ export async function pushImage(
   signal: AbortSignal,
 ): Promise<Pushed> {
   const chunks = await api.stream(routeRequest('POST /shoal/images/push', { body }), signal);
+  return await readPush(chunks, report);
+}
+
+async function readPush(
+  chunks: AsyncIterable<Uint8Array>,
+  report: (line: string) => void,
+): Promise<Pushed> {
   const failures: string[] = [];
   let pinned = '';
   for await (const line of jsonLines(chunks) as AsyncIterable<PushLine>) {

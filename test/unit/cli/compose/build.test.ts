@@ -68,7 +68,7 @@ describe("a project's builds", () => {
       build,
     }));
     const project = {
-      model: { secrets: { key: { environment: 'KEY' } } },
+      model: { services: {}, secrets: { key: { environment: 'KEY' } } },
       variable: () => undefined,
     };
     const { recipes, findings } = readRecipes(project, builds, disk);

@@ -1,0 +1,53 @@
+import { humanBytes } from '../../../../common/pure/byte-size.ts';
+import { encodeUtf8 } from '../../../../common/pure/utf8.ts';
+import type { TarEntry } from '../../../../common/run/image-archive/tar.ts';
+import type { ProjectDisk } from '../../../compose/paths/disk.ts';
+import { printable } from '../../../render/text.ts';
+import { CliError } from '../../context.ts';
+import type { DockerHost } from './host.ts';
+
+/** A larger context probably holds data that the build never reads. */
+const maxContextBytes = 2 ** 31;
+/** A file of up to this size is read at once, without a stream. */
+const smallFileBytes = 2 ** 20;
+
+export interface ContextHash {
+  /** Covers what git would: names, contents, link targets and the executable bit. */
+  readonly content: string;
+  /** Covers which files and directories other users may not read. Empty if there are none. */
+  readonly access: string;
+  /** True if others may read all of them or none, which is what a umask does. */
+  readonly isUniform: boolean;
+}
+
+/** @throws CliError or ShoalError if the files cannot be read */
+export async function hashContext(
+  { disk, docker }: { readonly disk: ProjectDisk; readonly docker: DockerHost },
+  { directory, entries }: { readonly directory: string; readonly entries: readonly TarEntry[] },
+  signal: AbortSignal,
+): Promise<ContextHash> {
+  if (entries.reduce((sum, { size }) => sum + size, 0) > maxContextBytes)
+    throw new CliError(
+      `${printable(directory)} has more than ${humanBytes(maxContextBytes)} that .dockerignore does not name`,
+    );
+  const hashFile = async (path: string, size: number): Promise<string> =>
+    size <= smallFileBytes ? disk.sha256(disk.read(path)) : await docker.hashFile(path);
+  const [lines, closed] = [[] as string[], [] as string[]];
+  for (const { name, type, link, size, mode = 0 } of entries) {
+    signal.throwIfAborted();
+    const isFile = type === '0';
+    const content = isFile ? await hashFile(`${directory}/${name}`, size) : link;
+    const isProgram = isFile && (mode & 0o100) !== 0;
+    // macOS may list a name in its decomposed form.
+    lines.push(JSON.stringify([name.normalize(), type, content, isProgram]));
+    const open = isFile && !isProgram ? 0o004 : 0o005;
+    if (link === '' && (mode & open) !== open) closed.push(`${name.normalize()} ${mode & 0o055}`);
+  }
+  const hash = (all: readonly string[]): string =>
+    disk.sha256(encodeUtf8(all.toSorted().join('\0')));
+  return {
+    content: hash(lines),
+    access: closed.length === 0 ? '' : hash(closed),
+    isUniform: [0, entries.filter(({ link }) => link === '').length].includes(closed.length),
+  };
+}

@@ -1,0 +1,73 @@
+import type {
+  BuildPlatform,
+  BuildQuery,
+  BuildRecord,
+  BuildUser,
+  FoundBuild,
+} from '../../../../proto/http/builds.ts';
+import type { ListedImage } from '../../../../proto/http/images.ts';
+import { type CommandContext, DaemonError } from '../../context.ts';
+import { callRoute } from '../../shoal-api.ts';
+
+/** How the caller pushes: through the manager's engine, as a stack token, or not at all. */
+export type PushAccess = 'admin' | 'stack' | 'none';
+
+/** What the cluster knows about the builds of one stack. */
+export class StackBuilds {
+  readonly #context: CommandContext;
+  readonly #name: string;
+  #access: PushAccess | undefined;
+
+  constructor(context: CommandContext, stack: string) {
+    this.#context = context;
+    this.#name = stack;
+  }
+
+  async access(signal: AbortSignal): Promise<PushAccess> {
+    if (this.#access === undefined) {
+      const { Role, Stacks = [] } = await callRoute(this.#context, 'GET /shoal/whoami', {}, signal);
+      const limited = Role === 'operator' && Stacks.length > 0 ? 'stack' : 'none';
+      this.#access = Role === 'admin' ? 'admin' : limited;
+    }
+    return this.#access;
+  }
+
+  /** Undefined from an older daemon. */
+  platform(
+    Services: readonly BuildUser[],
+    signal: AbortSignal,
+  ): Promise<BuildPlatform | undefined> {
+    const input = { name: this.#name, body: { Services } };
+    return unlessOlder(
+      callRoute(this.#context, 'POST /shoal/stacks/:name/builds/platform', input, signal),
+    );
+  }
+
+  async find(body: BuildQuery, signal: AbortSignal): Promise<FoundBuild> {
+    const input = { name: this.#name, body };
+    const found = callRoute(this.#context, 'POST /shoal/stacks/:name/builds/find', input, signal);
+    return (await unlessOlder(found)) ?? { StoresKeys: false };
+  }
+
+  async record(body: BuildRecord, signal: AbortSignal): Promise<void> {
+    const input = { name: this.#name, body };
+    await callRoute(this.#context, 'POST /shoal/stacks/:name/builds/record', input, signal);
+  }
+
+  /** The version that each pushed tag means for this stack. */
+  async current(signal: AbortSignal): Promise<Map<string, ListedImage>> {
+    const query = { stack: this.#name };
+    const all = await callRoute(this.#context, 'GET /shoal/images', { query }, signal);
+    return new Map(all.filter(({ Current }) => Current).map((one) => [one.Tag, one]));
+  }
+}
+
+/** An older daemon refuses an operator a route that it does not know. A true refusal comes again with the plan. */
+async function unlessOlder<Result>(call: Promise<Result>): Promise<Result | undefined> {
+  try {
+    return await call;
+  } catch (error) {
+    if (error instanceof DaemonError && [403, 404, 501].includes(error.status)) return undefined;
+    throw error;
+  }
+}

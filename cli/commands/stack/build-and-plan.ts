@@ -1,0 +1,39 @@
+import type { DeployRequest, StackPlan } from '../../../proto/http/stacks.ts';
+import type { CommandContext } from '../context.ts';
+import { callRoute } from '../shoal-api.ts';
+import { withImageHints } from './image-hints.ts';
+import type { ProjectImages } from './images.ts';
+import { checkSharingSupport } from './older-sharing.ts';
+import type { PreparedProject } from './project.ts';
+import { checkLoginSupport } from './registry-auth.ts';
+
+interface Planning {
+  readonly name: string;
+  readonly body: DeployRequest;
+  readonly prepared: Pick<PreparedProject, 'recipes' | 'paths'>;
+  readonly images: ProjectImages;
+  readonly isPlanOnly: boolean;
+}
+
+/** Builds the images that are due, and returns the plan. Nothing is built for a project that the caller's token may not deploy. */
+export async function buildAndPlan(
+  context: CommandContext,
+  { name, body, prepared, images, isPlanOnly }: Planning,
+  signal: AbortSignal,
+): Promise<StackPlan> {
+  const PendingTrees = prepared.paths.flatMap(({ tree }) => tree?.hash ?? []);
+  const ask = async (): Promise<StackPlan> => {
+    const input = { name, body: images.withPending({ ...body, PendingTrees }) };
+    const plan = await callRoute(context, 'POST /shoal/stacks/:name/plan', input, signal);
+    checkSharingSupport(body, plan);
+    checkLoginSupport(body, plan);
+    return await withImageHints(images, { plan, body }, signal);
+  };
+  await images.decide(prepared.recipes, signal);
+  if (isPlanOnly || (await images.mayBuildInVain(signal))) {
+    const plan = await ask();
+    if (isPlanOnly || plan.Denied === true) return plan;
+  }
+  await images.build(signal);
+  return await ask();
+}

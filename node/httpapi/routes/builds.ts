@@ -1,0 +1,29 @@
+import type { Route } from '../call.ts';
+import type { ApiParts } from '../parts.ts';
+import { shoalRoute } from '../shoal-route.ts';
+
+/** `/shoal/stacks/:name/builds`: the platform to build for, and the images of earlier builds. */
+export function buildRoutes({ control }: ApiParts): readonly Route[] {
+  return [
+    shoalRoute('POST /shoal/stacks/:name/builds/platform', async (call) => {
+      const Services = (await call.body()).children('Services').map((one) => ({
+        Name: one.text('Name'),
+        Constraints: one.texts('Constraints'),
+        Volumes: one.texts('Volumes'),
+      }));
+      return await control
+        .cluster()
+        .images.builds.platform(call.context, call.params.name, { Services });
+    }),
+    shoalRoute('POST /shoal/stacks/:name/builds/find', async (call) => {
+      const body = await call.body();
+      const query = { Tag: body.text('Tag'), Keys: body.texts('Keys') };
+      return await control.cluster().images.builds.find(call.context, call.params.name, query);
+    }),
+    shoalRoute('POST /shoal/stacks/:name/builds/record', async (call) => {
+      const body = await call.body();
+      const record = { Tag: body.text('Tag'), ID: body.text('ID'), Key: body.text('Key') };
+      await control.cluster().images.builds.record(call.context, call.params.name, record);
+    }),
+  ];
+}

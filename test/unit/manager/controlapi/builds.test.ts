@@ -1,0 +1,140 @@
+import { beforeEach, describe, expect, test } from 'vitest';
+
+import { BuildControl } from '../../../../manager/controlapi/images/build-control.ts';
+import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
+import { pushedVersion } from '../../../../manager/controlapi/services/image.ts';
+import { JsonFields } from '../../../../common/pure/json-fields.ts';
+import { platformsOf } from '../../../../node/httpapi/release-images.ts';
+import { newImageVersion, newVolumeInventory } from '../../../../proto/gen/objects.ts';
+import { newPlatform } from '../../../../proto/gen/specs.ts';
+import { context } from '../../../lib/manager/control-rig.ts';
+import { ReleasesRig, requestOf } from '../../../lib/manager/releases-rig.ts';
+
+const admin = { ...context, role: 'admin' };
+const operator = { ...context, role: 'operator' };
+const token = { ...operator, scope: { stacks: ['shop'], grants: [] } };
+const idOf = (digit) => `sha256:${String(digit).repeat(64)}`;
+const linux = (architecture) => newPlatform({ os: 'linux', architecture });
+const Tag = 'web:1';
+let rig: ReleasesRig, builds: BuildControl, held: string[];
+
+beforeEach(() => {
+  [rig, held] = [new ReleasesRig(), []];
+  const { proposer } = rig;
+  const nodes = { channelTo: () => ({ unary: async () => ({ held }) }) };
+  builds = new BuildControl({ proposer, newSetId: proposer.newSetId }, nodes);
+});
+
+function push(digit, more = {}) {
+  const fields = { imageId: idOf(digit), platform: linux('amd64'), holders: ['n1'], stack: 'shop' };
+  const { ops, claims } = pushChange(rig.view, {
+    id: 'i',
+    tag: Tag,
+    version: newImageVersion({ ...fields, ...more }),
+  });
+  rig.fixture.change({ ops, claims });
+  held.push(idOf(digit));
+}
+
+const record = (digit, key, caller = admin) =>
+  builds.record(caller, 'shop', { Tag, ID: idOf(digit), Key: key?.repeat(64) });
+const find = (key, stack = 'shop') => builds.find(operator, stack, { Tag, Keys: [key.repeat(64)] });
+
+describe("a build's key", () => {
+  beforeEach(async () => {
+    push(1);
+    await record(1, 'a');
+  });
+
+  test('finds its image only in its stack, and while a node has it', async () => {
+    push(1);
+    expect(await find('a')).toEqual({ ID: idOf(1), StoresKeys: true, NewestLost: false });
+    expect([(await find('b')).ID, (await find('a', 'other')).ID]).toEqual([undefined, undefined]);
+    expect(JSON.stringify(await rig.api.images.list(admin))).not.toContain('aaaa');
+    held = [];
+    expect(await find('a')).toEqual({ StoresKeys: true, NewestLost: true });
+  });
+
+  test('moves to the image of a forced build', async () => {
+    push(2);
+    await record(2, 'a');
+    await record(1, 'b');
+    expect([(await find('a')).ID, (await find('b')).ID]).toEqual([idOf(2), idOf(1)]);
+  });
+
+  test('lets a stack token go back in its stack only, and an operator not at all', async () => {
+    push(2);
+    await record(2, undefined, operator);
+    await expect(record(1, undefined, operator)).rejects.toThrow('admin role or a stack token');
+    await record(1, undefined, token);
+    const ids = ['shop', 'other'].map((stack) => pushedVersion(rig.view, Tag, { stack }).imageId);
+    expect(ids).toEqual([idOf(1), idOf(2)]);
+  });
+
+  test("is refused if malformed, or for another stack's image", async () => {
+    push(2, { stack: 'other', isConfined: true });
+    await expect(record(2, 'b', token)).rejects.toThrow('no longer has that image');
+    await expect(record(1, 'x')).rejects.toThrow('SHA-256');
+  });
+});
+
+describe('in a mixed cluster', () => {
+  const addArm = (id) =>
+    rig.node(id, { description: { platform: linux('aarch64'), volumes: newVolumeInventory() } });
+  const choose = (more = {}) =>
+    builds.platform(admin, 'shop', {
+      Services: [{ Name: 'web', Constraints: [], Volumes: [], ...more }],
+    });
+  const onArm = { placement: { constraints: ['node.hostname==a1'] } };
+  beforeEach(() => addArm('a1'));
+
+  test('an image is for the most nodes that may run it, and keeps its platform', async () => {
+    expect(await choose()).toEqual({ Platform: 'linux/amd64', Others: ['linux/arm64'] });
+    expect(await choose({ Constraints: onArm.placement.constraints })).toEqual({
+      Platform: 'linux/arm64',
+      Others: [],
+    });
+    push(1, { platform: linux('arm64') });
+    await rig.deploy({ web: { deploy: { replicas: 3 } } });
+    expect([...rig.view.tasks()].map(({ nodeId }) => nodeId)).toEqual(['a1', 'a1', 'a1']);
+    expect((await choose()).Platform).toBe('linux/arm64');
+  });
+
+  test('an image is for the home of its volume', async () => {
+    const volumes = [{ type: 'volume', source: 'data', target: '/data' }];
+    await rig.deploy(
+      { db: { volumes, deploy: onArm } },
+      { volumes: { data: { name: 'shop_data' } } },
+    );
+    expect((await choose({ Volumes: ['shop_data'] })).Platform).toBe('linux/arm64');
+  });
+
+  test('a plan moves a service to the platform of its next image', async () => {
+    push(1);
+    await rig.deploy({ web: {} });
+    const web = { platform: 'linux/arm64', deploy: onArm };
+    const plan = await rig.plan({ web }, { options: { PendingImages: [{ Tag }] } });
+    expect(plan.Errors).toEqual([]);
+    expect(plan.Services[0].Changes).toContain('an image for linux/arm64 is pushed');
+  });
+
+  test("a registry's image for ARM alone stays off x86 nodes", () => {
+    const platforms = platformsOf(
+      new JsonFields({ Platforms: [{ os: 'linux', architecture: 'arm' }] }),
+    );
+    expect(platforms).toEqual([linux('armv7l'), linux('arm64')]);
+  });
+});
+
+test("a release stores and renews the client's login, without a restart or showing it", async () => {
+  const withLogin = (RegistryAuth) => ({
+    options: { Services: [{ ...requestOf({ web: {} }).Services[0], RegistryAuth }] },
+  });
+  for (const login of ['b25l', 'dHdv', undefined]) {
+    const result = await rig.deploy({ web: {} }, withLogin(login));
+    expect(JSON.stringify(result)).not.toMatch(/b25l|dHdv/);
+  }
+  expect(rig.named('web').current.spec.task.container.registryAuth).toBe('dHdv');
+  expect(rig.started).toHaveLength(1);
+  expect((await rig.plan({ web: {} }, withLogin('a\r\nb'))).Errors[0].Message).toContain('base64');
+});
