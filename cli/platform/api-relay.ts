@@ -10,7 +10,9 @@ import type { Transport } from './transport.ts';
 export async function openRelay(
   transport: Transport,
 ): Promise<AsyncDisposable & { readonly path: string }> {
-  const directory = await mkdtemp(`${tmpdir()}/shoal-`);
+  // macOS allows 103 bytes in the path of a socket.
+  const parent = Buffer.byteLength(tmpdir()) <= 80 ? tmpdir() : '/tmp';
+  const directory = await mkdtemp(`${parent}/shoal-`);
   const path = `${directory}/api.sock`;
   const sockets = new Set<Duplex>();
   const forward = ({ method, url, headersDistinct }: IncomingMessage): ClientRequest => {

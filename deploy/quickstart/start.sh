@@ -11,7 +11,7 @@ export PATH
 . deploy/quickstart/modules.sh
 . deploy/quickstart/engine.sh
 
-[ "$(uname -s)" = Linux ] || fail "Shoal runs on Linux; this is $(uname -s)."
+[ "$(uname -s)" = Linux ] || fail "This demo runs the daemon, which needs Linux; this is $(uname -s). For the client, see docs/start/install.md. On Windows, use WSL."
 install_modules || exit 1
 ensure_engine
 install_network_tools

@@ -36,7 +36,8 @@ export async function prepareClients(bed: Servers) {
     run('npm', 'pack', '--silent', root, '--pack-destination', bed.share),
   ]);
   const darwin = join(bed.share, 'darwin.cjs');
-  await writeFile(darwin, "Object.defineProperty(process, 'platform', { value: 'darwin' });");
+  // In a checkout, another thread loads the bundler, which has native code for Linux.
+  await writeFile(darwin, "if (require('worker_threads').isMainThread) Object.defineProperty(process, 'platform', { value: 'darwin' });");
   // Emulation would only slow npm down.
   const npm = `exec ${oldest} ${await run('sh', '-c', 'command -v npm')} "$@"`;
   return {
