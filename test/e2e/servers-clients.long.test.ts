@@ -80,7 +80,8 @@ describe('a Mac with Node.js 22', () => {
   });
 
   test('runs the sources of a checkout', async () => {
-    const listed = await clients.mac.inside(join(root, 'cli/shoal'), 'compose', 'ps');
+    const config = ['compose', '-f', join(root, 'deploy/quickstart/demo/compose.yaml'), 'config'];
+    const listed = await clients.mac.inside(join(root, 'cli/shoal'), ...config);
     expect(outputOf(listed)).toContain('web');
   });
 });

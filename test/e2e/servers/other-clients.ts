@@ -37,7 +37,10 @@ export async function prepareClients(bed: Servers) {
   ]);
   const darwin = join(bed.share, 'darwin.cjs');
   // In a checkout, another thread loads the bundler, which has native code for Linux.
-  await writeFile(darwin, "if (require('worker_threads').isMainThread) Object.defineProperty(process, 'platform', { value: 'darwin' });");
+  await writeFile(
+    darwin,
+    "if (require('worker_threads').isMainThread) Object.defineProperty(process, 'platform', { value: 'darwin' });",
+  );
   // Emulation would only slow npm down.
   const npm = `exec ${oldest} ${await run('sh', '-c', 'command -v npm')} "$@"`;
   return {

@@ -27,7 +27,9 @@ test('DOCKER_HOST comes before DOCKER_CONTEXT, and that before the current conte
   };
   expect(await reached({})).toBe('desktop-linux');
   expect(await reached({ DOCKER_CONTEXT: 'colima' })).toBe('colima');
-  expect(await reached({ DOCKER_CONTEXT: 'desktop-linux', DOCKER_HOST: colima.host })).toBe('colima');
+  expect(await reached({ DOCKER_CONTEXT: 'desktop-linux', DOCKER_HOST: colima.host })).toBe(
+    'colima',
+  );
 });
 
 test("a long TMPDIR does not cut the path of the relay's socket", async () => {
