@@ -12,6 +12,7 @@ import { shellWord } from '../../../cli/commands/ssh-port.ts';
 import { SshLogins } from '../../../cli/platform/ssh-logins.ts';
 import { sshTransport } from '../../../cli/platform/transport.ts';
 import { openSsh } from '../../../cli/commands/cluster/platform/ssh.ts';
+import { LocalCallers } from '../../../node/httpapi/adapter/local-callers.ts';
 import { FakeDaemon } from '../../lib/fakes/fake-daemon.ts';
 import { launcher, runShoal } from './lib/run.ts';
 
@@ -119,3 +120,20 @@ test.each(['this release', 'a release without dial-stdio'])(
     expect(digest(await buffer(output))).toBe(digest(sent));
   },
 );
+
+test('every request of a connection has the name of the user who logged in', async () => {
+  await program('shoal', `SUDO_USER=alice exec ${launcher} "$@"`);
+  const path = `${daemon.folder}/named.sock`;
+  const callers = new LocalCallers();
+  await using server = createServer((request, response) => {
+    response.end(JSON.stringify(callers.admit(request).actor));
+  });
+  await once(server.listen(path), 'listening');
+  using logins = new SshLogins(SHOAL_SSH);
+  using remote = new ApiClient(sshTransport(`ssh://web${path}`, logins));
+  using local = new ApiClient({ host: `unix://${path}` });
+  const actors = [];
+  for (const api of [remote, remote, local])
+    actors.push(await api.call({ method: 'GET', path: '/' }, signal));
+  expect(actors.map(({ name }) => name)).toEqual(['ssh:alice', 'ssh:alice', 'local']);
+});
