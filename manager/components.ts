@@ -60,6 +60,7 @@ import { volumeHandlers } from './rpc/volume-handlers.ts';
 import { LocationGuard } from './volumes/backup/location-guard.ts';
 import type { LeaderWriterParts } from './leader/leader-writer.ts';
 import { OneOffDecider } from './releases/driver/one-off-decider.ts';
+import { PreviewExpiry } from './controlapi/previews/expiry-job.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -446,6 +447,10 @@ export class Components {
       volumes: (signal) => this.#volumes.lead(term, signal),
       images: (signal) =>
         keepImagesArchived({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, signal),
+      previews: (signal) =>
+        new PreviewExpiry({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, term).run(
+          signal,
+        ),
       location: (signal) => this.#locationGuard.claimAfterRestore(signal),
       'location owner': (signal) => this.#locationGuard.checkOwner(signal),
       notifications: (signal) =>

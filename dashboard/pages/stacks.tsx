@@ -13,6 +13,7 @@ import type { Cluster } from '../model/cluster.ts';
 import { compareNames, count } from '../model/format.ts';
 import { stackHref } from '../model/route.ts';
 import { releaseHealth, stackHealth } from '../model/stacks.ts';
+import { Expiry } from '../components/expiry.tsx';
 
 export function StacksPage({ cluster }: { readonly cluster: Cluster }): VNode {
   const search = useSignal('');
@@ -68,6 +69,11 @@ function StackRow({
     <tr>
       <td class="name">
         <a href={stackHref(Name)}>{Name}</a>
+        {stack.Preview && (
+          <div class="detail">
+            <Expiry preview={stack.Preview} />
+          </div>
+        )}
       </td>
       <td>
         <Badge health={stackHealth(stack, cluster)} />

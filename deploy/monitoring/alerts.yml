@@ -213,6 +213,13 @@ groups:
         annotations:
           summary: The latest release of stack {{ $labels.stack }} has failed or is stuck. Run shoal status.
 
+      - alert: ShoalPreviewStuck
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="preview-stuck"}[45s]))
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: The preview {{ $labels.stack }} cannot be removed. Run shoal status.
+
       - alert: ShoalAddressFailing
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="address-failing"}[45s]))
         for: 2m

@@ -35,6 +35,7 @@ import {
 } from './stack.ts';
 import { volumesOfStack } from './stack-volumes.ts';
 import { pathWarning } from '../specs/path-warning.ts';
+import { isVisiblePreview, previewView } from './previews.ts';
 
 const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
   [ReleaseState.releaseRunning]: 'running',
@@ -48,7 +49,9 @@ const stateNames: Readonly<Record<ReleaseState, http.ReleaseStateName>> = {
 export function listStacks(view: StoreView): readonly http.StackSummary[] {
   const lasting = view.services().filter(({ current }) => current.spec.oneOff === undefined);
   const services = Map.groupBy(lasting, ({ current }) => stackOf(current.spec));
-  const releasing = view.rows(Table.stacks).filter((stack) => activeRelease(stack));
+  const releasing = view
+    .rows(Table.stacks)
+    .filter((stack) => activeRelease(stack) ?? isVisiblePreview(view, stack));
   return [...new Set([...services.keys(), ...releasing.map(({ id }) => id)])]
     .filter(Boolean)
     .toSorted(compareText)
@@ -95,6 +98,7 @@ function stackSummary(
     Name: name,
     Services: listed.toSorted((left, right) => compareText(left.Name, right.Name)),
     Release: stack && latest && releaseSummary(stack, latest),
+    Preview: stack?.releases.preview && previewView(view, stack.releases.preview),
   };
 }
 

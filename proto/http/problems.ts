@@ -35,6 +35,7 @@ export const problemKinds = {
   'global-service-empty': 'warning',
   'release-failed': 'warning',
   'release-stuck': 'warning',
+  'preview-stuck': 'warning',
   'rollback-image-missing': 'warning',
   'files-missing': 'warning',
   'files-conflict': 'warning',

@@ -144,7 +144,7 @@ export const shoalRoutes = {
   /** Lists the secrets and configs with the services that use them, and without their data. */
   'GET /shoal/secrets': { role: 'read-only' } as Route<readonly SecretUsage[]>,
 
-  /** Lists the stacks that have services or a release in progress. */
+  /** Lists the stacks that have services or a release in progress, and the previews. */
   'GET /shoal/stacks': reader as Route<readonly stacks.StackSummary[]>,
   /** One stack with its releases. A removed stack is found for as long as its volumes were kept. */
   'GET /shoal/stacks/:name': reader as Route<stacks.Stack>,
@@ -171,6 +171,8 @@ export const shoalRoutes = {
     stacks.RollbackRequest,
     stacks.ReleaseStart
   >,
+  /** Makes a preview an ordinary stack; 409 once its removal has begun. It is idempotent. */
+  'POST /shoal/stacks/:name/keep': { ...operator, status: 204 } as Route<void>,
   /** Removes a stack with its releases. `volumes` deletes its data too, except the comma-separated volumes of `keep`, and needs the admin role. */
   'DELETE /shoal/stacks/:name': operator as Route<
     stacks.StackRemoval,

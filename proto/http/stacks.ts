@@ -1,4 +1,5 @@
 import type { OneOffOptions } from './one-offs.ts';
+import type { PlannedPreview, StackPreview } from './previews.ts';
 import type { ReleaseRequest } from './release-request.ts';
 
 /** The options of everything that starts a release. */
@@ -35,6 +36,8 @@ export interface PlannedPath {
 export interface DeployRequest extends ReleaseRequest, ReleaseOptions {
   /** Removes the stack's other services once the release has succeeded. */
   readonly Prune?: boolean | undefined;
+  /** Makes a new stack a preview, or changes a preview's lifetime. A daemon before 0.4.0 ignores it, and its plan has no `Preview`. */
+  readonly ExpiresSeconds?: number | undefined;
   /** For a one-off and its plan, whose request has exactly one service. It needs the admin role. */
   readonly OneOff?: OneOffOptions | undefined;
   readonly Origin?: StackOrigin | undefined;
@@ -88,6 +91,7 @@ export interface StackPlan {
   readonly SupportsSharing?: boolean | undefined;
   /** The daemon knows a service's `RegistryAuth`. */
   readonly SupportsRegistryAuth?: boolean | undefined;
+  readonly Preview?: PlannedPreview | undefined;
   readonly Questions: readonly { readonly ID: string; readonly Text: string }[];
   /** A release is refused unless this is empty. */
   readonly Errors: readonly PlanNote[];
@@ -230,6 +234,7 @@ export interface StackSummary {
   }[];
   /** The latest release. */
   readonly Release?: ReleaseSummary | undefined;
+  readonly Preview?: StackPreview | undefined;
 }
 
 export interface Stack extends StackSummary {

@@ -36,6 +36,8 @@ export interface Project {
   }[];
   readonly externalVolumes: readonly string[];
   readonly prune: boolean;
+  /** Makes the stack a preview with this lifetime. */
+  readonly lifetimeMs?: number | undefined;
   /** Present if the only service is to run as a one-off. */
   readonly oneOff?: OneOffOptions | undefined;
   readonly origin?: StackOrigin | undefined;
@@ -125,6 +127,7 @@ export interface StackApi {
     stack: string,
     request: http.RollbackRequest,
   ): Promise<http.ReleaseStart>;
+  keep(context: RequestContext, stack: string): Promise<void>;
   remove(
     caller: ReleaseCaller,
     stack: string,

@@ -34,6 +34,7 @@ import { bounded, describeCopies } from './inventory.ts';
 import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.ts';
 import { SlowWalks, walkKey } from './slow-walks.ts';
 import { isHostPath, isTaskOf, mounts } from './users.ts';
+import { previewLabel } from '../../common/pure/previews.ts';
 
 /** How long a node walks its volumes for one request. Sizes that take longer are left out. */
 export const volumeMeasureMs = 5_000;
@@ -77,6 +78,7 @@ export class VolumeServer implements NodeVolumesServer {
     const volumes = names.length === 0 ? await host.list(signal) : await this.#find(names, signal);
     const { kept } = bounded(await describeCopies({ host, nodeId }, volumes, signal), listedBytes);
     const replaced = new Map(volumes.map((volume) => [volume.name, replacedTrees(volume)]));
+    const previews = new Map(volumes.map(({ name, labels }) => [name, labels[previewLabel]]));
     const usages = await this.#usages(
       measure ? [volumes, ...replaced.values()].flat() : [],
       signal,
@@ -87,6 +89,7 @@ export class VolumeServer implements NodeVolumesServer {
       copies: kept.map((copy) =>
         newCopyDetails({
           copy,
+          previewId: previews.get(copy.name) ?? '',
           usage: usages.get(copy.name),
           digest: digests.get(copy.name),
           activity: copies.activityOf(copy.name),
@@ -121,7 +124,7 @@ export class VolumeServer implements NodeVolumesServer {
 
   /** A copy that is already gone is not an error, so a request can be repeated. */
   async removeVolume(
-    { name, onlyStale, onlyRecord }: RemoveVolumeRequest,
+    { name, onlyStale, onlyRecord, onlyPreviewId }: RemoveVolumeRequest,
     { signal }: ServerCall,
   ): Promise<RemoveVolumeResponse> {
     const { copies } = this.#parts;
@@ -134,6 +137,7 @@ export class VolumeServer implements NodeVolumesServer {
       // An outdated request is refused before it can disturb a starting task.
       if (volume && onlyStale) await this.#requireStale(volume, onlyStale, hold.signal);
       if (volume && onlyRecord) requireRecord(volume, onlyRecord);
+      if (onlyPreviewId) await this.#requireOfPreview(name, volume, onlyPreviewId, hold.signal);
       await hold.excludeContainers();
       // A task that has just ended may have written since the first check.
       if (volume && onlyStale) await this.#requireStale(volume, onlyStale, hold.signal);
@@ -218,6 +222,21 @@ export class VolumeServer implements NodeVolumesServer {
     );
     signal.throwIfAborted();
     return usages;
+  }
+
+  /** @throws ShoalError with the field `isForeign` if the copy is to outlast the preview */
+  async #requireOfPreview(
+    name: string,
+    volume: HostVolume | undefined,
+    id: string,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const { copies, nodeId } = this.#parts;
+    const users = (await copies.host.users(signal)).filter((user) => mounts(user, name));
+    if (volume?.labels[previewLabel] === id && users.every((user) => isTaskOf(user, nodeId)))
+      return;
+    const text = `volume ${name} does not belong to the preview alone`;
+    throw new ShoalError('failedPrecondition', text, { fields: { isForeign: true } });
   }
 
   async #requireStale(volume: HostVolume, request: CopyRecord, signal: AbortSignal): Promise<void> {

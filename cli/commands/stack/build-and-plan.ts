@@ -4,6 +4,7 @@ import { callRoute } from '../shoal-api.ts';
 import { withImageHints } from './image-hints.ts';
 import type { ProjectImages } from './images.ts';
 import { checkSharingSupport } from './older-sharing.ts';
+import { checkPreviewSupport } from './previews.ts';
 import type { PreparedProject } from './project.ts';
 import { checkLoginSupport } from './registry-auth.ts';
 
@@ -26,6 +27,7 @@ export async function buildAndPlan(
     const input = { name, body: images.withPending({ ...body, PendingTrees }) };
     const plan = await callRoute(context, 'POST /shoal/stacks/:name/plan', input, signal);
     checkSharingSupport(body, plan);
+    checkPreviewSupport(body, plan);
     checkLoginSupport(body, plan);
     return await withImageHints(images, { plan, body }, signal);
   };

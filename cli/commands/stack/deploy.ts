@@ -29,9 +29,11 @@ import { SnapshotOffer, type OfferFlags } from './snapshot-offer.ts';
 import { buildAndPlan } from './build-and-plan.ts';
 import { withLogins } from './registry-auth.ts';
 import { preferredNodes } from './preferred-nodes.ts';
+import { checkNotExpired, expiresSeconds } from './previews.ts';
 
 export interface DeployFlags extends ComposeOptions, OfferFlags {
   readonly prune?: boolean;
+  readonly expires?: string;
   readonly pull?: boolean;
   /** True builds every image, and false none. */
   readonly build?: boolean | undefined;
@@ -79,6 +81,7 @@ export async function runDeploy(
     ...request,
     Services: await servicesOf(args, prepared, signal),
     Prune: flags.prune,
+    ExpiresSeconds: expiresSeconds(flags.expires),
     Origin: disk.origin(project.directory),
     NamedByFolder: project.isNamedByFolder,
     PathClasses: prepared.classes,
@@ -105,6 +108,7 @@ export async function runDeploy(
     signal,
   );
   if (consent === undefined) return plan;
+  if (known.Preview) await checkNotExpired(context, name, signal);
   const accepted = { name, body: { ...body, ...consent, Basis: plan.Basis } };
   const started = await callRoute(
     context,
@@ -204,7 +208,7 @@ async function remembered(
   context: CommandContext,
   name: string,
   signal: AbortSignal,
-): Promise<Pick<Stack, 'PathClasses' | 'Volumes' | 'Services'>> {
+): Promise<Pick<Stack, 'PathClasses' | 'Volumes' | 'Services' | 'Preview'>> {
   const stack = await getStack(context, name, signal);
   if (stack === undefined) return { PathClasses: {}, Volumes: [], Services: [] };
   const PathClasses = await withLostData(context, name, stack.PathClasses, signal);

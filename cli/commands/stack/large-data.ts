@@ -47,6 +47,10 @@ export async function planLargeData(
       );
     const fate = checked.OperationID === '' ? 'goes to' : 'has already been uploaded to';
     context.err(`  ${printable(`${path} (${humanBytes(source.size)}) ${fate} ${checked.Node}`)}\n`);
+    if (plan.Preview)
+      context.err(
+        `! volume ${printable(name)} is imported before the release, so it outlasts the preview\n`,
+      );
     imports.push({ query, checked, source });
   }
   return imports;

@@ -26,6 +26,10 @@ export function addStackVerbs(program: Command, { run, lazy }: VerbPorts): void 
     .argument('[stack]', "name of the stack; else the project's");
   lazy.add(program, deploy, () => {
     addImageOptions(addReleaseOptions(addComposeOptions(deploy)))
+      .option(
+        '--expires <duration>',
+        'make a new stack a preview: remove it and its new volumes this long after its last deploy',
+      )
       .option('--prune', "remove the stack's services that the project no longer has")
       .option('--pull', "look every image's tag up again")
       .option('--restore', 'first restore the volumes that would start empty from their snapshots')
@@ -112,6 +116,14 @@ function addWriteVerbs(stack: Command, run: RunBody): void {
     .action(async (name: string, to: string | undefined, flags: ReleaseFlags) => {
       const { runStackRollback } = await import('./stacks.ts');
       await run((context, signal) => runStackRollback(context, { name, to, flags }, signal));
+    });
+  stack
+    .command('keep')
+    .description('make a preview an ordinary stack, which does not expire')
+    .argument('<stack>', 'name of the stack')
+    .action(async (name: string) => {
+      const { runStackKeep } = await import('./previews.ts');
+      await run((context, signal) => runStackKeep(context, name, signal));
     });
   stack
     .command('rm')

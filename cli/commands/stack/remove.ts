@@ -5,6 +5,7 @@ import { CliError, type CommandContext } from '../context.ts';
 import { adviseOnOutage, isOutage } from '../outage.ts';
 import { callRoute } from '../shoal-api.ts';
 import { type Observation, waitFor } from '../waiter.ts';
+import { expiryText } from './render/previews.ts';
 
 /** How long after an outage a volume that stays is tried again, because its node may still be reconnecting. */
 const reconnectMs = 20_000;
@@ -50,6 +51,10 @@ export async function runStackRm(
     ...removal.RemovedVolumes.map((volume) => `removed volume ${volume}`),
     ...removal.KeptVolumes.map((volume) => `kept volume ${volume}`),
   ];
+  if (stack.Preview?.State === 'active' && removal.KeptVolumes.length > 0)
+    lines.push(
+      `the volumes that this preview created are deleted ${expiryText(stack.Preview, context.clock.wallMs())}, unless you run "shoal stack keep ${name}"`,
+    );
   context.out(lines.map((line) => `${printable(line)}\n`).join(''));
   if (removal.Warnings.length > 0)
     throw new CliError(removal.Warnings.map((line) => printable(line)).join('\n'));

@@ -17,6 +17,7 @@ import { StackActions } from './actions.tsx';
 import { AddressesCard } from './addresses.tsx';
 import { ProgressCard } from './progress.tsx';
 import { ReleasesCard } from './releases.tsx';
+import { Expiry } from '../../components/expiry.tsx';
 
 export function StackPage({
   cluster,
@@ -50,6 +51,19 @@ function FoundStack({
       subtitle={`Stack of ${count(services.length, 'service')}`}
       actions={!isInProgress(latest) && <StackActions name={name} services={services} />}
     >
+      {stack.Preview && (
+        <p class="notice warn">
+          <span>
+            <Expiry preview={stack.Preview} />. The volumes that it created are deleted with it.
+            {stack.Preview.State !== 'removing' && (
+              <>
+                {' '}
+                To keep it, run <code>shoal stack keep {name}</code>.
+              </>
+            )}
+          </span>
+        </p>
+      )}
       {latest && isInProgress(latest) && <ProgressCard name={name} release={latest} />}
       <Card title="Services">
         {services.length === 0 ? <Empty>No services.</Empty> : <ServiceTable services={services} />}

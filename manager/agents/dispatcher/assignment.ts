@@ -21,6 +21,7 @@ import { inPlaceOf } from './in-place.ts';
 import { requestDrainOf } from './request-drain.ts';
 import { isDeployed } from '../../specs/deployed.ts';
 import { readinessChecksOf } from './readiness.ts';
+import { withPreviewLabel } from './preview-label.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -62,7 +63,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     operatorVolumes: spec.operatorVolumes,
     volumesToSeed: volumesToSeed(view, task),
   });
-  return withSharing(view, task, withIdentity(view, task, assignment));
+  return withPreviewLabel(view, withSharing(view, task, withIdentity(view, task, assignment)));
 }
 
 function volumesOf(view: StoreView, task: TaskRow): AssignedVolume[] {

@@ -174,7 +174,7 @@ export function holderOf({ id, status }: NodeRow): ImageHolder {
   return newImageHolder({ nodeId: id, hostname, down: status.state === NodeState.nodeDown });
 }
 
-function rewrite(
+export function rewrite(
   row: PushedImageRow,
   versions: readonly ImageVersion[],
 ): Pick<Change<void>, 'reads' | 'ops'> {

@@ -23,6 +23,7 @@ import {
   stalePlan,
   type StagingParts,
 } from './staging.ts';
+import { isExpired } from '../../releases/previews.ts';
 
 /** @throws ShoalError `conflict` if a new plan may succeed */
 export async function storeOneOff(
@@ -48,7 +49,8 @@ export async function storeOneOff(
         'unavailable',
         'the cluster is still being restored: see "shoal status"',
       );
-    if (stack?.releases.lock !== undefined) throw new ShoalError('conflict', busyText(stack) ?? '');
+    if (stack?.releases.lock !== undefined || isExpired(stack))
+      throw new ShoalError('conflict', busyText(stack) ?? '');
   };
   const known = parts.proposer.view.row(Table.stacks, name);
   try {

@@ -71,6 +71,8 @@ export interface Planned {
   readonly plan: StackPlan;
   readonly services: readonly ServicePlan[];
   readonly creations: PlanDraft['creations'];
+  /** The value of `--expires`. */
+  readonly lifetimeMs?: number | undefined;
 }
 
 /** Changes with every release of the stack, and with every change to a spec of its services. */

@@ -27,7 +27,8 @@ import { endSeedChange } from '../../trees/tree-changes.ts';
 import { objectsOfStack } from './cleanup.ts';
 import { checkNothingNew, isStored } from './contents.ts';
 import { errorText } from './draft.ts';
-import { putMemory, StackLock, stagingChange, type StagingParts } from './staging.ts';
+import { busyText, putMemory, StackLock, stagingChange, type StagingParts } from './staging.ts';
+import { isExpired } from '../../releases/previews.ts';
 
 /** How long a removal waits for the tasks to stop before it removes volumes, and how often it looks. */
 const taskStopMs = 35_000;
@@ -59,6 +60,7 @@ export async function removeStack(
   for (const { id } of servicesOfStack(view, stack)) await caller.authorizeRemoval(id);
   const lock = new StackLock(parts, caller.context, stack, lockPrefix);
   const prepare = (now: StoreView, row: StackRow | undefined): [] => {
+    if (isExpired(row)) throw new ShoalError('conflict', busyText(row) ?? '');
     if (resumed) checkNothingNew(now, stack, resumed);
     const held = row?.releases.lock;
     if (held === undefined || (resumed && held.id.startsWith(lockPrefix))) return [];
@@ -116,7 +118,11 @@ export async function removeStack(
 }
 
 /** Drops the removed volumes from the stack's slots. An inherited host name stays, because a host path may have data under it. */
-function forgetVolumes(view: StoreView, stack: string, kept: readonly string[]): readonly Op[] {
+export function forgetVolumes(
+  view: StoreView,
+  stack: string,
+  kept: readonly string[],
+): readonly Op[] {
   return view.rowsBy(Table.slots, stackKey(stack)).map(({ id, identity }) => {
     const volumes = identity.volumes.filter(({ name }) => kept.includes(name));
     if (volumes.length === 0 && identity.hostname === '') return deleteOp(Table.slots, id);
@@ -157,21 +163,25 @@ function noteKept(warnings: string[], what: string, error: unknown): false {
   return false;
 }
 
+/** True while a task of a removed service still runs on a node that is up. */
+export function hasStoppingTasks(view: StoreView, stack: string): boolean {
+  return [...view.servicesWithTasks()]
+    .filter((id) => view.row(Table.services, id) === undefined)
+    .flatMap((id) => view.tasksOfService(id))
+    .some(
+      (task) =>
+        stackOf(task.revision.spec) === stack && !isOver(task) && !isDown(view.node(task.nodeId)),
+    );
+}
+
 async function awaitTasks(parts: RemovalParts, stack: string, signal: AbortSignal): Promise<void> {
   const {
     clock,
     proposer: { view },
   } = parts;
-  const isStopping = (): boolean =>
-    [...view.servicesWithTasks()]
-      .filter((id) => view.row(Table.services, id) === undefined)
-      .flatMap((id) => view.tasksOfService(id))
-      .some(
-        (task) =>
-          stackOf(task.revision.spec) === stack && !isOver(task) && !isDown(view.node(task.nodeId)),
-      );
   const untilMs = clock.nowMs() + taskStopMs;
-  while (isStopping() && clock.nowMs() < untilMs) await clock.sleep(taskPollMs, signal);
+  while (hasStoppingTasks(view, stack) && clock.nowMs() < untilMs)
+    await clock.sleep(taskPollMs, signal);
 }
 
 /** A volume without a home has independent copies, which are removed one by one. */

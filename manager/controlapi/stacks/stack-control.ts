@@ -57,6 +57,7 @@ import { planPreferredHomes, preferredPaths } from './plan-homes.ts';
 import { withOwnPreferences } from '../limits/project.ts';
 import { requireStack } from '../limits/refusal.ts';
 import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
+import { keepChange, planWithPreview, renewChange } from '../previews/plan-preview.ts';
 
 const timeoutSecondsDefault = 600;
 const keyBytes = 32;
@@ -228,6 +229,11 @@ export class StackControl implements StackApi {
     return removal;
   }
 
+  async keep(context: RequestContext, stack: string): Promise<void> {
+    if ((await this.get(context, stack)).Preview === undefined) return;
+    await submitAnyway(this.#parts, context, (view) => keepChange(view, stack));
+  }
+
   async #fresh({ signal }: RequestContext): Promise<StoreView> {
     await this.#parts.proposer.barrier(signal);
     return this.#parts.proposer.view;
@@ -357,6 +363,10 @@ export class StackControl implements StackApi {
     } finally {
       scratch.close();
     }
+    if (project?.oneOff === undefined) {
+      const deploy = { ...planned, lifetimeMs: project?.lifetimeMs };
+      planned = { ...deploy, plan: planWithPreview(proposer.view, deploy, this.#nowMs()) };
+    }
     return await checkedPlan(this.#nodes(caller.context), caller, planned, project);
   }
 
@@ -378,6 +388,10 @@ export class StackControl implements StackApi {
     checkAccepted(checked, options);
     checkAcceptedPaths(plan, options.HostPaths);
     if (plan.Unchanged) {
+      if (plan.Preview)
+        await submitChange(this.#parts, context, (view) =>
+          renewChange(view, checked, this.#nowMs()),
+        );
       await this.#remember(context, plan.Stack, checked);
       return { Plan: plan };
     }

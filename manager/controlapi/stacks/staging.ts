@@ -49,6 +49,8 @@ import type { Naming } from './plan-objects.ts';
 import { isRestorable, type ServicePlan } from './plan-service.ts';
 import { basisOf, type Planned } from './plan.ts';
 import { isRestoring } from '../../store/cluster-restore.ts';
+import { isExpired } from '../../releases/previews.ts';
+import { nextPreview } from '../previews/plan-preview.ts';
 
 /** The leader takes a lock away after this time. A request that holds one ends sooner. */
 export const lockMs = 90_000;
@@ -79,6 +81,8 @@ const actions: Readonly<Record<ServicePlan['action'], PartAction>> = {
 
 /** Says why no release can start now; undefined if one can. */
 export function busyText(stack: StackRow | undefined): string | undefined {
+  if (isExpired(stack))
+    return `the preview ${stack?.id} has expired and is being removed: try again in a moment, or see "shoal status"`;
   if (stack?.releases.lock !== undefined)
     return `another request is changing the stack ${stack.id}: try again in a moment`;
   const active = activeRelease(stack);
@@ -279,6 +283,7 @@ function startChange(
     services.map(({ spec }) => spec),
   );
   const history = [...stack.releases.history, release];
+  const preview = nextPreview(view, staged, begun.startedAtMs, begun.id);
   const back = rollbackTo === 0 ? '' : ` as a rollback to release ${rollbackTo}`;
   return {
     reason: reasonAs('releaseStart', release.number, stack.id, back, release.summary),
@@ -286,7 +291,7 @@ function startChange(
     claims: [],
     ops: [
       putMemory(stack, { nameKey: key, volumes, pathClasses, pathStates, origin }),
-      putReleases(stack, { history, lock: undefined }),
+      putReleases(stack, { history, preview, lock: undefined }),
     ],
     result: release.number,
   };

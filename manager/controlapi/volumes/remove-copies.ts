@@ -7,7 +7,7 @@ import { describeVolume } from '../../volumes/rules/policy.ts';
 import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
 
 /** How long a manager waits for a node to remove a volume. With `volumeInspectMs` it is less than `clientAnswerMs`. */
-const volumeRemoveMs = 45_000;
+export const volumeRemoveMs = 45_000;
 
 export function listedCopies({ Name, Copies }: ClusterVolume): readonly ListedCopy[] {
   return Copies.map((copy) => ({ ...copy, Volume: Name }));

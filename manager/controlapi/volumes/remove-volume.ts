@@ -110,7 +110,7 @@ async function removeWhole(
   return { Removed: [...home, ...rest.Removed], Kept: plan.Kept, Failed: rest.Failed };
 }
 
-function forgetChange(view: StoreView, { id, home }: VolumeRow): Change<void> {
+export function forgetChange(view: StoreView, { id, home }: VolumeRow): Change<void> {
   const now = volumeRow(view, id);
   if (now !== undefined && now.home.nodeId !== home.nodeId)
     throw new ShoalError('conflict', `${describeVolume(id)} got another home during its removal`);

@@ -22,6 +22,7 @@ import { serviceFindings } from './services.ts';
 import { volumeFindings } from './volumes.ts';
 import { outputIn } from '../../../common/pure/private-text.ts';
 import { groupFindings } from './groups.ts';
+import { previewFindings } from './previews.ts';
 
 /** The checks that take one step each. */
 const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
@@ -35,6 +36,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   routeFindings,
   refusalFindings,
   releaseFindings,
+  previewFindings,
   treeFindings,
   missingImageFindings,
   networkFindings,

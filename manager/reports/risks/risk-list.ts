@@ -15,6 +15,7 @@ import { managerRisks } from './managers.ts';
 import { pauseRisks } from './pauses.ts';
 import { repositoryRisks } from './repository.ts';
 import { tiedReplicaRisks } from './tied-replicas.ts';
+import { expiringVolumes } from '../../volumes/rules/previews.ts';
 
 const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   clearTrafficRisks,
@@ -39,8 +40,10 @@ export function* findRisks(
   if (isRehearsal(view)) return new Map();
   const sources = { view, nowMs, volumes: backupCoverage(view) };
   const found = yield* mapInSteps(checks, (check) => check(sources));
+  const expiring = expiringVolumes(view);
   const byId = new Map<string, RiskFinding>();
   for (const finding of found.flat().toSorted(compareFindings)) {
+    if (finding.subject.Type === 'volume' && expiring.has(finding.subject.Name)) continue;
     const id = riskId(finding.kind, finding.subject.Name);
     if (!byId.has(id)) byId.set(id, finding);
   }

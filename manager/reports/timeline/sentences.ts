@@ -141,6 +141,11 @@ const byForm: Readonly<Record<FormOf<'change'>, Template>> = {
   releaseStart: ['release {1} of stack {2} started{3} for {4}', 'release-start'],
   releaseProgress: ['release {1} of stack {2}{3}', 'release-progress'],
   stackRemove: ['stack {1} was removed', 'stack-remove'],
+  previewExpire: ['preview {1} expired, and its removal began', 'preview-expire'],
+  previewRemove: ['stack {1} was removed, and these volumes were kept: {2}', 'stack-remove'],
+  previewImage: ['the versions of image {2} that were pushed for {1} were removed', 'image-remove'],
+  previewRenew: ['a deploy without changes postponed the expiry of preview {1}', 'preview-renew'],
+  previewKeep: ['stack {1} is no longer a preview', 'preview-keep'],
   stackRequestExpired: [
     'an unfinished request to change stack {1} expired',
     'stack-request-expired',

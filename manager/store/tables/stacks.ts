@@ -66,8 +66,9 @@ export const stacks: TableDescription<StackRow, Stack> = plainTable({
       property: 'releases',
       versionProperty: 'lifecycleVersion',
       empty: newStackReleases,
-      levelOf: ({ history }: StackReleases) =>
+      levelOf: ({ history, preview }: StackReleases) =>
         levelNeeded({
+          previews: preview !== undefined,
           stackOrigins: history.some(({ origin }) => origin !== undefined),
           clientVerdicts: history.some(
             ({ tally }) => tally && tally.unanswered + tally.clientErrors > 0,

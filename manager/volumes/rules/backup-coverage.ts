@@ -15,6 +15,7 @@ import { storageService } from './own-storage.ts';
 import { isHostPath } from './policy.ts';
 import { isDisposableVolume } from './slots.ts';
 import { servicesWithMounts, slotUsesOf } from './users.ts';
+import { expiringVolumes } from './previews.ts';
 
 /** The wait before a first backup, in which a new database initializes and a user can opt out. */
 const firstBackupMs = 60_000;
@@ -23,6 +24,7 @@ const firstBackupMs = 60_000;
 export const exclusions: Readonly<Record<Exclusion, string>> = {
   optedOut: `its service has ${BackupLabel.schedule}=none`,
   disposable: 'it is disposable',
+  preview: 'it is deleted with its preview',
   system: 'it belongs to the operating system',
   repository: 'it holds the backup repository',
   notWritten: 'no service writes to it',
@@ -33,6 +35,7 @@ export const exclusions: Readonly<Record<Exclusion, string>> = {
 type Exclusion =
   | 'optedOut'
   | 'disposable'
+  | 'preview'
   | 'system'
   | 'repository'
   | 'notWritten'
@@ -70,12 +73,14 @@ export function backupCoverage(view: StoreView): readonly Coverage[] {
     .flatMap((slot) => slot.uses.filter(isBound).map((use) => ({ ...use, service: slot.service })))
     .toSorted((left, right) => Number(left.isReadOnly) - Number(right.isReadOnly));
   const byVolume = Map.groupBy(uses, ({ name }) => name);
+  const expiring = expiringVolumes(view);
   return volumes.map((volume) => {
     const { schedule: own = '', mode = 'pause' } = sources.get(volume.id)?.[0] ?? {};
     const users = byVolume.get(volume.id) ?? [];
     // A backup would pause the server to which it uploads.
     const isStorage = users.some(({ service, isReadOnly }) => service === storage && !isReadOnly);
-    const exclusion = isStorage ? 'repository' : exclusionOf(view, volume, users);
+    const usual = expiring.has(volume.id) ? 'preview' : exclusionOf(view, volume, users);
+    const exclusion = isStorage ? 'repository' : usual;
     const schedule = own || (exclusion === undefined ? byDefault : '');
     const services = [...new Set(users.map(({ service }) => service))];
     return { volume, schedule, isOwn: own !== '', exclusion, mode, services };

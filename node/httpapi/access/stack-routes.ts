@@ -99,6 +99,7 @@ export const stackRules: Readonly<Record<string, StackRule>> = {
   'POST /shoal/stacks/:name/builds/platform': ofStack,
   'POST /shoal/stacks/:name/builds/find': ofStack,
   'POST /shoal/stacks/:name/builds/record': ofStack,
+  'POST /shoal/stacks/:name/keep': ofStack,
   'DELETE /shoal/stacks/:name': ofStack,
   'POST /shoal/stacks/:name/plan': ofStack,
   'POST /shoal/stacks/:name/releases': ofStack,

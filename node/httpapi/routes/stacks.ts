@@ -102,6 +102,9 @@ function removalRoutes(
     return stacks().remove(callerOf(call), name, withVolumes, { resumed, spared });
   };
   return [
+    shoalRoute('POST /shoal/stacks/:name/keep', ({ context, params }) =>
+      stacks().keep(context, params.name),
+    ),
     shoalRoute('DELETE /shoal/stacks/:name', (call) => remove(call, call.params.name), slow),
     shoalRoute(
       'POST /shoal/stacks/:name/resume-removal',

@@ -13,6 +13,7 @@ import { readNetworkSpec } from './network-reader.ts';
 import { readSecretInput } from './secret.ts';
 import { readServiceSpec } from './service-spec-reader.ts';
 import { readGroup } from './group-reader.ts';
+import { previewSecondsMax } from '../../../common/pure/previews.ts';
 
 /** Services, networks, secrets or configs of one release. One change set starts it, and one prunes. */
 const objectsMax = 200;
@@ -68,6 +69,7 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     files: [...each('Secrets', fileReader('secret')), ...each('Configs', fileReader('config'))],
     externalVolumes: body.texts('ExternalVolumes'),
     prune: body.flag('Prune'),
+    lifetimeMs: readLifetimeMs(body),
     oneOff: readOneOff(body.child('OneOff'), names.size),
     origin: readOrigin(body.child('Origin')),
     isNamedByFolder: body.flag('NamedByFolder'),
@@ -78,6 +80,13 @@ export function readProject(body: JsonFields, describe: (error: ShoalError) => s
     pendingTrees: body.texts('PendingTrees'),
     errors,
   };
+}
+
+function readLifetimeMs(body: JsonFields): number | undefined {
+  const seconds = body.optionalCount('ExpiresSeconds');
+  if (seconds === undefined) return undefined;
+  if (seconds >= 1 && seconds <= previewSecondsMax) return 1000 * seconds;
+  throw new ShoalError('invalidArgument', `ExpiresSeconds must be from 1 to ${previewSecondsMax}`);
 }
 
 function readOneOff(fields: JsonFields | undefined, services: number): Project['oneOff'] {

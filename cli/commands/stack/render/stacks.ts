@@ -12,6 +12,7 @@ import type {
 import { humanAgo } from '../../../render/age.ts';
 import { renderList } from '../../../render/format.ts';
 import { compareNatural, printable } from '../../../render/text.ts';
+import { expiryText, previewLines } from './previews.ts';
 
 interface ListOptions {
   /** Wall time. */
@@ -38,6 +39,8 @@ const downtimes: Readonly<Record<PlannedService['Downtime'], string>> = {
 
 /** One line a service, then the plan's warnings. */
 export function renderPlan({
+  Stack,
+  Preview,
   Services,
   Groups = [],
   Creates,
@@ -51,6 +54,7 @@ export function renderPlan({
     ...HostPaths.map(hostPathText),
     ...Groups.flatMap(groupLines),
     ...folded(Warnings).map((warning) => `! ${noteText(warning)}`),
+    ...previewLines(Stack, Preview),
   ];
   return lines.map((line) => `${printable(line)}\n`).join('');
 }
@@ -110,16 +114,19 @@ export function renderStackList(
   stacks: readonly StackSummary[],
   { nowMs, format }: ListOptions,
 ): string {
+  const hasExpiry = stacks.some(({ Preview }) => Preview) || format?.includes('Expires') === true;
   const rows = stacks
     .toSorted((left, right) => compareNatural(left.Name, right.Name))
-    .map(({ Name, Services, Release }) => [
+    .map(({ Name, Services, Release, Preview }) => [
       Name,
       String(Services.length),
       String(Release?.Number ?? ''),
       Release?.State ?? '',
       Release ? humanAgo(parseRfc3339(Release.StartedAt) ?? 0, nowMs) : '',
+      ...(hasExpiry ? [expiryText(Preview, nowMs)] : []),
     ]);
-  return renderList(['Name', 'Services', 'Release', 'State', 'Started'], rows, format);
+  const fields = ['Name', 'Services', 'Release', 'State', 'Started'];
+  return renderList(hasExpiry ? [...fields, 'Expires'] : fields, rows, format);
 }
 
 /** The table of `stack history`. */

@@ -1,0 +1,96 @@
+import { isShoalError } from '../../../common/pure/errors.ts';
+import { newRemoveVolumeRequest } from '../../../proto/gen/volumes.ts';
+import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
+import type { LeaderWriter } from '../../leader/leader-writer.ts';
+import type { ProposerPort } from '../../proposer/port.ts';
+import { nodeHasFeature } from '../../store/levels.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import { endSeedChange } from '../../trees/tree-changes.ts';
+import { activeOperation } from '../../volumes/rules/changes.ts';
+import { copyOn, nodeName } from '../../volumes/rules/copies.ts';
+import { pendingSeed } from '../../volumes/rules/file-trees.ts';
+import { whyOutlasts } from '../../volumes/rules/previews.ts';
+import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
+import { isStored } from '../stacks/contents.ts';
+import { refused } from '../volumes/checks.ts';
+import { volumeRemoveMs } from '../volumes/remove-copies.ts';
+import { forgetChange } from '../volumes/remove-volume.ts';
+import { askNodes, type VolumeParts } from '../volumes/survey.ts';
+import type { PreviewState } from './expiry-steps.ts';
+
+export interface RemovalParts extends Pick<VolumeParts, 'channelTo'> {
+  readonly proposer: ProposerPort;
+  readonly writer: LeaderWriter;
+  readonly signal: AbortSignal;
+}
+
+/**
+ * Deletes the copies of a volume that an expired preview has created. It is idempotent.
+ *
+ * @returns false if data stays
+ * @throws ShoalError if the removal must wait
+ */
+export async function expireVolume(
+  parts: RemovalParts,
+  state: PreviewState,
+  name: string,
+): Promise<boolean> {
+  const { proposer, writer, signal } = parts;
+  const { view } = proposer;
+  if (isNeeded({ ...state, view }, name)) return !isStored(view, name);
+  const row = volumeRow(view, name);
+  const home = view.nodes().find(({ id }) => id === row?.home.nodeId);
+  // If the home stays, so do the other copies.
+  if (home && !(await expireCopy(parts, state, name, home))) return false;
+  if (row) await writer.write((now) => forgetChange(now, row), signal);
+  await writer.write((now) => pendingSeed(now, name) && endSeedChange(now, name), signal);
+  const holders = view
+    .nodes()
+    .filter((node) => copyOn(node, name) ?? node.status.description?.volumes?.truncated)
+    .filter(({ id }) => id !== home?.id);
+  const outcomes = await Promise.allSettled(
+    holders.map((node) => expireCopy(parts, state, name, node)),
+  );
+  for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
+  return outcomes.every((outcome) => outcome.status === 'fulfilled' && outcome.value);
+}
+
+function isNeeded({ view, stack, preview }: PreviewState, name: string): boolean {
+  if (whyOutlasts(view, stack.id, preview, name) !== undefined) return true;
+  return slotsUsing(view, name).length > 0;
+}
+
+async function expireCopy(
+  parts: RemovalParts,
+  state: PreviewState,
+  name: string,
+  node: NodeRow,
+): Promise<boolean> {
+  const { proposer, channelTo, signal } = parts;
+  const wait = (why: string): Error =>
+    refused(`volume ${name} cannot be deleted on node ${nodeName(node)}: ${why}`);
+  const answers = await askNodes(parts, [node], { names: [name], measure: false }, signal);
+  const answer = answers.get(node.id) ?? [];
+  if (typeof answer === 'string') throw wait(answer);
+  // The checks below must see what began while the node was asked.
+  await proposer.barrier(signal);
+  const { view } = proposer;
+  if (isNeeded({ ...state, view }, name)) return false;
+  if (activeOperation(volumeRow(view, name))) throw wait('a move, restore or backup is running');
+  if (tasksMounting(view, name, node.id).length > 0) throw wait('a task still uses it');
+  const [details] = answer;
+  if (details === undefined) return true;
+  if (!nodeHasFeature(node.status.description?.levelMax ?? 0, 'previews'))
+    throw wait('it runs an older release of Shoal');
+  if (details.previewId !== state.preview.id) return false;
+  try {
+    const request = newRemoveVolumeRequest({ name, onlyPreviewId: state.preview.id });
+    const options = { signal, deadlineMs: volumeRemoveMs };
+    await nodeVolumesClient(channelTo(node.id)).removeVolume(request, options);
+    return true;
+  } catch (error) {
+    if (!isShoalError(error) || signal.aborted) throw error;
+    if (error.fields['isForeign'] === true) return false;
+    throw wait(error.message);
+  }
+}

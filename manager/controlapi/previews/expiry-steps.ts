@@ -1,0 +1,86 @@
+// The change sets that remove an expired preview. From the first to the last, the stack accepts no request.
+import { reasonAs } from '../../../common/pure/reason-formats.ts';
+import { newStackMemory, type Preview } from '../../../proto/gen/objects.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import type { Write } from '../../leader/leader-writer.ts';
+import { expiryMsOf, isVisiblePreview } from '../../releases/previews.ts';
+import { otherOwnerOf, volumesOfStack } from '../../releases/stack-volumes.ts';
+import {
+  activeRelease,
+  putReleases,
+  readReleases,
+  servicesOfStack,
+  stackOf,
+} from '../../releases/stack.ts';
+import { homeOf, putOp } from '../../store/ops.ts';
+import type { StackRow } from '../../store/tables/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import { isSuspended } from '../../volumes/rules/previews.ts';
+import { removeServiceChange } from '../services/service.ts';
+import { nextCleanup } from '../stacks/cleanup.ts';
+import { putMemory, stagingChange } from '../stacks/staging.ts';
+
+export interface PreviewState {
+  readonly view: StoreView;
+  readonly stack: StackRow;
+  readonly preview: Preview;
+}
+
+/** Begins the removal if it is due. A preview ends without one if `docker stack deploy` has reused its name after `stack rm`. */
+export function beginStep(
+  { view, stack, preview }: PreviewState,
+  nowMs: number,
+): Write | undefined {
+  const { id, releases } = stack;
+  if (preview.removingSinceMs > 0 || releases.lock || activeRelease(stack)) return undefined;
+  const reads = [readReleases(stack)];
+  if (releases.history.length === 0 && servicesOfStack(view, id).length > 0) {
+    const ops = [putReleases(stack, { preview: undefined })];
+    return { reason: reasonAs('previewKeep', id), reads, ops };
+  }
+  if (nowMs < expiryMsOf(preview)) return undefined;
+  if (isSuspended(view, preview) && isVisiblePreview(view, stack)) return undefined;
+  const ops = [
+    putMemory(stack, { volumes: volumesOfStack(view, id) }),
+    putReleases(stack, { history: [], preview: { ...preview, removingSinceMs: nowMs } }),
+  ];
+  return { reason: reasonAs('previewExpire', id), reads, ops };
+}
+
+/** Removes the next service, and then what the releases have stored. A service from after the expiry is not the preview's. */
+export function removalStep({ view, stack, preview }: PreviewState): Write | undefined {
+  const service = view
+    .services()
+    .filter(({ createdAtMs }) => createdAtMs <= preview.removingSinceMs)
+    .find(({ current }) => stackOf(current.spec) === stack.id);
+  return service ? removeServiceChange(view, service.id) : nextCleanup(view, stack, view.clusterMs);
+}
+
+export function obstacleStep(
+  { stack, preview }: PreviewState,
+  obstacle: string,
+): Write | undefined {
+  if (obstacle === preview.obstacle) return undefined;
+  const ops = [putReleases(stack, { preview: { ...preview, obstacle } })];
+  return { ...stagingChange(ops), reads: [readReleases(stack)] };
+}
+
+/** Frees the name. The stack remembers the kept volumes that have no other owner, as after `stack rm`. */
+export function lastStep({ view, stack }: PreviewState, kept: readonly string[]): Write {
+  const { id, memory } = stack;
+  const volumes = kept.filter((name) => otherOwnerOf(view, id, name) === undefined);
+  // A remembered data path is never uploaded again, so a new stack would start without its files.
+  const hasAll = volumes.length > 0 && memory.volumes.every((name) => kept.includes(name));
+  const value = { ...(hasAll ? memory : newStackMemory({ nameKey: memory.nameKey })), volumes };
+  return {
+    reason:
+      kept.length === 0
+        ? reasonAs('stackRemove', id)
+        : reasonAs('previewRemove', id, shortList(kept)),
+    reads: [readReleases(stack)],
+    ops: [
+      putOp({ ...homeOf.stackMemory, key: id }, { kind: 'stackMemory', value }),
+      putReleases(stack, { preview: undefined }),
+    ],
+  };
+}

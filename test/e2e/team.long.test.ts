@@ -1,0 +1,11 @@
+/** What a team does with one cluster. The groups share the hosts, and each removes its stacks, so `-t` can select one. */
+import { describe } from 'vitest';
+
+import { Cluster } from './lib/project-cluster.ts';
+import { previewSteps } from './team/preview-steps.ts';
+
+const cluster = new Cluster({});
+
+describe('previews', () => {
+  previewSteps(cluster);
+});

@@ -1,0 +1,77 @@
+import { mkdir, writeFile } from 'node:fs/promises';
+import { expect, test } from 'vitest';
+
+import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
+import { outputOf } from '../lib/clients.ts';
+import { patience, type Cluster } from '../lib/project-cluster.ts';
+
+const files = {
+  Dockerfile: `FROM ${busyboxImage}\nVOLUME /own\nCMD ["sh", "-c", "echo 1 >/data/x; exec sleep 9999"]\n`,
+  'key.txt': 'secret',
+  'compose.yaml': `
+services:
+  web:
+    build: .
+    stop_grace_period: 1s
+    secrets: [key]
+    volumes: ["data:/data", "old:/old", "lent:/lent"]
+    deploy: { placement: { constraints: [node.hostname == n3] } }
+secrets: { key: { file: key.txt } }
+volumes: { data: {}, old: {}, lent: {} }
+`,
+};
+
+export function previewSteps(cluster: Cluster): void {
+  const third = () => cluster.bed.host(3);
+  const engine = async (...args) => outputOf(await third().dockerOfEngine(...args));
+  const volumes = async () => (await engine('volume', 'ls', '-qf', 'name=pr-42')).split('\n');
+  const address = () => `${third().address}:2376`;
+  const inCi = (line) =>
+    cluster.must(
+      `SHOAL_HOST=tcp://${address()} SHOAL_TOKEN=$(cat ../pr.token) SHOAL_CA_FILE=../ca.pem ${cluster.bed.outside.join(' ')} ${line} 2>&1`,
+      'preview',
+    );
+
+  test('the plan and "stack ls" say what expires', async () => {
+    await third().stop();
+    await third().startDaemon({ '--api-addr': address() });
+    await cluster.swarm.settled();
+    await cluster.must(
+      "shoal ca >ca.pem; shoal token create -q --role operator --stack 'pr-*' pr >pr.token",
+    );
+    await mkdir(cluster.path('preview'));
+    for (const [name, text] of Object.entries(files))
+      await writeFile(cluster.path(`preview/${name}`), text);
+    for (const host of [cluster.bed.host(1), third()])
+      await loadBusyboxImage(host.engine.socketPath);
+    await engine('volume', 'create', '--label=com.docker.stack.namespace=pr-42', 'pr-42_old');
+    await engine('run', '--rm', '-v', 'pr-42_old:/old', busyboxImage, 'mkdir', '/old/precious');
+    const said = await inCi('shoal deploy pr-42 --expires 3d --yes');
+    console.log(said, await cluster.must('shoal stack ls; shoal risk ls')); //TMP
+    expect(said).toContain('volume pr-42_data is deleted then');
+    expect(said).toContain('volume pr-42_old stays: it existed before');
+    expect(await cluster.must('shoal stack ls')).toMatch(/pr-42 .* in [23] days/);
+    expect(await volumes()).toHaveLength(4);
+    await engine('create', '--name=borrower', '-v', 'pr-42_lent:/lent', busyboxImage);
+  }, 180_000);
+
+  test('the removal outlasts its node and its leader, and keeps the data of others', async () => {
+    await inCi('shoal deploy pr-42 --expires 10s --yes');
+    await third().kill();
+    await expect
+      .poll(() => cluster.run('shoal stack ls'), patience)
+      .toMatchObject({ stdout: expect.stringMatching(/pr-42 +0 .*removing/) });
+    expect(await volumes()).toHaveLength(4);
+    for (const host of [cluster.bed.host(1), cluster.bed.host(2)]) await host.kill();
+    await Promise.all(cluster.bed.hosts.map((host) => host.startDaemon()));
+    await expect.poll(() => cluster.must('shoal stack ls'), patience).not.toContain('pr-42');
+    expect(await volumes()).toEqual(['pr-42_lent', 'pr-42_old']);
+    console.log(await cluster.must('shoal timeline; shoal status || true'), await engine('images')); //TMP
+    expect(await cluster.must('shoal secret ls; shoal network ls; shoal image ls')).not.toContain(
+      'pr-42',
+    );
+    expect(await cluster.must('shoal timeline')).toContain('these volumes were kept: pr-42_lent');
+    await engine('rm', 'borrower');
+    await cluster.must('shoal stack rm --volumes --yes pr-42');
+  }, 240_000);
+}
