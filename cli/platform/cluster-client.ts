@@ -26,7 +26,7 @@ const freshMs = 1000;
 const readAttemptsMax = 3;
 
 /** POST requests that change nothing. */
-const queries = /^\/shoal\/(?:stacks\/[^/]+\/plan|trees\/missing)$/;
+const queries = /^\/shoal\/(?:stacks\/[^/]+\/(?:plan|builds\/(?:platform|find))|trees\/missing)$/;
 /** Requests that rely on what earlier ones have left in the manager's engine. */
 const enginePaths = /^(?:\/v[\d.]+)?\/(?:images|build|session|grpc|shoal\/images\/push)\b/;
 /** Other requests whose effect may depend on the node. */

@@ -190,9 +190,9 @@ test.for([{}, noProgram])('a failed build shows its output, without arguments', 
 test.for([
   ['its own', () => ({})],
   ["the manager's", noEngine],
-])('a Dockerfile that needs BuildKit builds on %s engine', async ([, env]) => {
+])('a Dockerfile that needs BuildKit builds on %s engine', async ([whose, env]) => {
   const run = 'RUN --mount=type=tmpfs,target=/t ["/base/busybox", "touch", "/mounted"]';
-  await write({ 'app/Dockerfile': `FROM shop-base AS last\n${run}\n` });
+  await write({ 'app/Dockerfile': `FROM shop-base AS last\n${run}\n# ${whose}\n` });
   // Debian's client has BuildKit built in; later ones need the buildx plugin.
   const client = { ...env(), PATH: `${noProgram.PATH}:/usr/bin` };
   outputOf(await deploy(client));

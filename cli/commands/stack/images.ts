@@ -88,8 +88,10 @@ export class ProjectImages implements Disposable {
     const [setup, due] = [this.#setup, this.#due()];
     if (setup?.site === undefined || due.length === 0) return;
     const parts = { ...this.#parts, ...setup, site: setup.site };
-    // A base that the cluster has is built only for the engine, and is not pushed.
-    const all = await buildImages(parts, withBases(due, setup.recipes), signal);
+    const needed = withBases(due, setup.recipes);
+    for (const { service } of needed.filter((one) => !due.includes(one)))
+      this.#say([printable(`${service} is built only as the base of another image, and not pushed`)]);
+    const all = await buildImages(parts, needed, signal);
     for (const built of all.filter(({ recipe }) => due.includes(recipe))) {
       const after = await readInputs(parts, built.recipe, signal);
       if (after.unknown === undefined) this.#say([cloneAdvice(parts, built.recipe) ?? []].flat());

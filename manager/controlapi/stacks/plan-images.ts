@@ -15,6 +15,9 @@ import { isPushed, pushedVersion, type ImageUser } from '../services/image.ts';
 import { serviceNamed } from '../services/service.ts';
 import { isImageReference } from '../validate/image-reference.ts';
 
+/** Stands for an image that is yet to be built. A plan does not show it. */
+export const unbuiltId: string = `sha256:${'0'.repeat(64)}`;
+
 type Doubt = Exclude<ImageAnswer, { kind: 'found' }>;
 
 export interface ImageChoice {
@@ -96,7 +99,7 @@ function pendingChoice(
   ].flat();
   // Admission would give the spec the platform of an image that the cluster has.
   if (wanted !== undefined && used.some((one) => platformText(one) !== wanted)) {
-    const image = `${tag}@${pendingId || `sha256:${'0'.repeat(64)}`}`;
+    const image = `${tag}@${pendingId || unbuiltId}`;
     return { spec: withImage(spec, image, []), pending: `an image for ${wanted} is pushed` };
   }
   if (!current || canonicalTag(imageOf(current)) !== tag)

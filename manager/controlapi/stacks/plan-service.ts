@@ -26,6 +26,7 @@ import { removeServiceChange, serviceNamed } from '../services/service.ts';
 import type { PlanDraft } from './draft.ts';
 import { declaresPolicy, withSharedCopies } from './plan-policy.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
+import { unbuiltId } from './plan-images.ts';
 import { isSameButIdleLinks } from './plan-links.ts';
 
 const unwatchedWarning =
@@ -219,10 +220,11 @@ export function shownChanges(before: ServiceSpec, after: ServiceSpec): readonly 
       files.map((file) => ({ ...file, name: file.name.replace(/-[\da-f]{16}$/, '') })),
     );
     const labels = new Map([...spec.labels].filter(([key]) => key !== 'com.docker.stack.image'));
+    const { image } = (container.image.endsWith(unbuiltId) && before.task?.container) || container;
     return {
       ...spec,
       labels,
-      task: { ...spec.task, container: { ...container, secrets, configs } },
+      task: { ...spec.task, container: { ...container, image, secrets, configs } },
     };
   };
   const isChosen = after.volumes?.isDeclared === true && before.volumes?.isDeclared === false;
