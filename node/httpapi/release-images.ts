@@ -9,7 +9,8 @@ import type { RegistryLookups } from './registry-lookups.ts';
 /** The minor API version that introduced `/distribution`. */
 const distributionSinceMinor = 30;
 /** Some engines report a registry's refusal with status 500. */
-const refusal = /manifest unknown|name unknown|not found|does not exist|denied|unauthorized|no basic auth credentials/i;
+const refusal =
+  /manifest unknown|name unknown|not found|does not exist|denied|unauthorized|no basic auth credentials/i;
 
 /** Asks an image's registry for its digest and platforms, through this node's engine. */
 export async function lookUpImage(

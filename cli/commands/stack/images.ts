@@ -90,7 +90,9 @@ export class ProjectImages implements Disposable {
     const parts = { ...this.#parts, ...setup, site: setup.site };
     const needed = withBases(due, setup.recipes);
     for (const { service } of needed.filter((one) => !due.includes(one)))
-      this.#say([printable(`${service} is built only as the base of another image, and not pushed`)]);
+      this.#say([
+        printable(`${service} is built only as the base of another image, and not pushed`),
+      ]);
     const all = await buildImages(parts, needed, signal);
     for (const built of all.filter(({ recipe }) => due.includes(recipe))) {
       const after = await readInputs(parts, built.recipe, signal);

@@ -39,18 +39,19 @@ afterEach(async () => {
   await Promise.all([daemon, engine].map((one) => one[Symbol.asyncDispose]()));
 });
 
+const variables = () => ({
+  DOCKER_HOST: engine.host,
+  DOCKER_CONFIG: daemon.folder,
+  PATH: `${daemon.folder}/bin:/usr/bin:/bin`,
+});
+
 async function deploy(keys: string, context = 'app') {
   write(
     'compose.yaml',
     `services: { web: { build: { context: "${context}", ${keys} } } }\nsecrets: { s: { environment: GREETING }, f: { file: token } }`,
   );
-  const variables = {
-    DOCKER_HOST: engine.host,
-    DOCKER_CONFIG: daemon.folder,
-    PATH: `${daemon.folder}/bin:/usr/bin:/bin`,
-  };
   const args = ['deploy', 'shop', '--project-directory', daemon.folder];
-  const { code, err } = await runShoal(daemon.host, args, '', variables);
+  const { code, err } = await runShoal(daemon.host, args, '', variables());
   expect([code, daemon.seen('POST /shoal/stacks/shop/plan')]).toEqual([1, []]);
   return err.replaceAll(`${daemon.folder}/`, '');
 }
@@ -87,6 +88,38 @@ test("a token's own engine builds for the nodes' platform", async () => {
   daemon.answer('GET /images/shoal-build/json', { status: 403, json: { message: 'no' } });
   write('bin/docker', '#!/bin/sh\necho "$* exec format error"; exit 1');
   expect(await deploy('')).toMatch(/no linux\/amd64 node runs it.*--platform=linux\/arm64.*QEMU/s);
+});
+
+test('a stack token uploads its build and records the key, by which the next build is skipped', async () => {
+  const [stack, ID] = ['POST /shoal/stacks/shop', `sha256:${'1'.repeat(64)}`];
+  write('app/Dockerfile', 'FROM scratch\n');
+  write('compose.yaml', 'name: shop\nservices: { web: { build: app } }');
+  write(
+    'bin/docker',
+    '#!/bin/sh\necho "$BUILDX_BUILDER $*" >"$0.args"; echo "Name: far\nDriver: remote"',
+  );
+  engine.answer('GET /images/shop-web/json', { json: { Id: 'own' } });
+  engine.answer('GET /images/own/get', { text: 'the archive' });
+  daemon.answer('GET /shoal/whoami', { json: { Role: 'operator', Stacks: ['shop'] } });
+  daemon.answer(`${stack}/images`, { text: `${JSON.stringify({ Tag: 'shop-web:latest', ID })}\n` });
+  daemon.answer(`${stack}/builds/record`, { status: 204 });
+  const build = async (found) => {
+    daemon.answer(`${stack}/builds/find`, { json: { StoresKeys: true, ...found } });
+    const args = ['compose', '--project-directory', daemon.folder, 'build'];
+    return (await runShoal(daemon.host, args, '', variables())).err;
+  };
+  expect(await build({})).toBe('building web with the builder far\npushing shop-web\n');
+  expect(recorded('args')).toMatch(/^far buildx build --load .*--platform=linux\/amd64/);
+  expect(await build({ ID })).toMatch(/^skipping the build of web: .*\n$/);
+  const sent = (route) => daemon.seen(`${stack}/${route}`).map(({ text }) => text);
+  expect(sent('images')).toEqual(['the archive']);
+  const [Key] = JSON.parse(sent('builds/find')[1]).Keys;
+  expect(JSON.parse(sent('builds/record')[0])).toEqual({ Tag: 'shop-web', ID, Key });
+});
+
+test('--build and --no-build exclude each other', async () => {
+  const { code, err } = await runShoal(daemon.host, ['deploy', '--build', '--no-build']);
+  expect([code, err]).toEqual([2, expect.stringContaining('give only one')]);
 });
 
 test('logins come from credential helpers and from the file', async () => {

@@ -115,7 +115,10 @@ describe('in a mixed cluster', () => {
     const web = { platform: 'linux/arm64', deploy: onArm };
     const plan = await rig.plan({ web }, { options: { PendingImages: [{ Tag }] } });
     expect(plan.Errors).toEqual([]);
-    expect(plan.Services[0].Changes).toEqual(['an image for linux/arm64 is pushed', 'constraints +node.hostname==a1']);
+    expect(plan.Services[0].Changes).toEqual([
+      'an image for linux/arm64 is pushed',
+      'constraints +node.hostname==a1',
+    ]);
   });
 
   test("a registry's image for ARM alone stays off x86 nodes", () => {
