@@ -19,7 +19,7 @@ export interface RemoteResult {
 /** Other machines, reached with the system's `ssh`. A destination is `[USER@]HOST[:PORT]`, and all calls to it share one login. */
 export interface Ssh {
   /**
-   * Runs a script as root, through `sudo -n` if the user is not root. The script must not exit with 255, which is ssh's own code.
+   * Runs a script as root, through sudo if the user is not root. The script must not exit with 255, which is ssh's own code.
    * @throws SshError if the script did not start, or the connection broke
    */
   run(destination: string, script: RemoteScript, signal: AbortSignal): Promise<RemoteResult>;
@@ -27,6 +27,8 @@ export interface Ssh {
   api(destination: string): DaemonApi;
   /** The IPv4 address that ssh connects to. Empty if it is unknown, or a loopback address. */
   addressOf(destination: string, signal: AbortSignal): Promise<string>;
+  /** True if the user has had to type a sudo password for the host. */
+  needsPassword(destination: string): boolean;
   /** Closes the shared login, for example because the host reboots. The next call logs in again. */
   disconnect(destination: string): void;
 }

@@ -29,7 +29,10 @@ export function sshDialer(host: string, logins: SshLogins): () => Duplex {
 }
 
 export function noSudo(destination: string, stderr: string): SshError {
-  const reason = `the user is not root, and sudo failed (${lastLine(stderr)}). Log in as root, or allow sudo without a password`;
+  const hint = /(?:password|authentication) is required/.test(stderr)
+    ? '. On a terminal, "shoal cluster up HOST" asks for the password and makes the context work without it'
+    : '';
+  const reason = `the user is not root, and sudo failed (${lastLine(stderr)}). Log in as root, or allow sudo without a password${hint}`;
   return new SshError(destination, 'noSudo', reason);
 }
 

@@ -68,6 +68,7 @@ import {
 } from './nodes/node.ts';
 import { filterServices, findService, removeServiceChange } from './services/service.ts';
 import { admitService, type ServiceRequest } from './services/admission.ts';
+import { RemovalControl } from './nodes/removal-control.ts';
 import { MoveControl } from './moves/move-control.ts';
 import { RouteControl, type TrafficParts } from './routes/route-control.ts';
 import { SecretControl } from './secrets/secret-control.ts';
@@ -150,6 +151,7 @@ export class ControlApi implements ClusterApi {
   readonly notifiers: NotifierControl;
   readonly images: ImageControl;
   readonly moves: MoveControl;
+  readonly removals: RemovalControl;
   readonly containers: TaskContainers;
   readonly problems: ProblemControl;
   readonly encryption: EncryptionControl;
@@ -179,6 +181,7 @@ export class ControlApi implements ClusterApi {
     };
     this.containers = new TaskContainers(parts);
     this.moves = new MoveControl(parts);
+    this.removals = new RemovalControl(parts, this);
     this.problems = new ProblemControl(parts);
     this.encryption = new EncryptionControl(parts);
     this.addresses = new AddressControl(parts, (nodeId) => this.channelTo(nodeId));

@@ -15,6 +15,7 @@ import type { Job } from './jobs.ts';
 import type { LogSearch } from './log-search.ts';
 import type { ManagerList } from './managers.ts';
 import type { DrainedTask, RebalanceMove, RebalanceReport } from './moves.ts';
+import type { NodeRemoval } from './node-removal.ts';
 import type { NewNotifier, NotifierInfo, NotifierRequest } from './notifiers.ts';
 import type { OneOffCreated, OneOffStatus } from './one-offs.ts';
 import type { EncryptionOffRequest, EncryptionStatus } from './encryption.ts';
@@ -117,6 +118,10 @@ export const shoalRoutes = {
 
   /** What a drain does with each task of a node. */
   'GET /shoal/nodes/:id/drain': reader as Route<readonly DrainedTask[]>,
+  /** What only this node has or can run, and what `shoal cluster rm` does about it. */
+  'GET /shoal/nodes/:id/removal': admin as Route<NodeRemoval>,
+  /** Copies the pushed images that only this node has to another node. */
+  'POST /shoal/nodes/:id/copy-images': { ...admin, status: 204 } as Route<void>,
   /** Ends the canary of a service's update, which then continues; 409 if it has none. */
   'POST /shoal/services/:id/promote': operator as Route<{ ID: string }>,
   /** The moves that a rebalance would make. `services` is a comma-separated list; without it, all services count. */

@@ -26,6 +26,7 @@ import type { NotifierApi } from './notifier-api.ts';
 import type { ProblemApi } from './problem-api.ts';
 import type { EncryptionApi } from './encryption-api.ts';
 import type { AddressApi } from './address-api.ts';
+import type { RemovalApi } from './removal-api.ts';
 import type { RiskApi } from './risk-api.ts';
 import type { RouteApi } from './route-api.ts';
 import type { RpcChannel } from '../../common/ports/rpc.ts';
@@ -251,6 +252,7 @@ export interface ClusterApi {
   readonly notifiers: NotifierApi;
   readonly images: ImageApi;
   readonly moves: MoveApi;
+  readonly removals: RemovalApi;
   readonly containers: TaskContainerApi;
   readonly problems: ProblemApi;
   readonly encryption: EncryptionApi;

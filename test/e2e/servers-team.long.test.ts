@@ -7,7 +7,9 @@ import { beforeAll, expect, test } from 'vitest';
 
 import { loadBusyboxImage } from '../integration/lib/busybox-image.ts';
 import { sharedServers } from './servers/cluster.ts';
+import { failoverSteps } from './servers/failover-steps.ts';
 import { installOnLaptop } from './servers/laptop.ts';
+import { replaceSteps } from './servers/replace-steps.ts';
 import { shoalOn } from './servers/rolling.ts';
 
 const servers = sharedServers([
@@ -27,3 +29,7 @@ test('the three servers are managers', async () => {
   const format = ['--format', '{{.Hostname}} {{.ManagerStatus}}'];
   expect(await shoalOn(servers.bed, 'node', 'ls', ...format)).toMatch(/^s1 \w+\ns2 \w+\ns3 \w+$/);
 });
+
+failoverSteps(servers);
+
+replaceSteps(servers);

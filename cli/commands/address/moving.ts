@@ -4,7 +4,7 @@ import { isNotFound } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 
 /** Empty for a daemon of a release without floating addresses. */
-async function askAddresses(
+export async function askAddresses(
   context: CommandContext,
   signal: AbortSignal,
 ): Promise<readonly FloatingAddressInfo[]> {

@@ -1,5 +1,5 @@
-/** The rules that admit the other nodes to the cluster's ports in an active ufw or firewalld. Rules are only ever added. */
-import { formatIpv4, parseCidr, subnetContains } from '../../../common/pure/ipv4.ts';
+/** The rules that admit the other nodes to the cluster's ports in an active ufw or firewalld. */
+import { formatIpv4, parseCidr, parseIpv4, subnetContains } from '../../../common/pure/ipv4.ts';
 import { shellWord } from '../ssh-port.ts';
 
 interface Zone {
@@ -74,10 +74,46 @@ export function openingCommands(firewall: HostFirewall, opening: Opening): reado
         )
         .filter((rule) => !present.includes(rule))
         .map((rule) => `--add-rich-rule=${shellWord(rule)}`);
-      const command = `firewall-cmd${scope === 'permanent' ? ' --permanent' : ''} --zone=${shellWord(zone)}`;
-      return options.length === 0 ? [] : [[command, ...options].join(' ')];
+      return firewallCmd(scope, zone, options);
     }),
   );
+}
+
+/** The commands that remove the rules of `openingCommands` for some peers. In ufw, a rule without Shoal's comment is the user's, and stays. */
+export function closingCommands(
+  firewall: HostFirewall,
+  ports: readonly PortPair[],
+  isGone: (peer: number | undefined) => boolean,
+): readonly string[] {
+  if (firewall.kind === 'ufw') {
+    return [
+      ...firewall.rules.matchAll(
+        /^ufw (allow from ([\d.]+) to any port \d+:\d+ proto \w+) comment 'Shoal'$/gm,
+      ),
+    ]
+      .filter(([, , peer = '']) => isGone(parseIpv4(peer)))
+      .map(([, rule = '']) => `ufw delete ${rule}`);
+  }
+  const richRule =
+    /rule family="ipv4" source address="([\d.]+)" port port="([\d-]+)" protocol="(\w+)" accept$/gm;
+  const ranges = new Set(ports.map(({ first, protocol }) => `${first}-${first + 1}/${protocol}`));
+  return (['permanent', 'runtime'] as const).flatMap((scope) =>
+    firewall[scope].flatMap(({ name, text }) => {
+      const options = [...text.matchAll(richRule)]
+        .filter(([, peer = '', ...range]) => ranges.has(range.join('/')) && isGone(parseIpv4(peer)))
+        .map(([rule]) => `--remove-rich-rule=${shellWord(rule)}`);
+      return firewallCmd(scope, name, options);
+    }),
+  );
+}
+
+function firewallCmd(
+  scope: 'permanent' | 'runtime',
+  zone: string,
+  options: readonly string[],
+): readonly string[] {
+  const command = `firewall-cmd${scope === 'permanent' ? ' --permanent' : ''} --zone=${shellWord(zone)}`;
+  return options.length === 0 ? [] : [[command, ...options].join(' ')];
 }
 
 /** firewalld chooses a packet's zone by its source, then by its interface. */

@@ -3,6 +3,7 @@ import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
 import { lastLine, type Ssh } from '../ssh-port.ts';
 import { firewallFactsScript, type HostFirewall, readFirewall } from './firewall.ts';
+import { accessFactsScript, readMissingGrant, type SocketGrant } from './socket-access.ts';
 import { readTools, toolFunctions } from './tools.ts';
 
 export interface HostAddress extends Ipv4Cidr {
@@ -40,6 +41,8 @@ export interface HostFacts {
   /** Without those of containers' networks, and without floating addresses. */
   readonly addresses: readonly HostAddress[];
   readonly firewall: HostFirewall | undefined;
+  /** What a user whose sudo wants a password lacks to use a context. */
+  readonly grant: SocketGrant | undefined;
 }
 
 /** Prints each fact after a line `@NAME`, and changes nothing. */
@@ -69,6 +72,7 @@ systemctl -q is-active docker && timeout 20 docker -H unix:///var/run/docker.soc
 fact free; df -Pk /usr /var | awk 'NR > 1 { print $4 }'
 fact addresses; ip -o -4 addr show up scope global
 ${firewallFactsScript}
+${accessFactsScript}
 fact end`;
 
 const containerDevice =
@@ -109,6 +113,7 @@ export async function inspectHost(
     freeBytes: 1024 * Math.min(...fact('free').split('\n').map(Number)),
     addresses: readAddresses(fact('addresses')),
     firewall: readFirewall(fact),
+    grant: ssh.needsPassword(destination) ? readMissingGrant(fact) : undefined,
   };
 }
 

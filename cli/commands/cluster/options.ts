@@ -5,7 +5,14 @@ import type { ClusterPorts } from './ports.ts';
 import type { RollFlags, RollRequest } from './roll.ts';
 import type { UpFlags } from './up.ts';
 import { type CommandContext, usageError } from '../context.ts';
-import { resolveEndpoint, type Target } from '../../platform/contexts.ts';
+import {
+  defaultContext,
+  defaultHost,
+  readContexts,
+  resolveEndpoint,
+  type Target,
+} from '../../platform/contexts.ts';
+import { readVariable } from '../../platform/input.ts';
 import { collect, type RunBody, type VerbPorts, yesOption } from '../../verbs.ts';
 
 type ClusterBody = (
@@ -19,12 +26,13 @@ export function addClusterVerbs(program: Command, { run, lazy }: VerbPorts): voi
   const cluster = program.command('cluster').description('set up and maintain machines over ssh');
   lazy.add(program, cluster, () => {
     addUp(cluster, run);
+    addRm(cluster, run);
     addRolls(cluster, run);
   });
 }
 
 function packageOption(): Option {
-  const description = "Shoal's .deb for hosts of another architecture (repeatable)";
+  const description = "Shoal's .deb to install, instead of building one (repeatable)";
   return new Option('--package <file>', description).argParser(collect);
 }
 
@@ -37,11 +45,13 @@ async function runOverSsh(
   const { openSsh } = await import('./platform/ssh.ts');
   const { openPackages } = await import('./platform/shoal-packages.ts');
   const { openSettings } = await import('./platform/cluster-settings.ts');
+  const { ownRun } = await import('./platform/own-run.ts');
   await run(async (context, signal) => {
     const packages = await openPackages(packageFiles ?? [], signal);
-    using ssh = openSsh();
+    const { terminal, readSecret } = context;
+    using ssh = openSsh(undefined, terminal.isInteractive() ? { readSecret, signal } : undefined);
     using settings = openSettings(context.err);
-    await body(context, { ssh, packages, settings }, signal);
+    await body(context, { ssh, packages, settings, ownRun: ownRun() }, signal);
     await settings.refreshContexts(signal);
   });
 }
@@ -81,7 +91,47 @@ function addUp(cluster: Command, run: RunBody): void {
       const flags = { ...own, context: own.context ?? target.context };
       const { runClusterUp } = await import('./up.ts');
       await runOverSsh(run, own.package, (context, ports, signal) =>
-        runClusterUp(context, ports, { hosts, flags }, signal),
+        runClusterUp(
+          context,
+          ports,
+          { hosts, flags: { ...flags, currentContext: currentContext() } },
+          signal,
+        ),
+      );
+    });
+}
+
+/** Undefined for the default context on a machine without a daemon. */
+function currentContext(): string | undefined {
+  const name = readVariable('SHOAL_CONTEXT')?.trim() || readContexts().current;
+  const hasDaemon = process
+    .getBuiltinModule('node:fs')
+    .existsSync(defaultHost.slice('unix://'.length));
+  return name !== defaultContext || hasDaemon ? name : undefined;
+}
+
+function requestOf(cluster: Command, hosts: readonly string[], flags: RollFlags): RollRequest {
+  const { host } = resolveEndpoint(cluster.optsWithGlobals<Target>());
+  return { hosts, flags, entry: /^ssh:\/\/([^/]+)/.exec(host)?.[1] };
+}
+
+function addRm(cluster: Command, run: RunBody): void {
+  cluster
+    .command('rm')
+    .alias('remove')
+    .description(
+      "move a machine's tasks and data away, and take it out of the cluster; it may be dead",
+    )
+    .argument('<host>', 'ssh destination, host name, address or node id')
+    .option('--abandon-data', 'continue although the only copy of a volume or an image cannot move')
+    .option('--ssh-user <user>', "user for the nodes' addresses (default: that of the context)")
+    .option('--timeout <duration>', 'limit of each wait, except for moving data', '10m')
+    .option('--plan', 'check the node and print the plan, and change nothing')
+    .addOption(yesOption())
+    .action(async (host: string, flags: RollFlags) => {
+      const { runClusterRm } = await import('./rm.ts');
+      await runOverSsh(run, [], (context, ports, signal) =>
+        runClusterRm(context, ports, requestOf(cluster, [host], flags), signal),
       );
     });
 }
@@ -105,17 +155,13 @@ function addRolls(cluster: Command, run: RunBody): void {
       .option('--timeout <duration>', 'limit of each wait for a node or its tasks', '10m')
       .option('--plan', 'check the nodes and print the plan, and change nothing')
       .addOption(yesOption());
-  const requestOf = (hosts: readonly string[], flags: RollFlags): RollRequest => {
-    const { host } = resolveEndpoint(cluster.optsWithGlobals<Target>());
-    return { hosts, flags, entry: /^ssh:\/\/([^/]+)/.exec(host)?.[1] };
-  };
   add('upgrade', 'install this version on the managers and then the workers, one at a time')
     .addOption(packageOption())
     .action(
       async (hosts: string[], flags: RollFlags & { readonly package?: readonly string[] }) => {
         const { runClusterUpgrade } = await import('./upgrade.ts');
         await runOverSsh(run, flags.package, (context, ports, signal) =>
-          runClusterUpgrade(context, ports, requestOf(hosts, flags), signal),
+          runClusterUpgrade(context, ports, requestOf(cluster, hosts, flags), signal),
         );
       },
     );
@@ -127,7 +173,7 @@ function addRolls(cluster: Command, run: RunBody): void {
     .action(async (hosts: string[], flags: RollFlags) => {
       const { runClusterReboot } = await import('./reboot.ts');
       await runOverSsh(run, [], (context, ports, signal) =>
-        runClusterReboot(context, ports, requestOf(hosts, flags), signal),
+        runClusterReboot(context, ports, requestOf(cluster, hosts, flags), signal),
       );
     });
 }

@@ -29,9 +29,19 @@ export interface ClusterSettings {
   addContext(name: string, host: string, replaces?: boolean): Promise<boolean>;
 }
 
+/** This process, as the holder of a lock. */
+export interface OwnRun {
+  readonly id: string;
+  /** Who runs it and where, for other users. */
+  readonly user: string;
+  /** True if the run with that id was on this machine, and its process is gone. */
+  hasEnded(id: string): boolean;
+}
+
 /** What the verbs of `shoal cluster` need besides their `CommandContext`. */
 export interface ClusterPorts {
   readonly ssh: Ssh;
   readonly packages: ShoalPackages;
   readonly settings: ClusterSettings;
+  readonly ownRun: OwnRun;
 }

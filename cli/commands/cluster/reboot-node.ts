@@ -93,9 +93,10 @@ export class NodeReboot {
     return new Set(tasks.map(({ serviceId }) => serviceId));
   }
 
-  #write(state: RebootState | undefined, to?: string): Promise<void> {
+  async #write(state: RebootState | undefined, to?: string): Promise<void> {
     const roll = this.#roll;
-    return roll.persist(() => writeState(roll.context, this.#node, { state, to }, roll.signal));
+    await roll.checkLock();
+    await roll.persist(() => writeState(roll.context, this.#node, { state, to }, roll.signal));
   }
 
   async #drain(): Promise<void> {
@@ -165,6 +166,7 @@ export class NodeReboot {
   async #reboot(destination: string, bootId: string): Promise<void> {
     const [roll, phase] = [this.#roll, this.#phase];
     const { ssh } = roll.ports;
+    await roll.checkLock();
     roll.signal.throwIfAborted();
     roll.say(this.#node, 'rebooting');
     const script = `[ "$(cat ${bootIdPath})" = ${shellWord(bootId)} ] || exit 0

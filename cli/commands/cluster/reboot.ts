@@ -27,7 +27,13 @@ export async function runClusterReboot(
   request: RollRequest,
   signal: AbortSignal,
 ): Promise<void> {
-  const roll = await Roll.open(context, ports, request, signal);
+  await Roll.run(context, ports, { ...request, verb: 'reboot', signal }, (roll) =>
+    rebootAll(roll, request),
+  );
+}
+
+async function rebootAll(roll: Roll, request: RollRequest): Promise<void> {
+  const { context, signal } = roll;
   const all = await roll.nodes();
   refuse(await versionCauses(roll, all));
   const delayMs = await drainDelayMs(roll, request.flags.drainDelay, all.length);

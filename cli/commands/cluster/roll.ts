@@ -6,6 +6,7 @@ import { askList, filterQuery, getNode, isNotFound, getDocker } from '../resourc
 import { callRoute } from '../shoal-api.ts';
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import { parseDestination } from '../ssh-port.ts';
+import { ClusterLock } from './lock.ts';
 import { askInfo, NodeHosts, orFailure } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { readRollNode, type RollNode, whyNeeded, whyUnhealthy } from './roll-nodes.ts';
@@ -21,6 +22,8 @@ export interface RollFlags {
   readonly timeout: string;
   /** Only `cluster reboot` has it. */
   readonly drainDelay?: string;
+  /** Only `cluster rm` has it. */
+  readonly abandonData?: boolean;
   readonly plan?: boolean;
   readonly yes?: boolean;
 }
@@ -45,10 +48,10 @@ interface RollParts {
   readonly hosts: NodeHosts;
   readonly flags: RollFlags;
   readonly timeoutMs: number;
-  readonly signal: AbortSignal;
+  readonly lock: ClusterLock;
 }
 
-/** The steps that `cluster upgrade` and `cluster reboot` share, which take one node at a time out of service. */
+/** The steps that `cluster upgrade`, `reboot` and `rm` share, which take one node at a time out of service. */
 export class Roll {
   /** Its `api` survives the restart of a manager. */
   readonly context: CommandContext;
@@ -57,23 +60,27 @@ export class Roll {
   readonly signal: AbortSignal;
   readonly #flags: RollFlags;
   readonly #timeoutMs: number;
+  readonly #lock: ClusterLock;
   #unlockKey = '';
 
-  private constructor({ context, ports, hosts, flags, timeoutMs, signal }: RollParts) {
+  private constructor({ context, ports, hosts, flags, timeoutMs, lock }: RollParts) {
     this.context = { ...context, api: hosts.link };
     this.ports = ports;
     this.hosts = hosts;
-    this.signal = signal;
+    this.signal = lock.signal;
+    this.#lock = lock;
     this.#flags = flags;
     this.#timeoutMs = timeoutMs;
   }
 
-  static async open(
+  /** Runs `work` under the cluster's lock, unless only the plan is asked for. */
+  static async run(
     context: CommandContext,
     ports: ClusterPorts,
-    { hosts: named, entry, flags }: RollRequest,
-    signal: AbortSignal,
-  ): Promise<Roll> {
+    request: RollRequest & { readonly verb: string; readonly signal: AbortSignal },
+    work: (roll: Roll) => Promise<void>,
+  ): Promise<void> {
+    const { hosts: named, entry, flags, verb, signal } = request;
     const { sshUser } = flags;
     for (const host of named) parseDestination(host);
     if (sshUser !== undefined && !/^\w[\w.@-]*$/.test(sshUser))
@@ -82,7 +89,18 @@ export class Roll {
     if (timeoutMs < 1000) throw usageError('--timeout must be at least 1s');
     const hints = { hosts: named, entry, sshUser };
     const hosts = await NodeHosts.open(context.api, ports, hints, signal);
-    return new Roll({ context, ports, hosts, flags, timeoutMs, signal });
+    await using lock = new ClusterLock({ ...context, api: hosts.link }, ports.ownRun, signal);
+    if (flags.plan !== true) await lock.acquire(verb);
+    await work(new Roll({ context, ports, hosts, flags, timeoutMs, lock })).catch(
+      (error: unknown) => {
+        throw lock.loss ?? error;
+      },
+    );
+  }
+
+  /** @throws CliError if this run no longer has the lock, for example after the laptop has slept */
+  checkLock(): Promise<void> {
+    return this.persist(() => this.#lock.renew());
   }
 
   async nodes(): Promise<readonly RollNode[]> {
@@ -149,6 +167,7 @@ export class Roll {
       { consequences: [], question: 'Continue?', yes: this.#flags.yes },
       signal,
     );
+    await this.checkLock();
     const swarm = await getDocker(context.api, '/swarm', signal);
     if (hasManager && swarm?.Spec?.EncryptionConfig?.AutoLockManagers === true) {
       const answer = await getDocker(context.api, '/swarm/unlockkey', signal);
@@ -170,6 +189,8 @@ export class Roll {
     try {
       await work();
     } catch (error) {
+      // The advice may change the node, which now belongs to another run.
+      if (this.#lock.loss !== undefined) throw error;
       const { aborted } = this.signal;
       const cause = aborted ? 'interrupted' : error instanceof CliError && reasonOf(error);
       if (cause === false) throw error;

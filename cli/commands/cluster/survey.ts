@@ -64,7 +64,8 @@ export async function surveyHosts(
     .filter(({ id }) => !hosts.some(({ info }) => info?.nodeId === id))
     .flatMap(({ id }) => record?.destinations.get(id) ?? [])
     .filter((destination) => !destinations.includes(destination));
-  const others = await inspectHosts(ports, unnamed, signal);
+  // A dead node and its replacement may have one destination.
+  const others = await inspectHosts(ports, [...new Set(unnamed)], signal);
   return { hosts, failures, cluster, record, others: others.results };
 }
 
@@ -121,6 +122,11 @@ async function findCluster(
     });
   }
   const first = hosts.find(({ destination }) => destination === (savedAt ?? destinations[0]));
+  // The context's own host may have been reinstalled, while other managers still serve the context.
+  if (saved !== undefined) {
+    const cluster = await orFailure(readCluster(saved.api, signal));
+    if (!(cluster instanceof CliError)) return cluster;
+  }
   const records = settings.records();
   const managers = hosts.filter(({ info }) => info?.isManager === true);
   for (const { destination } of new Set([

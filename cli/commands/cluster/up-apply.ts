@@ -10,6 +10,7 @@ import { installShoal, installTools, logPath } from './install.ts';
 import { readCluster, type RunningCluster } from './membership.ts';
 import { askInfo } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
+import { grantScript, isGrantable } from './socket-access.ts';
 import { onEach, type Survey } from './survey.ts';
 import { isClusterEncrypted, missingTunnel } from './up-encryption.ts';
 import { isWireGuard, toolList } from './tools.ts';
@@ -160,6 +161,7 @@ export class ClusterBuilder {
     }
     if (plan.tools.length > 0) await this.#installTools(plan);
     await this.#openFirewall(plan);
+    await this.#grantSocket(plan);
     if (!plan.isNew) return;
     // The unit also starts the engine.
     await this.#run(plan, 'cannot start Shoal', 'systemctl -q enable --now shoal');
@@ -168,6 +170,16 @@ export class ClusterBuilder {
       'its Docker Engine does not respond; see "systemctl status docker" there',
       async () => (await this.#info(plan)).engineVersion !== '',
     );
+  }
+
+  async #grantSocket(plan: HostPlan): Promise<void> {
+    const { grant } = plan.host;
+    if (!isGrantable(grant)) return;
+    const what = printable(`${grant.user} to the group ${grant.group}`);
+    await this.#run(plan, `cannot add ${what}`, grantScript(grant));
+    // Only a new login has the group.
+    this.#ports.ssh.disconnect(plan.destination);
+    this.#report(plan, `added ${what}`);
   }
 
   async #installTools(plan: HostPlan): Promise<void> {

@@ -2,7 +2,6 @@
 import { defaultDataPathPort } from '../../../common/pure/data-plane.ts';
 import { formatIpv4, parseIpv4 } from '../../../common/pure/ipv4.ts';
 import { defaultManagerPort } from '../../../common/pure/node-address.ts';
-import { counted } from '../node/render/moves.ts';
 import { renderTable } from '../../render/table.ts';
 import { printable } from '../../render/text.ts';
 import { CliError } from '../context.ts';
@@ -12,15 +11,13 @@ import { AddressTest } from './address-test.ts';
 import { isPrivate } from './addresses.ts';
 import { type Opening, openingCommands, type PortPair } from './firewall.ts';
 import { hostProblems, isMember, memberOf, needsInstallation } from './host-checks.ts';
-import type { Member } from './membership.ts';
 import type { ClusterPorts, ShoalPackages } from './ports.ts';
+import { grantWarning, isGrantable } from './socket-access.ts';
 import type { Host, Survey } from './survey.ts';
 import { isWireGuard, toolList } from './tools.ts';
 import { encryptionLine, encryptionProblems, isClusterEncrypted } from './up-encryption.ts';
+import { countNewManagers, countVacancies, promotionAdvice, removalAdvice } from './up-managers.ts';
 import type { Wishes } from './wishes.ts';
-
-/** From this many nodes on, a cluster gets five managers. */
-const largeClusterNodes = 20;
 
 /** How long the address test runs. The second round tries the addresses that the first has seen, and waits for slow hosts. */
 const testRoundsSeconds = [2, 5];
@@ -76,19 +73,26 @@ export async function planCluster(
     cluster === undefined ? wishes.encrypts : await isClusterEncrypted(cluster.api, signal);
   refuseAny(encryptionProblems(survey, wishes, isEncrypted));
   const test = new AddressTest(survey, wishes);
-  const newManagers = fresh.slice(0, countNewManagers(members, fresh.length, wishes.managers));
-  const managers = test.hosts.filter(
-    (host) => newManagers.includes(host) || memberOf(host, survey)?.manager !== undefined,
-  );
-  const input = { survey, wishes, test, managers, isEncrypted };
-  const chosen = await testedAddresses(ssh, input, signal);
+  const inputWith = (added: readonly Host[]): AddressInput => {
+    const managers = test.hosts.filter(
+      (host) => added.includes(host) || memberOf(host, survey)?.manager !== undefined,
+    );
+    return { survey, wishes, test, managers, isEncrypted };
+  };
+  const required = fresh.slice(0, countNewManagers(members, fresh.length, wishes.managers));
+  const { behindNat } = await testedAddresses(ssh, inputWith(required), signal);
+  const reachable = fresh.filter((host) => !behindNat.includes(host));
+  const replacements = reachable.slice(0, countVacancies(members, wishes.managers));
+  const newManagers = [...new Set([...required, ...replacements])];
+  const input = inputWith(newManagers);
+  const chosen = planAddresses(input);
   refuseAny(chosen.problems);
   const promotable = members.filter(
     ({ id }) => !chosen.behindNat.some(({ info }) => info?.nodeId === id),
   );
-  const reachable = fresh.filter((host) => !chosen.behindNat.includes(host));
   const warnings = [
     ...networkWarnings(input, chosen),
+    ...removalAdvice(members),
     ...(wishes.managers === undefined ? promotionAdvice(promotable, reachable, newManagers) : []),
   ];
   return {
@@ -180,8 +184,8 @@ function networkWarnings(
   const warnings = members
     .filter(({ id }) => !test.hosts.some(({ info }) => info?.nodeId === id))
     .map(
-      ({ hostname }) =>
-        `node ${hostname} was not reached over ssh. If it has a firewall, name it in another run, or admit the new nodes to ${portList.join(' and ')}`,
+      ({ id, hostname }) =>
+        `node ${hostname || id} was not reached over ssh. If it has a firewall, name it in another run, or admit the new nodes to ${portList.join(' and ')}`,
     );
   const addresses = [...chosen.addresses.values()];
   if (isEncrypted === false && members.length + addresses.length > 1 && !addresses.every(isPrivate))
@@ -204,6 +208,7 @@ export function stepsOf(plan: HostPlan): readonly string[] {
       `install ${host.hasEngine ? '' : 'docker.io and '}Shoal${shoal}${installsRestic ? ' with restic' : ''}`,
     tools.length > 0 && 'install tools',
     firewallCommands.length > 0 && `admit the other nodes in ${host.firewall?.kind ?? ''}`,
+    isGrantable(host.grant) && `add ${host.grant.user} to the group ${host.grant.group}`,
     isNew && 'join',
   ].filter((step) => step !== false);
 }
@@ -234,16 +239,17 @@ export function renderPlan({ hosts, isEncrypted, warnings }: Plan): string {
   ]);
   const table = renderTable(['HOST', 'NAME', 'ADDRESS', 'ROLE', 'CHANGES'], rows);
   const tools = [...new Set(hosts.flatMap((each) => each.tools))];
+  const grants = new Set(hosts.flatMap(({ host }) => (host.grant ? grantWarning(host.grant) : [])));
   const lines = [
     encryptionLine(isEncrypted),
     ...(tools.length === 0 ? [] : [`Tools: ${tools.join(', ')}`]),
-    ...warnings.map((warning) => `WARNING: ${printable(warning)}`),
+    ...[...grants, ...warnings].map((warning) => `WARNING: ${printable(warning)}`),
   ];
   return `${table}\n${lines.join('\n')}\n`;
 }
 
 /** Workers get the managers' ports too, so that they can be promoted. Raft and WireGuard each use the following port. */
-function clusterPorts(cluster: Survey['cluster']): readonly PortPair[] {
+export function clusterPorts(cluster: Survey['cluster']): readonly PortPair[] {
   const used = (cluster?.members ?? []).flatMap(({ manager }) =>
     manager === undefined ? [] : Number(manager.address.split(':').at(-1)) || [],
   );
@@ -253,51 +259,5 @@ function clusterPorts(cluster: Survey['cluster']): readonly PortPair[] {
       first,
     })),
     { protocol: 'udp', first: cluster?.dataPathPort ?? defaultDataPathPort },
-  ];
-}
-
-/** Members keep their roles. By default, new hosts become managers only if that leaves an odd number. */
-function countNewManagers(
-  members: readonly Member[],
-  freshCount: number,
-  wanted: number | undefined,
-): number {
-  const present = members.filter(({ manager }) => manager !== undefined).length;
-  const nodes = members.length + freshCount;
-  if (wanted === undefined) {
-    const possible = Math.min(usualManagers(nodes), present + freshCount);
-    return Math.max(0, possible - (1 - (possible % 2)) - present);
-  }
-  if (wanted > nodes)
-    refuseAny([`--managers ${wanted} is more than the number of nodes, ${nodes}`]);
-  if (wanted < present || wanted > present + freshCount) {
-    const verb = wanted < present ? 'demote' : 'promote';
-    refuseAny([
-      `--managers ${wanted} needs a node to change its role. Do that with "shoal node ${verb}"`,
-    ]);
-  }
-  return wanted - present;
-}
-
-function usualManagers(nodes: number): number {
-  return nodes >= largeClusterNodes ? 5 : nodes >= 3 ? 3 : 1;
-}
-
-/** Says how a cluster that has grown gets as many managers as a new one of its size. */
-function promotionAdvice(
-  members: readonly Member[],
-  fresh: readonly Host[],
-  newManagers: readonly Host[],
-): readonly string[] {
-  const count = members.filter(({ manager }) => manager !== undefined).length + newManagers.length;
-  const usual = usualManagers(members.length + fresh.length);
-  const workers = [
-    ...members.filter(({ manager, state }) => manager === undefined && state === 'ready'),
-    ...fresh.filter((host) => !newManagers.includes(host)),
-  ];
-  if (count >= usual || count + workers.length < usual) return [];
-  const names = workers.slice(0, usual - count).map(({ hostname }) => hostname);
-  return [
-    `the cluster will have ${counted(count, 'manager')}. To get ${usual}, which tolerate more failures, run "shoal node promote ${names.join(' ')}" afterwards`,
   ];
 }

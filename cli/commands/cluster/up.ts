@@ -2,11 +2,15 @@ import { printable } from '../../render/text.ts';
 import type { LocationFlags } from '../backup/cluster-restore.ts';
 import { confirm } from '../confirm.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
-import { runDoctor } from '../swarm/doctor.ts';
+import { askReport } from '../swarm/doctor.ts';
+import { renderDoctor } from '../swarm/render/doctor.ts';
 import { parseDestination } from '../ssh-port.ts';
+import { readCluster, type RunningCluster } from './membership.ts';
+import { orFailure } from './node-hosts.ts';
 import type { ClusterPorts } from './ports.ts';
 import { type Survey, surveyHosts } from './survey.ts';
 import { ClusterBuilder } from './up-apply.ts';
+import { meansCurrentCluster } from './up-current.ts';
 import {
   contextName,
   type ContextPlan,
@@ -22,6 +26,8 @@ import { parseWishes, type Wishes, type WishFlags } from './wishes.ts';
 
 export interface UpFlags extends Omit<LocationFlags, 'nodes' | 'advertiseAddr'>, WishFlags {
   readonly context?: string | undefined;
+  /** The context that other commands would use. */
+  readonly currentContext?: string | undefined;
   readonly plan?: boolean;
 }
 
@@ -61,12 +67,13 @@ async function setUp(
   input: { readonly hosts: readonly string[]; readonly wishes: Wishes; readonly flags: UpFlags },
   signal: AbortSignal,
 ): Promise<void> {
-  const { hosts, wishes, flags } = input;
-  const survey = await surveyHosts(ports, hosts, flags.context, signal);
+  const { wishes, flags } = input;
+  const { survey, name } = await findHosts(context, ports, input, signal);
   const whole = await planCluster(survey, ports, wishes, signal);
   const canConfirm = flags.yes === true || context.terminal.isInteractive();
   const plan = canConfirm || flags.dryRun === true ? whole : withoutOptionalTools(whole);
-  const saved = planContext(ports, survey, plan, flags.context);
+  const saved = planContext(ports, survey, plan, name);
+  if (survey.cluster === undefined) await checkContextFree(ports, saved.name, signal);
   const changes = plan.hosts.some((host) => stepsOf(host).length > 0);
   context.out(`${headline(ports, survey, saved, changes)}\n\n${renderPlan(plan)}\n`);
   if (flags.dryRun === true) return;
@@ -76,7 +83,58 @@ async function setUp(
   await builder.prepare(plan.hosts);
   const cluster = survey.cluster ?? (await builder.create(plan.hosts));
   await builder.complete(cluster, { survey, plan, saved });
-  await runDoctor({ ...context, api: cluster.api }, {}, signal);
+  await checkCluster(context, { cluster, plan }, signal);
+}
+
+/** Surveys the hosts. `name` is the context that the user has given or meant. */
+async function findHosts(
+  context: CommandContext,
+  ports: ClusterPorts,
+  { hosts, flags }: { readonly hosts: readonly string[]; readonly flags: UpFlags },
+  signal: AbortSignal,
+): Promise<{ readonly survey: Survey; readonly name: string | undefined }> {
+  const { context: name, currentContext: current, yes = false } = flags;
+  const survey = await surveyHosts(ports, hosts, name, signal);
+  const isOpen = survey.cluster === undefined && name === undefined && current !== undefined;
+  if (!isOpen || !(await meansCurrentCluster(context, ports, { survey, current, yes }, signal)))
+    return { survey, name };
+  return { survey: await surveyHosts(ports, hosts, current, signal), name: current };
+}
+
+/** Runs the doctor. A run that has added hosts does not fail because of a node that was down before. */
+async function checkCluster(
+  context: CommandContext,
+  { cluster, plan }: { readonly cluster: RunningCluster; readonly plan: Plan },
+  signal: AbortSignal,
+): Promise<void> {
+  const report = await askReport({ ...context, api: cluster.api }, signal);
+  context.out(renderDoctor(report));
+  if (report.Status !== 'fail') return;
+  const dead = cluster.members.filter(({ state }) => state === 'down');
+  const names = new Set(
+    report.Nodes.filter(({ ID }) => dead.some(({ id }) => id === ID)).map(({ Name }) => Name),
+  );
+  const isExcused = report.Checks.flatMap(({ Findings }) => Findings)
+    .filter(({ Status }) => Status === 'fail')
+    .every(({ Nodes }) => Nodes.length > 0 && Nodes.every((name) => names.has(name)));
+  if (!isExcused || !plan.hosts.some(({ isNew }) => isNew)) throw new CliError('');
+  for (const { id, hostname } of dead)
+    context.out(
+      `${printable(`The old node ${hostname || id} is still down. If it is gone for good, run: shoal cluster rm ${id}`)}\n`,
+    );
+}
+
+/** A new cluster on a context's reinstalled host must not take the context from the managers that remain. */
+async function checkContextFree(
+  { settings }: ClusterPorts,
+  name: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const api = settings.context(name)?.api;
+  if (api === undefined || (await orFailure(readCluster(api, signal))) instanceof CliError) return;
+  refuseAny([
+    `context "${name}" has a running cluster. To add the hosts to it, give --context ${name}; for a new cluster, give another name`,
+  ]);
 }
 
 function planContext(

@@ -27,8 +27,12 @@ export async function runClusterUpgrade(
   request: RollRequest,
   signal: AbortSignal,
 ): Promise<void> {
+  await Roll.run(context, ports, { ...request, verb: 'upgrade', signal }, upgradeAll);
+}
+
+async function upgradeAll(roll: Roll): Promise<void> {
+  const { context, ports } = roll;
   const { version } = ports.packages;
-  const roll = await Roll.open(context, ports, request, signal);
   const all = await roll.nodes();
   const chosen = inOrder(await roll.select(all));
   const facts = await roll.survey(chosen, roll.hosts.strangers(all, false), (node, destination) =>
@@ -125,6 +129,7 @@ async function upgrade(roll: Roll, node: RollNode, installed: Installed): Promis
   const { ports, signal } = roll;
   await roll.untilSpare(node);
   const baseline = await roll.baseline();
+  await roll.checkLock();
   roll.say(node, `installing Shoal ${ports.packages.version}`);
   await installShoal(ports, installed, signal);
   await roll.until(async () => {

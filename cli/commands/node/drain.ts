@@ -78,7 +78,7 @@ export async function runNodeDrain(
 }
 
 /** The label of an earlier `--keep-volumes` must not outlive a drain without the flag. */
-function drainedSpec(spec: Sparse<NodeSpec>, keep: boolean): object {
+export function drainedSpec(spec: Sparse<NodeSpec>, keep: boolean): object {
   const { [keepVolumesLabel]: before, ...labels } = spec?.Labels ?? {};
   if (!keep && before === undefined) return { Availability: 'drain' };
   return {

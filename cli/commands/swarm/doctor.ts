@@ -16,7 +16,10 @@ export async function runDoctor(
   if (report.Status === 'fail') throw new CliError('');
 }
 
-async function askReport(context: CommandContext, signal: AbortSignal): Promise<DoctorReport> {
+export async function askReport(
+  context: CommandContext,
+  signal: AbortSignal,
+): Promise<DoctorReport> {
   try {
     return await callRoute(context, 'GET /shoal/doctor', {}, signal);
   } catch (error) {

@@ -41,7 +41,8 @@ export function drainedVolumes(
   );
 }
 
-function whyBlocked(view: StoreView, row: VolumeRow, node: NodeRow): string | undefined {
+/** Returns why a drain cannot move a volume that services use, or undefined. */
+export function whyBlocked(view: StoreView, row: VolumeRow, node: NodeRow): string | undefined {
   if (isDown(node)) return 'the node is down';
   const volumes = tiedVolumes(view, row);
   if (volumes.some((each) => activeOperation(each) !== undefined)) return undefined;

@@ -1,4 +1,5 @@
 import { boundedWarnings } from '../../../common/pure/node-warnings.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeAvailability, NodeRole } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
@@ -37,7 +38,7 @@ export function quorumFindings(sources: ProblemSources): readonly Finding[] {
       kind: 'quorum-at-risk',
       subject: clusterSubject,
       cause: `${lost.length} of ${managers.length} managers cannot be reached (${names}), and the cluster ${risk}`,
-      remedy: `bring back ${names}, or run "shoal node demote NODE" and promote another node`,
+      remedy: `bring back ${names}, or replace a lost machine with "shoal cluster rm NODE" and "shoal cluster up NEW-HOST"`,
       sinceMs: down[0]?.updatedAtMs,
     },
   ];
@@ -99,20 +100,23 @@ function notReady(
   const what = state === NodeState.nodeDown ? 'down' : 'not connected';
   const kind = isDrained ? 'drained-node-down' : 'node-down';
   const about = { kind, subject: nodeSubject(node), sinceMs: node.updatedAtMs } as const;
-  if (isDown(node) && node.lifecycle.role === NodeRole.worker && readyNames.has(name)) {
+  if (isDown(node) && readyNames.has(name)) {
     const cause = `node ${name} has joined again, and its old entry ${node.id} is down`;
     return [
       {
         ...about,
         cause,
-        remedy: 'remove the old entry with "shoal node rm" and the name of the node',
+        remedy:
+          node.lifecycle.role === NodeRole.worker
+            ? 'remove the old entry with "shoal node rm" and the name of the node'
+            : `remove the old entry with "shoal cluster rm ${node.id}"`,
       },
     ];
   }
   const cause = `${isDrained ? 'drained ' : ''}node ${name} is ${what}${message === '' ? '' : `: ${message}`}`;
   const isSilent =
     node.status.state !== NodeState.nodeReady && node.lifecycle.role === NodeRole.worker;
-  const remedy = `${reviveNode(node).description}, or, if it is gone for good, remove it with "shoal node rm"${isSilent ? hint : engineMoveHint(view, node)}`;
+  const remedy = `${reviveNode(node).description}, or, if it is gone for good, replace it with "shoal cluster rm ${shellQuote(name)}" and "shoal cluster up NEW-HOST"${isSilent ? hint : engineMoveHint(view, node)}`;
   return [{ ...about, cause, remedy }];
 }
 

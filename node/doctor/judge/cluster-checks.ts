@@ -44,7 +44,7 @@ function nodeVerdicts(node: NodeObservation): Verdict[] {
   if (value !== undefined && value.facts.roleError !== '')
     return [fail(value.facts.roleError, "see the daemon's log on that node")];
   if (!node.isReady) {
-    const fix = `start its daemon and ${lookThere}, or remove it with "docker node rm"`;
+    const fix = `start its daemon and ${lookThere}, or remove it with "shoal cluster rm"`;
     return [
       node.isDrained ? warn('the node is drained and down', fix) : fail('the node is down', fix),
     ];

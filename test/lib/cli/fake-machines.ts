@@ -29,6 +29,9 @@ export class FakeMachines {
   readonly contacted = new Set<string>();
   readonly network = new FakeInternet();
   dataPathPort = 0;
+  /** What the user will type. Without an answer, there is no terminal. */
+  answers: string[] = [];
+  err = '';
 
   /** Runs `cluster up --yes`. @returns its output, and the changes that this run made */
   async up(hosts: string, flags: UpFlags = {}) {
@@ -42,11 +45,12 @@ export class FakeMachines {
     const context = {
       clock,
       out: (text) => (seen.out += text),
-      err: () => {},
+      err: (text) => (this.err += text),
+      readLine: async () => this.answers.shift(),
       // Each file holds its own name.
       readFile: async (path) => Buffer.from(path),
       sinks: { out: {}, err: {} },
-      terminal: { isInteractive: () => false },
+      terminal: { isInteractive: () => this.answers.length > 0 },
     };
     const before = this.changes.length;
     const input = { hosts: hosts.split(' '), flags: { yes: true, ...flags } };
@@ -69,6 +73,7 @@ export class FakeMachines {
         api,
         addressOf: async (host) =>
           this.network.nats[host]?.kind === 'one-to-one' ? this.network.nats[host].address : '',
+        needsPassword: (host) => this.facts[host].user !== undefined,
         disconnect: () => {},
       },
       packages: {
@@ -131,6 +136,7 @@ export class FakeMachines {
       );
     if (script.endsWith('lacking'))
       return result(this.#succeeds(host, 'tools'), own.offered ? '' : own.lacking);
+    if (script.includes('usermod')) return result(this.#succeeds(host, 'group'));
     const step = input ? 'install' : script.startsWith('ufw') ? 'firewall' : 'start';
     if (!this.#succeeds(host, step)) return result(false);
     if (step === 'firewall') own.ufw += `\n${script}`;
@@ -200,14 +206,31 @@ export class FakeMachines {
         Status: { State: node.state, Addr: node.address },
         ManagerStatus:
           node.role === 'manager'
-            ? { Reachability: 'reachable', Addr: `${node.address}:2377` }
+            ? {
+                Reachability: node.state === 'down' ? 'unreachable' : 'reachable',
+                Addr: `${node.address}:2377`,
+              }
             : null,
       })),
       '/shoal/encryption': {
         State: cluster.isEncrypted ? 'on' : 'off',
         Nodes: cluster.nodes.map(({ id }) => ({ ID: id, Sends: 'encrypted' })),
       },
-      '/shoal/doctor': { Status: 'ok', Scope: 'cluster', Nodes: cluster.nodes, Checks: [] },
+      '/shoal/doctor': doctorReport(cluster),
     }[path];
   }
+}
+
+function doctorReport({ nodes }: FakeCluster) {
+  const Findings = nodes
+    .filter(({ state }) => state === 'down')
+    .map(({ host }) => ({ Status: 'fail', Nodes: [host], From: [], Message: 'down', Fix: '' }));
+  const Status = Findings.length > 0 ? 'fail' : 'ok';
+  const Nodes = nodes.map(({ id, host }) => ({ ID: id, Name: host }));
+  return {
+    Status,
+    Scope: 'cluster',
+    Nodes,
+    Checks: [{ Name: 'nodes', Description: '', Status, Findings }],
+  };
 }

@@ -22,6 +22,12 @@ export class RollRig {
   onLog: (entry: string) => unknown = () => undefined;
   controller = new AbortController();
   nodes;
+  /** The config that is the cluster's lock. */
+  lock;
+  /** Answers a request in place of the rig, unless it returns undefined. */
+  onRequest: (request, node) => unknown = () => undefined;
+  readonly #timers = [];
+  #runs = 0;
 
   constructor({ managers = 3, version = '0.3.0' } = {}) {
     const names = [...['m1', 'm2', 'm3'].slice(0, managers), 'w1'];
@@ -44,13 +50,9 @@ export class RollRig {
   async run(verb, flags = {}, hosts = []) {
     this.controller = new AbortController();
     const { signal } = this.controller;
-    const sleep = async (durationMs) => {
-      signal.throwIfAborted();
-      this.nowMs += durationMs;
-    };
     const context = {
-      api: this.#api('10.0.0.1'),
-      clock: { nowMs: () => this.nowMs, sleep },
+      api: this.#api(flags.through ?? '10.0.0.1'),
+      clock: { nowMs: () => this.nowMs, sleep: this.#sleep },
       out: (text) => (this.out += text),
       err: (text) => (this.err += text),
       terminal: { isInteractive: () => false },
@@ -60,10 +62,16 @@ export class RollRig {
       ssh: {
         api: (host) => this.#api(host),
         run: async (host, { script }) => this.#script(this.#at(host), script),
+        addressOf: async () => '',
+        needsPassword: () => false,
         disconnect: () => {},
       },
       packages: { version: '0.3.0', missing: () => undefined, read: async () => new Uint8Array(1) },
-      settings: { records: () => flags.records ?? new Map() },
+      settings: {
+        records: () => flags.records ?? new Map(),
+        saveRecord: async (id, record) => flags.records.set(id, record),
+      },
+      ownRun: { id: `run${++this.#runs}`, user: 'ann@laptop', hasEnded: (id) => id === 'ended' },
     };
     try {
       await verb(context, ports, { hosts, flags: { timeout: '5m', yes: true, ...flags } }, signal);
@@ -72,6 +80,34 @@ export class RollRig {
       if (!(error instanceof CliError)) throw error;
       return error.message;
     }
+  }
+
+  /** The pauses between polls advance the time. The lock's longer timers wait for that. */
+  readonly #sleep = async (durationMs, signal) => {
+    signal.throwIfAborted();
+    if (durationMs >= 10_000) {
+      await new Promise((resolve, reject) => {
+        this.#timers.push({ atMs: this.nowMs + durationMs, resolve });
+        signal.addEventListener('abort', () => reject(signal.reason));
+      });
+      return;
+    }
+    this.nowMs += durationMs;
+    for (const { atMs, resolve } of this.#timers) if (atMs <= this.nowMs) resolve();
+  };
+
+  #lockAnswer({ method, path, body, query }) {
+    if (!path.startsWith('/configs')) return undefined;
+    const { lock } = this;
+    if (path.endsWith('/create') === (lock !== undefined))
+      throw new DaemonError(lock ? 409 : 404, 'config');
+    if (method === 'GET') return lock;
+    const Index = lock?.Version.Index ?? 0;
+    if (query && Number(query.version) !== Index)
+      throw new DaemonError(500, 'update out of sequence', 'outOfSequence');
+    const UpdatedAt = new Date(this.nowMs).toISOString();
+    this.lock = body && { ID: 'lock', Version: { Index: Index + 1 }, UpdatedAt, Spec: body };
+    return {};
   }
 
   readonly #isUp = (node) => this.nowMs >= node.upAtMs && !node.isLocked;
@@ -98,6 +134,16 @@ export class RollRig {
       this.#note(`${action} ${node.name}${others.every(this.#isUp) ? '' : ' too early'}`);
       return done;
     };
+    if (script.includes('fact end'))
+      return {
+        ...done,
+        stdout: `\n@identity\n${node.hasLeft ? '' : 'x'}\n@ufw\n${node.ufw ?? ''}\n@end\n`,
+      };
+    if (script.startsWith('ufw')) {
+      node.ufw = '';
+      this.#note(`${node.name}: ${script}`);
+      return done;
+    }
     if (script.includes('apt-get')) {
       node.version = '0.3.0';
       return restart('install');
@@ -116,17 +162,26 @@ export class RollRig {
       call: async (request, signal) => {
         signal.throwIfAborted();
         const node = this.#at(host);
-        return this.#ownAnswer(node, request) ?? this.#clusterAnswer(request);
+        return (
+          this.onRequest(request, node) ??
+          this.#ownAnswer(node, request) ??
+          this.#lockAnswer(request) ??
+          this.#clusterAnswer(request)
+        );
       },
     };
   }
 
   #ownAnswer(node, { path, body }) {
     const { name, isLocked, version } = node;
-    const ControlAvailable = name.startsWith('m');
+    const ControlAvailable = name.startsWith('m') && node.spec.Role !== 'worker';
     const active = { LocalNodeState: 'active', NodeID: name, ControlAvailable, Error: node.error };
     if (path === '/info')
-      return { Name: name, Swarm: isLocked ? { LocalNodeState: 'locked' } : active };
+      return {
+        Name: name,
+        SystemTime: new Date(this.nowMs).toISOString(),
+        Swarm: isLocked ? { LocalNodeState: 'locked' } : active,
+      };
     if (path === '/version') return { Components: [{ Name: 'Shoal', Version: version }] };
     if (path === '/swarm/unlock') return (node.isLocked = body.UnlockKey !== this.unlockKey);
     if (isLocked || !ControlAvailable) throw new DaemonError(503, 'not a manager');
@@ -142,7 +197,7 @@ export class RollRig {
       node.spec = body;
       if (isNew)
         this.#note(
-          `${body.Availability} ${node.name}${body.Availability === 'drain' ? ` (${kept})` : ''}`,
+          `${body.Availability} ${node.name}${body.Availability === 'drain' && kept ? ` (${kept})` : ''}`,
         );
       return {};
     }
@@ -184,15 +239,15 @@ export class RollRig {
   }
 
   #json(node) {
-    const isUp = this.#isUp(node);
+    const isUp = this.#isUp(node) && !node.hasLeft;
     const Reachability = isUp ? 'reachable' : 'unreachable';
     const manager = { Leader: node.name === 'm1', Reachability, Addr: `${node.address}:2377` };
     return {
       ID: node.name,
       Spec: structuredClone(node.spec),
-      Description: { Hostname: node.name },
+      Description: { Hostname: node.hostname ?? node.name },
       Status: { State: isUp ? 'ready' : 'down', Addr: node.address },
-      ManagerStatus: node.name.startsWith('m') ? manager : undefined,
+      ManagerStatus: node.name.startsWith('m') && node.spec.Role !== 'worker' ? manager : undefined,
     };
   }
 }

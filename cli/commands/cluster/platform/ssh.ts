@@ -12,15 +12,16 @@ import { noSudo } from '../../../platform/ssh-dial.ts';
 import {
   collectText,
   sshFailed,
-  SshLogins,
+  type SshLogins,
   startLine,
   stop,
 } from '../../../platform/ssh-logins.ts';
 import { sshTransport } from '../../../platform/transport.ts';
+import { type PasswordPrompt, SudoLogins } from './sudo-logins.ts';
 
 /** The `Ssh` port over the system's `ssh`, or the command line in SHOAL_SSH. Dispose it, or the process does not exit. */
-export function openSsh(commandLine?: string): Ssh & Disposable {
-  const logins = new SshLogins(commandLine);
+export function openSsh(commandLine?: string, prompt?: PasswordPrompt): Ssh & Disposable {
+  const logins = new SudoLogins(commandLine, prompt);
   const clients = new Map<string, ApiClient>();
   return {
     run: (destination, script, signal) => runAsRoot(logins, destination, script, signal),
@@ -31,6 +32,7 @@ export function openSsh(commandLine?: string): Ssh & Disposable {
       return client;
     },
     addressOf: (destination, signal) => addressOf(logins, destination, signal),
+    needsPassword: (destination) => logins.needsPassword(destination),
     disconnect: (destination) => {
       clients.get(destination)?.transport.agent.destroy();
       logins.disconnect(destination);

@@ -203,3 +203,51 @@ describe('cluster reboot', () => {
     );
   });
 });
+
+describe('the lock', () => {
+  const heldBy = (run) => ({
+    ID: 'lock',
+    Version: { Index: 99 },
+    UpdatedAt: new Date(0).toISOString(),
+    Spec: { Labels: { run, holder: 'bob' } },
+  });
+
+  test('admits one of two runs that start together, and names it to the other', async () => {
+    const rig = old();
+    expect(await Promise.all([rig.run(upgrade), rig.run(upgrade)])).toEqual([
+      '',
+      expect.stringContaining('"shoal cluster upgrade" of ann@laptop is working'),
+    ]);
+    expect([rig.log.length, rig.lock]).toEqual([4, undefined]);
+  });
+
+  test('of a killed run expires, and does not hold back a plan', async () => {
+    const rig = Object.assign(old(), { lock: heldBy('other'), nowMs: 100_000 });
+    expect(await rig.run(upgrade)).toMatch(/^bob .* expires in 20 s/);
+    expect(await rig.run(upgrade, { plan: true })).toBe('');
+    rig.nowMs = 120_000;
+    expect(await rig.run(upgrade)).toBe('');
+  });
+
+  test('of a run that was killed on this machine is free at once', async () => {
+    expect(await Object.assign(old(), { lock: heldBy('ended') }).run(upgrade)).toBe('');
+  });
+
+  test('is renewed during a long wait', async () => {
+    const rig = new RollRig();
+    const ages = [];
+    rig.node('m2').taskState = 'stopping';
+    rig.onRequest = () => void (rig.lock && ages.push(rig.nowMs - Date.parse(rig.lock.UpdatedAt)));
+    expect(await rig.run(reboot)).toContain('after 5m');
+    expect(Math.max(...ages)).toBeLessThan(60_000);
+  });
+
+  test.each([
+    ['install m2', upgrade, old()],
+    ['drain m2 (reboot)', reboot, new RollRig()],
+  ])('lost after "%s", the run changes nothing more', async (entry, verb, rig) => {
+    rig.onLog = () => (rig.lock = heldBy('other'));
+    expect(await rig.run(verb)).toContain('lost its lock on the cluster: bob has taken it');
+    expect([rig.log, rig.lock]).toEqual([[entry], heldBy('other')]);
+  });
+});

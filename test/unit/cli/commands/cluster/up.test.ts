@@ -234,3 +234,59 @@ describe('a later run', () => {
     },
   );
 });
+
+describe("a dead manager's replacement", () => {
+  test.each([
+    [3, 'down', 'h8'],
+    [3, 'removed', 'h8'],
+    [3, 'down', 'h2'],
+    [5, 'down', 'h8'],
+    [5, 'removed', 'h2'],
+  ])(
+    'of %i, with the old one %s: %s is a manager, and the next host is not',
+    async (count, fate, host) => {
+      const machines = new FakeMachines();
+      await machines.up(hostsUpTo(count), { managers: String(count) });
+      machines.facts.h2 = {};
+      if (fate === 'down') machines.clusters[0].nodes[1].state = 'down';
+      else machines.clusters[0].nodes.splice(1, 1);
+      const { error, out } = await machines.up(host, { context: 'h1' });
+      expect([error, out.includes('shoal cluster rm')]).toEqual(['', fate === 'down']);
+      await machines.up('h9', { context: 'h1' });
+      expect(machines.nodes().slice(-2).join()).toMatch(/manager .*,h9 worker/);
+    },
+  );
+});
+
+describe('without --context, while the current context is a cluster', () => {
+  test.each([
+    [['what', '', 'y'], 1, 'Add the hosts to'],
+    [['n', 'y'], 2, 'Add the hosts to'],
+    [[], 2, 'WARNING: this makes a second cluster'],
+  ])('the answers %j leave %i clusters', async (answers, clusters, said) => {
+    const machines = new FakeMachines();
+    await machines.up('h1');
+    machines.answers = [...answers];
+    const { error } = await machines.up('h2', { currentContext: 'h1', yes: answers.length === 0 });
+    expect([error, machines.clusters.length]).toEqual(['', clusters]);
+    expect(machines.err).toContain(said);
+  });
+
+  test('a worker is recognised on a laptop that has no record', async () => {
+    const machines = new FakeMachines();
+    await machines.up('h1 h2');
+    machines.records.clear();
+    expect((await machines.up('h2', { currentContext: 'h1' })).out).toContain('needs no change');
+  });
+});
+
+test.each([
+  [{}, /add ann to the group docker[^]*can act as root/, true],
+  [{ group: 'root' }, /the context will not work for ann/, false],
+  [{ groups: 'ann docker' }, /Shoal, join/, false],
+])('a user with a sudo password and %j', async (facts, plan, isAdded) => {
+  const machines = new FakeMachines();
+  machines.facts.h1 = { user: 'ann', ...facts };
+  const { out, changes } = await machines.up('h1');
+  expect([out, changes.includes('h1 group')]).toEqual([expect.stringMatching(plan), isAdded]);
+});
