@@ -152,10 +152,10 @@ function chooseAmong(
   const firsts = own.flatMap((addresses) => addresses.slice(0, 1));
   if (firsts.length < hosts.length) return undefined;
   if (wishes.subnets.length > 0) return firsts;
-  // Members keep their addresses. One that is down may be a named host before it was reinstalled.
-  const fixed = (survey.cluster?.members ?? []).flatMap(({ id, address, state }) => {
+  // Members keep their addresses. One that is down may be a named host before it was reinstalled, and one without a name its failed join.
+  const fixed = (survey.cluster?.members ?? []).flatMap(({ id, address, state, hostname }) => {
     const host = test.hosts.find(({ info }) => info?.nodeId === id);
-    if (address === undefined || state === 'down') return [];
+    if (address === undefined || state === 'down' || hostname === '') return [];
     return [host === undefined ? [{ address, prefix: 32, device: '' }] : test.candidates(host)];
   });
   const isSure = (host: Host): boolean =>
