@@ -303,9 +303,7 @@ function nodeAndClient(): Folder[] {
         flat: path === 'cli',
       }),
     ),
-    folder('edge', 'deploy', [...edgeBase, ...cliEdge, ...cliRender, 'node/daemon'], {
-      packages: ['rolldown'],
-    }),
+    folder('edge', 'deploy', [...edgeBase, ...cliEdge, ...cliRender], { packages: ['rolldown'] }),
   ];
 }
 
