@@ -7,7 +7,7 @@ import { ControlApi } from '../../manager/controlapi/control-api.ts';
 import { clusterEvents } from '../../manager/controlapi/events/cluster-events.ts';
 import { taskName } from '../../manager/controlapi/tasks/task.ts';
 import { stackOf } from '../../manager/releases/stack.ts';
-import { createOp } from '../../manager/store/ops.ts';
+import { createOp, take } from '../../manager/store/ops.ts';
 import { PendingView } from '../../manager/store/pending-view.ts';
 import { TreeKeeper } from '../../manager/trees/tree-keeper.ts';
 import { joinExecId } from '../../node/httpapi/containers/exec-id.ts';
@@ -184,8 +184,8 @@ export class StacksRig {
       const value = newTaskStatus({ state, containerId: hex(id) });
       fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
     }
-    for (let take = this.#watcher.take(); take.kind === 'events'; take = this.#watcher.take())
-      for (const event of take.events.flatMap((one) => clusterEvents(one, 1000)))
+    for (let got = this.#watcher.take(); got.kind === 'events'; got = this.#watcher.take())
+      for (const event of got.events.flatMap((one) => clusterEvents(one, 1000)))
         this.#node.memory.note(event);
   }
 
@@ -205,7 +205,10 @@ export class StacksRig {
     });
     const spec = newPushedImageSpec({ tag: `${stack}-app:1`, versions: [version] });
     const value = newPushedImage({ id: `image-${stack}`, spec });
-    this.cluster.fixture.change({ ops: [createOp({ kind: 'pushedImage', value })] });
+    this.cluster.fixture.change({
+      claims: [take('image-tag', spec.tag, value.id)],
+      ops: [createOp({ kind: 'pushedImage', value })],
+    });
   }
 
   #namesIn(stack) {

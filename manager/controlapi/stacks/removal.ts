@@ -77,7 +77,7 @@ export async function removeStack(
     const remove = (what: string, removal: Promise<unknown>): Promise<boolean> =>
       removal.then(
         () => true,
-        (error: unknown) => noteKept(Warnings, what, error),
+        (error: unknown) => noteKept(Warnings, what, withoutUsers(caller, error)),
       );
     const all = [...services, ...oneOffsOfStack(view, stack)];
     await Promise.all(all.map(({ id }) => lock.write((now) => removeServiceChange(now, id))));
@@ -147,6 +147,13 @@ function whyKept(
   // The interrupted removal has kept these copies, which may hold data of their own.
   const nodes = copiesOf(view, name).map(({ node }) => nodeName(node));
   return `its copy on ${nodes.join(', ')} was kept; "shoal volume rm --node" deletes it`;
+}
+
+/** The stack's own services are gone by now, so whatever still uses its objects is hidden from a stack token. */
+function withoutUsers({ context }: ReleaseCaller, error: unknown): unknown {
+  const isInUse = isShoalError(error, 'failedPrecondition') || isShoalError(error, 'invalidSpec');
+  if (context.scope === undefined || !isInUse) return error;
+  return new ShoalError('failedPrecondition', 'it is in use outside the stack');
 }
 
 /** An object that is in use stays, and does not stop the removal. */

@@ -93,6 +93,19 @@ test("explain counts another stack's reservations without naming it", async () =
   expect(text + problems.text).not.toContain('bank');
 });
 
+test('a service of another stack that uses its objects is not named', async () => {
+  const rig = await rigWith('shop');
+  const { TaskTemplate } = (await rig.must('GET', '/services/shop_web')).Spec;
+  const { ID } = await rig.must('POST', '/services/create', { Name: 'bank', TaskTemplate });
+  rig.settle();
+  let all = '';
+  for (const path of ['/shoal/secrets', '/shoal/volumes', '/networks/shop_default', '/shoal/timeline'])
+    all += (await rig.ask('GET', path, shop)).text;
+  all += (await rig.ask('DELETE', '/shoal/stacks/shop', shop)).text;
+  expect(all).toContain('the network shop_default stays: it is in use outside the stack');
+  expect(all).not.toMatch(new RegExp(`bank|${ID}`));
+});
+
 describe('exec', () => {
   test("is only for an operator's stack token", async () => {
     const rig = await rigWith('shop');
