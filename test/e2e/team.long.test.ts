@@ -3,9 +3,14 @@ import { describe } from 'vitest';
 
 import { Cluster } from './lib/project-cluster.ts';
 import { previewSteps } from './team/preview-steps.ts';
+import { tokenSteps } from './team/token-steps.ts';
 
 const cluster = new Cluster({});
 
 describe('previews', () => {
   previewSteps(cluster);
+});
+
+describe('stack tokens', () => {
+  tokenSteps(cluster);
 });

@@ -1,5 +1,6 @@
 // Opens a terminal's WebSocket on the TLS listener of a real manager.
 import { once } from 'node:events';
+import * as https from 'node:https';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { WebSocket } from 'ws';
 
@@ -34,6 +35,31 @@ test.each([
   const socket = dial(await newToken(role));
   const [message] = await once(socket, 'message');
   expect([socket.protocol, JSON.parse(message)]).toEqual(['shoal.terminal.v1', { Ended }]);
+});
+
+test('a stack token gets no terminal, and none of its upgrades reaches the engine', async () => {
+  const body = { Name: 'ci', Role: 'operator', Stacks: ['shop'] };
+  const { Token } = (await daemon.ask('POST', '/shoal/stack-tokens', body)).json;
+  const [message] = await once(dial(Token), 'message');
+  expect(JSON.parse(message).Ended).toContain('needs the admin role');
+  const headers = { authorization: `Bearer ${Token}`, connection: 'Upgrade', upgrade: 'tcp' };
+  const refusals = {
+    '/containers/x/attach': 'needs the admin role',
+    '/session': 'needs the admin role',
+    '/shoal/port-forward': 'needs the admin role',
+    [`/exec/${'a'.repeat(64)}/start`]: 'needs the admin role',
+    [`/exec/${'a'.repeat(64)}61/start`]: 'No such exec instance',
+    '/shoal/one-offs/tasks/x/start': 'task x has no container',
+  };
+  for (const [path, text] of Object.entries(refusals)) {
+    const sent = https.request(`https://${address}${path}`, {
+      method: 'POST',
+      headers,
+      rejectUnauthorized: false,
+    });
+    const [response] = await once(sent.end(), 'response');
+    expect((await response.toArray()).join(''), path).toContain(text);
+  }
 });
 
 test('the engine gets no token from a handshake whose Connection header a proxy has replaced', async () => {
