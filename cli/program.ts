@@ -89,7 +89,7 @@ export function buildProgram(ports: ProgramPorts): Program {
     .showHelpAfterError('(add --help for more)')
     .option(
       '-H, --host <address>',
-      `unix:///PATH, tcp://HOST:PORT or ssh://[USER@]HOST[:PORT] of the daemon; else SHOAL_HOST, the context or ${defaultHost}`,
+      `unix:///PATH, tcp://HOST:PORT or ssh://[USER@]HOST[:PORT] of the daemon, or of several managers with commas; else SHOAL_HOST, the context or ${defaultHost}`,
     )
     .addOption(
       new Option(

@@ -23,6 +23,7 @@ import type { Transport } from './transport.ts';
 const silenceMs = 3000;
 /** A write goes only to a manager that has responded within this time. */
 const freshMs = 1000;
+const backoffMaxMs = 10_000;
 const readAttemptsMax = 3;
 
 /** POST requests that change nothing. */
@@ -49,6 +50,8 @@ export class ClusterClient implements DaemonApi, Disposable {
   #isUnverified = true;
   #search: Promise<void> | undefined;
   #heardAtMs = 0;
+  /** How long the last search took. It delays the next probe, which spares overloaded managers. */
+  #searchMs = 0;
   /** The writes and streams in progress, which a failover would break. */
   #unrepeatable = 0;
   #engineNodeId: string | undefined;
@@ -190,13 +193,19 @@ export class ClusterClient implements DaemonApi, Disposable {
 
   #probeIfSilent(): void {
     // After a failure, the next request searches again and reports the cause.
-    if (this.#nodeId !== undefined && this.#search === undefined && this.#isSilentFor(silenceMs))
+    if (
+      this.#nodeId !== undefined &&
+      this.#search === undefined &&
+      this.#isSilentFor(silenceMs + this.#searchMs)
+    )
       this.#choose('never').catch(() => undefined);
   }
 
   #choose(prompts: SearchRequest['prompts']): Promise<void> {
+    const startMs = performance.now();
     return (this.#search ??= this.#runSearch(prompts).finally(() => {
       this.#search = undefined;
+      this.#searchMs = Math.min(performance.now() - startMs, backoffMaxMs);
       this.#heardAtMs = performance.now();
     }));
   }

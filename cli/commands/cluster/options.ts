@@ -51,8 +51,11 @@ async function runOverSsh(
     const { terminal, readSecret } = context;
     using ssh = openSsh(undefined, terminal.isInteractive() ? { readSecret, signal } : undefined);
     using settings = openSettings(context.err);
-    await body(context, { ssh, packages, settings, ownRun: ownRun() }, signal);
-    await settings.refreshContexts(signal);
+    try {
+      await body(context, { ssh, packages, settings, ownRun: ownRun() }, signal);
+    } finally {
+      await settings.refreshContexts(signal);
+    }
   });
 }
 

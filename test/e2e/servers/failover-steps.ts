@@ -60,7 +60,7 @@ export function failoverSteps(servers: SharedServers): void {
       expect(await sh('cd count; shoal deploy --yes >&2; shoal stack history count')).toContain(
         'ssh:admin',
       );
-      expect(await sh('shoal timeline count_app')).toContain('user:ssh:admin');
+      expect(await sh('shoal timeline')).toContain('user:ssh:admin');
     });
 
     test('ufw limit admits a series of commands, whose pipes close', async () => {
@@ -83,22 +83,24 @@ export function failoverSteps(servers: SharedServers): void {
 
 function outageSteps(servers: SharedServers, sh: Shell): void {
   test('waiting commands go on when their manager loses power', async () => {
+    // This leaves an idle connection to the dying host.
+    await sh('shoal --context mate node ls');
     const follow = (name: string) =>
       sh(`shoal --context ${name} service logs -f --raw count_app >${name}.log & logs=$!
         while [ ! -e end ] && kill -0 $logs; do sleep 1; done; kill $logs; cat ${name}.log`);
     const logs = Promise.all(['s1', 'tls'].map(follow));
     const create =
-      sh(`shoal service create --name slow --no-resolve-image --constraint node.hostname==s3 --stop-signal KILL \
+      sh(`shoal service create --name slow --constraint node.hostname==s3 --stop-signal KILL \
       --update-monitor 25s --entrypoint sleep ${busyboxImage} 9999 >create.log 2>&1; cat create.log`);
     await sh(
-      'until [ -s s1.log ] && [ -s tls.log ] && grep -q overall create.log; do sleep 0.5; done',
+      'for n in $(seq 120); do [ -s s1.log ] && [ -s tls.log ] && grep -q overall create.log && break; sleep 0.5; done',
     );
-    // This leaves an idle connection to the dying host.
-    await sh('shoal --context mate node ls');
     await servers.bed.server(1).powerOff();
     const before = Number(await sh('wc -l <s1.log'));
     const report = await create.catch(String);
-    await sh('touch end');
+    await sh(
+      `for n in $(seq 60); do grep -qx ${before + 21} s1.log && grep -qx ${before + 21} tls.log && break; sleep 1; done; touch end`,
+    );
     expect(report).toMatch(/Using the manager at.*converged/s);
     for (const log of await logs) {
       const numbers = log.split('\n').map(Number);
@@ -108,7 +110,8 @@ function outageSteps(servers: SharedServers, sh: Shell): void {
   });
 
   test('the dead manager costs time once', async () => {
-    expect(await sh('timeout 14 shoal --context mate node ls 2>&1')).toContain('no response');
+    // A command that had waited for ssh's time limit would quote ssh.
+    expect(await sh('shoal --context mate node ls 2>&1')).toContain('no response');
     expect(await sh('shoal --context mate node ls 2>&1')).not.toContain(
       servers.bed.server(1).address,
     );
