@@ -135,7 +135,8 @@ export class Server {
   /** Cuts the power: no connection is closed, and packets to the server are dropped. */
   async powerOff(): Promise<void> {
     await this.#booting;
-    await this.#namespaces?.exec('nft', [dropAll]);
+    // This machine's nft may crash beside the rules that the server's newer one has written.
+    await this.must('nft "$1"', dropAll);
     await writeFile(join(cgroupRoot, this.#place.cgroup, 'cgroup.kill'), '1');
     if (this.#nspawn !== undefined) await endOf(this.#nspawn, 10_000);
   }
