@@ -17,7 +17,7 @@ import { pushedVersion } from '../services/image.ts';
 import type { RequestLimit } from './references.ts';
 import type { Refusal } from './refusal.ts';
 
-/** An engine takes these for an image's id, or for the start of one. It tries a name first, but also a short id. */
+/** An engine takes these for an image's id, or for the start of one. */
 const imageId = /^(?:sha256:[\da-f]*|[\da-f]+)$/;
 
 export function imageRefusals(limit: RequestLimit, { task }: ServiceSpec): Refusal[] {
@@ -48,9 +48,9 @@ export function imageRefusals(limit: RequestLimit, { task }: ServiceSpec): Refus
   ];
 }
 
-/** True if no registry has confirmed the image, so that a node would run whatever its engine has under that tag. */
-export function isUnconfirmed(limit: RequestLimit, image: string): boolean {
-  return digestOf(image) === '' && !isAllowed(limit, image) && !isKnown(limit, image);
+/** True if only a registry can show that the token may have the image. Without one, a node would run its engine's copy. */
+export function needsRegistry(limit: RequestLimit, image: string): boolean {
+  return !isAllowed(limit, image) && !isKnown(limit, image);
 }
 
 export function foreignImage(image: string): Refusal {

@@ -15,6 +15,7 @@ import { fileRefusals, networkOf, networkRefusals, type RequestLimit } from './r
 import { unlessGranted, type Limit, type Refusal } from './refusal.ts';
 import { engineRefusals, specRefusals } from './spec.ts';
 import { volumeRefusals } from './volumes.ts';
+import type { ImageChoice } from '../stacks/plan-images.ts';
 
 /** Nodes route a network's subnet to its containers, so a public one would divert the traffic of other stacks. */
 const privateSubnet =
@@ -106,12 +107,17 @@ export function withOwnPreferences({ view, scope }: Limit, project: Project): Pr
   return { ...project, services };
 }
 
+export interface LookedUpProject extends Project {
+  /** By service. */
+  readonly images: ReadonlyMap<string, ImageChoice>;
+}
+
 /** Checks the specs that a release would store. A rollback has no project. */
 export async function plannedRefusals(
   given: Limit,
   nodes: Nodes,
   services: readonly ServicePlan[],
-  project: Project | undefined,
+  project: LookedUpProject | undefined,
 ): Promise<readonly Refusal[]> {
   const { view } = given;
   const uploads = project === undefined ? [] : newParts(given, project);
@@ -134,7 +140,11 @@ export async function plannedRefusals(
       ),
     ]);
     const limit = { ...given, brings };
-    const refusals = [...specRefusals(limit, spec), ...(await engineRefusals(limit, nodes, spec))];
+    const isConfirmed = project !== undefined && project.images.get(service)?.doubt === undefined;
+    const refusals = [
+      ...specRefusals(limit, spec),
+      ...(await engineRefusals(limit, nodes, spec, isConfirmed)),
+    ];
     return refusals.map((one) => ({ ...one, service }));
   };
   const members = services.filter(({ action }) => action !== 'remove' && action !== 'orphan');

@@ -10,7 +10,7 @@ import { isReporting } from '../../volumes/rules/copies.ts';
 import { attempt } from '../stacks/draft.ts';
 import { nodesAsked, nodesWithImage, type Nodes } from '../stacks/local-images.ts';
 import { askNodes } from '../volumes/survey.ts';
-import { foreignImage, imageRefusals, isUnconfirmed } from './images.ts';
+import { foreignImage, imageRefusals, needsRegistry } from './images.ts';
 import { identityRefusals } from './names.ts';
 import {
   fileRefusals,
@@ -60,6 +60,7 @@ export async function engineRefusals(
   limit: RequestLimit,
   nodes: Nodes,
   spec: ServiceSpec,
+  isImageConfirmed: boolean = false,
 ): Promise<Refusal[]> {
   const { view, scope } = limit;
   const reporting = view.nodes().filter(isReporting);
@@ -77,7 +78,8 @@ export async function engineRefusals(
   );
   const { image = '' } = spec.task?.container ?? {};
   const mayBeLocal =
-    isUnconfirmed(limit, image) &&
+    !isImageConfirmed &&
+    needsRegistry(limit, image) &&
     (reporting.length > nodesAsked || (await nodesWithImage(nodes, reporting, image)).length > 0);
   return [
     ...names.filter((name) => found.some(({ copy }) => copy?.name === name)).map(foreignVolume),

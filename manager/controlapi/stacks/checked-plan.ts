@@ -2,7 +2,7 @@
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { Project, ReleaseCaller } from '../../../proto/ports/stack-api.ts';
 import { maskedPlan } from '../limits/masks.ts';
-import { plannedRefusals, projectRefusals } from '../limits/project.ts';
+import { plannedRefusals, projectRefusals, type LookedUpProject } from '../limits/project.ts';
 import { refusalNotes } from '../limits/refusal.ts';
 import { authorizePlan, authorizeUnplanned } from './authorize.ts';
 import type { Nodes } from './local-images.ts';
@@ -26,7 +26,7 @@ export async function checkedPlan(
   nodes: Nodes,
   caller: ReleaseCaller,
   planned: Planned,
-  project: Project | undefined,
+  project: LookedUpProject | undefined,
 ): Promise<Planned> {
   const [{ view }, { scope }, { services }, stack] = [
     nodes,

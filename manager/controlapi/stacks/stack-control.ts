@@ -54,7 +54,7 @@ import {
   type StagingParts,
 } from './staging.ts';
 import { planPreferredHomes, preferredPaths } from './plan-homes.ts';
-import { withOwnPreferences } from '../limits/project.ts';
+import { withOwnPreferences, type LookedUpProject } from '../limits/project.ts';
 import { requireStack } from '../limits/refusal.ts';
 import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
 import { keepChange, planWithPreview, renewChange } from '../previews/plan-preview.ts';
@@ -82,7 +82,7 @@ export interface StackParts extends SubmitParts {
 interface PlanOptions extends Pick<PlanContext, 'runsJobs' | 'survey' | 'losses'> {
   readonly stack: string;
   /** Absent from a rollback. */
-  readonly project?: Project;
+  readonly project?: LookedUpProject;
   readonly accepted?: http.ReleaseOptions['HostPaths'];
 }
 
@@ -300,7 +300,7 @@ export class StackControl implements StackApi {
         stack,
         accepted: accepted ?? preferredPaths(view, project),
         runsJobs: true,
-        project,
+        project: { ...project, images },
       },
       goalOf,
     );

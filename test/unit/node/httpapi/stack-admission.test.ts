@@ -1,4 +1,5 @@
 // What a stack token may put into a request, beside the stack `shop_eu`.
+import { readFileSync } from 'node:fs';
 import { beforeAll, describe, expect, test } from 'vitest';
 
 import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
@@ -174,10 +175,30 @@ describe('a plan', () => {
     ]);
   });
 
+  test('refuses in the words of the guide', async () => {
+    const web = { ...joining(), cap_add: ['NET_ADMIN'] };
+    const errors = await rig.as('shop').errors({ web }, network('proxy'));
+    const guide = new URL('../../../../docs/guides/ci.md', import.meta.url);
+    const lines = errors.split('\n').map((line) => line.replace(/^: /, ''));
+    expect(lines).toHaveLength(3);
+    expect(lines.filter((line) => !readFileSync(guide, 'utf8').includes(line))).toEqual([]);
+  });
+
   test('does not name the other user of something granted', async () => {
     const errors = await rig.as('shop', 'host:eu.test').errors({ web: host('eu.test') });
     expect(errors).toContain('service (hidden) already has the route');
   });
+
+  test.each(['private:1', `private@${idOf(7)}`])(
+    "does not run an engine's copy of %s that the registry withholds",
+    async (image) => {
+      const own = new Rig().as('shop');
+      own.api.channelTo = () => ({ unary: async () => ({}) });
+      expect(await own.errors({ web: { image } })).toBe('');
+      own.caller.lookUpImage = async () => ({ kind: 'missing', message: 'denied' });
+      expect(await own.errors({ web: { image } })).toContain('grant image:private');
+    },
+  );
 
   test('asks the nodes for a volume that none has reported', async () => {
     rig.hostPaths = { n2: { shop_old: 'data' } };
