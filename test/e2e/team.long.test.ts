@@ -2,6 +2,7 @@
 import { describe } from 'vitest';
 
 import { Cluster } from './lib/project-cluster.ts';
+import { buildSteps } from './team/build-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 
@@ -13,4 +14,8 @@ describe('previews', () => {
 
 describe('stack tokens', () => {
   tokenSteps(cluster);
+});
+
+describe('builds', () => {
+  buildSteps(cluster);
 });
