@@ -1,7 +1,7 @@
 import { noMetrics } from '../common/ports/metrics.ts';
 import type { RpcHandler } from '../common/ports/rpc.ts';
 import type { ConnectionServer } from '../common/ports/streams.ts';
-import { newId } from '../common/pure/ids.ts';
+import { asId, newId } from '../common/pure/ids.ts';
 import type { SetId } from '../common/pure/ids.ts';
 import type { Random } from '../common/pure/random.ts';
 import { NodeRole } from '../proto/gen/specs.ts';
@@ -448,9 +448,10 @@ export class Components {
       images: (signal) =>
         keepImagesArchived({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, signal),
       previews: (signal) =>
-        new PreviewExpiry({ ...parts, channelTo: (id) => this.#calls.channelTo(id) }, term).run(
-          signal,
-        ),
+        new PreviewExpiry(
+          { ...parts, channelTo: (id) => this.#calls.channelTo(asId(id)) },
+          term,
+        ).run(signal),
       location: (signal) => this.#locationGuard.claimAfterRestore(signal),
       'location owner': (signal) => this.#locationGuard.checkOwner(signal),
       notifications: (signal) =>

@@ -371,6 +371,8 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="release-failed", stack="shop"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="preview-stuck", stack="pr-42"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="address-failing"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="address-at-risk"}
@@ -442,6 +444,12 @@ tests:
           - exp_labels: { severity: warning, kind: release-failed, stack: shop }
             exp_annotations:
               summary: The latest release of stack shop has failed or is stuck. Run shoal status.
+      - alertname: ShoalPreviewStuck
+        eval_time: 10m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: preview-stuck, stack: pr-42 }
+            exp_annotations:
+              summary: The preview pr-42 cannot be removed. Run shoal status.
       - alertname: ShoalAddressFailing
         eval_time: 2m
         exp_alerts:
