@@ -46,7 +46,7 @@ export class Evacuation {
     const [roll, { node }] = [this.#roll, this.#plan];
     const { context, signal } = roll;
     const baseline = await this.#baseline();
-    await roll.until(() => this.#whyFilesWait());
+    await this.#copyFiles();
     await roll.checkLock();
     roll.say(node, 'draining');
     const volumes = await roll.persist(() =>
@@ -62,7 +62,7 @@ export class Evacuation {
       return left ? drainProgress(left) : await whyAddressWaits(context, node.id, signal);
     });
     await roll.untilServices(baseline);
-    await roll.until(() => this.#whyFilesWait());
+    await this.#copyFiles();
   }
 
   /** @throws CliError if the node has data that the plan has not given up, or may get tasks again */
@@ -90,12 +90,21 @@ export class Evacuation {
   }
 
   /** Copies the node's lone images. The managers copy file trees by themselves. */
-  async #whyFilesWait(): Promise<string | undefined> {
-    const [roll, { node, abandons }] = [this.#roll, this.#plan];
-    const { Images, Trees } = await askLosses(roll, node);
-    const image = this.#givesUpImages ? undefined : Images.find(({ To }) => To !== '');
-    if (image === undefined)
+  async #copyFiles(): Promise<void> {
+    const roll = this.#roll;
+    await roll.persist(() => this.#copyImages());
+    await roll.until(async () => {
+      const { Images, Trees } = await askLosses(roll, this.#plan.node);
+      const image = this.#givesUpImages ? undefined : Images.find(({ To }) => To !== '');
+      if (image !== undefined) return `only this node has image ${image.Tag}`;
       return Trees === 0 ? undefined : 'no other manager has copied its file trees yet';
+    });
+  }
+
+  async #copyImages(): Promise<void> {
+    const [roll, { node, abandons }] = [this.#roll, this.#plan];
+    const { Images } = await askLosses(roll, node);
+    if (this.#givesUpImages || Images.every(({ To }) => To === '')) return;
     roll.say(node, 'copying images');
     try {
       await roll.context.api.call(
@@ -109,7 +118,6 @@ export class Evacuation {
       roll.say(node, `WARNING: ${error.detail}`);
       this.#givesUpImages = true;
     }
-    return `only this node has image ${image.Tag}`;
   }
 
   /** A move takes as long as its data needs, so `--timeout` does not apply. */

@@ -25,7 +25,7 @@ export function whyIndispensable(
   { name, manager }: RollNode,
   others: readonly RollNode[],
 ): string | undefined {
-  if (manager === undefined) return undefined;
+  if (manager?.reachability !== 'reachable') return undefined;
   if (others.length === 0)
     return `${name} is the only node. To erase the cluster, run "shoal leave --force" there`;
   const managers = others.filter((one) => one.manager !== undefined);

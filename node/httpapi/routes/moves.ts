@@ -14,8 +14,10 @@ export function moveRoutes({ control }: ApiParts): readonly Route[] {
     shoalRoute('GET /shoal/nodes/:id/removal', ({ context, params }) =>
       control.cluster().removals.plan(context, params.id),
     ),
-    shoalRoute('POST /shoal/nodes/:id/copy-images', ({ context, params }) =>
-      control.cluster().removals.copyImages(context, params.id),
+    shoalRoute(
+      'POST /shoal/nodes/:id/copy-images',
+      ({ context, params }) => control.cluster().removals.copyImages(context, params.id),
+      { deadlineMs: undefined },
     ),
     shoalRoute('GET /shoal/rebalance', ({ context }) => api().rebalanceProgress(context)),
     shoalRoute('GET /shoal/rebalance/plan', ({ context, query }) =>
