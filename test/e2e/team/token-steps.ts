@@ -2,6 +2,7 @@ import { mkdir, writeFile } from 'node:fs/promises';
 import { beforeAll, expect, test } from 'vitest';
 
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
 import { Chromium, follow, submitToken } from '../../lib/peers/browser.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
 
@@ -38,8 +39,14 @@ export function tokenSteps(cluster: Cluster): void {
     await cluster.bed.host(2).stop();
     await cluster.bed.host(2).startDaemon({ '--api-addr': address() });
     await cluster.swarm.settled();
+    await cluster.pushImages({
+      shell: async (socketPath, reference) => {
+        await loadBusyboxImage(socketPath);
+        await cluster.bed.host(1).dockerOfEngine('tag', busyboxImage, reference);
+      },
+    });
     await mkdir(cluster.path('till'));
-    await writeFile(cluster.path('till/compose.yaml'), project(cluster.bed.image));
+    await writeFile(cluster.path('till/compose.yaml'), project(`${cluster.registry}/shell`));
     await writeFile(cluster.path('till/page.txt'), 'a page');
     token = await cluster.must('shoal token create -q --role operator --stack till till-ci');
     await cluster.must('shoal token create --role read-only --stack till --bundle viewer viewer');

@@ -99,7 +99,12 @@ test('a service of another stack that uses its objects is not named', async () =
   const { ID } = await rig.must('POST', '/services/create', { Name: 'bank', TaskTemplate });
   rig.settle();
   let all = '';
-  for (const path of ['/shoal/secrets', '/shoal/volumes', '/networks/shop_default', '/shoal/timeline'])
+  for (const path of [
+    '/shoal/secrets',
+    '/shoal/volumes',
+    '/networks/shop_default',
+    '/shoal/timeline',
+  ])
     all += (await rig.ask('GET', path, shop)).text;
   all += (await rig.ask('DELETE', '/shoal/stacks/shop', shop)).text;
   expect(all).toContain('the network shop_default stays: it is in use outside the stack');
