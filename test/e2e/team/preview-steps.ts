@@ -47,7 +47,6 @@ export function previewSteps(cluster: Cluster): void {
     await engine('volume', 'create', '--label=com.docker.stack.namespace=pr-42', 'pr-42_old');
     await engine('run', '--rm', '-v', 'pr-42_old:/old', busyboxImage, 'mkdir', '/old/precious');
     const said = await inCi('shoal deploy pr-42 --expires 3d --yes');
-    console.log(said, await cluster.must('shoal stack ls; shoal risk ls')); //TMP
     expect(said).toContain('volume pr-42_data is deleted then');
     expect(said).toContain('volume pr-42_old stays: it existed before');
     expect(await cluster.must('shoal stack ls')).toMatch(/pr-42 .* in [23] days/);
@@ -66,7 +65,6 @@ export function previewSteps(cluster: Cluster): void {
     await Promise.all(cluster.bed.hosts.map((host) => host.startDaemon()));
     await expect.poll(() => cluster.must('shoal stack ls'), patience).not.toContain('pr-42');
     expect(await volumes()).toEqual(['pr-42_lent', 'pr-42_old']);
-    console.log(await cluster.must('shoal timeline; shoal status || true'), await engine('images')); //TMP
     expect(await cluster.must('shoal secret ls; shoal network ls; shoal image ls')).not.toContain(
       'pr-42',
     );

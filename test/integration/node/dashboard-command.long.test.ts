@@ -58,7 +58,6 @@ test.each(Object.keys(ways))(
     await follow(page, 'Stacks', 'pr-1');
     await page.reload();
     await page.getByText('Preview, expires in').waitFor();
-    await page.screenshot({ path: '/tmp/previews-1.png' }); //TMP
 
     await follow(page, 'Services');
     await host.mustDocker(
