@@ -58,7 +58,7 @@ test('a stack token gets no terminal, and none of its upgrades reaches the engin
       rejectUnauthorized: false,
     });
     const [response] = await once(sent.end(), 'response');
-    expect((await response.toArray()).join(''), path).toContain(text);
+    expect((await response.toArray()).join('')).toContain(text);
   }
 });
 
