@@ -58,7 +58,7 @@ function FoundStack({
             {stack.Preview.State !== 'removing' && (
               <>
                 {' '}
-                To keep it, run <code>shoal stack keep {name}</code>.
+                To keep it, run: <code>shoal stack keep {name}</code>
               </>
             )}
           </span>
