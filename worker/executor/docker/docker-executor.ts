@@ -381,6 +381,10 @@ export class DockerExecutor implements Executor {
     if (isAvailable && this.#isEngineLost) this.#engineBackAtMs = this.#parts.clock.wallMs();
     this.#isEngineLost = !isAvailable;
     if (!isAvailable) this.#info = undefined;
+    // A starved engine answers pings long before it answers `/info` in time. Asking again each second would keep it
+    // starved, because it runs programs for every such request.
+    else if (this.#description.nanoCpus > 0)
+      this.#description = { ...this.#description, engineAvailable: true };
   }
 
   /**

@@ -445,6 +445,9 @@ describe('events', () => {
     const { executor, engine, clock } = makeWorld();
     const events = follow(executor);
     await clock.settle();
+    const first = executor.describe(signal);
+    await clock.settle();
+    await first;
     engine.hang();
     await clock.advance(3 * (limits.engineQuietMs + limits.enginePingMs));
     expect(events.seen.at(-1)).toEqual({ kind: 'engine', available: false });
@@ -455,6 +458,9 @@ describe('events', () => {
     expect((await described).engineAvailable).toBe(false);
     engine.resume();
     await clock.advance(engineBackoffMsMax + limits.enginePingMs);
+    // It counts as available again, although it is too slow to describe itself.
+    engine.info = engine.version = () => Promise.reject(new ShoalError('timeout', 'too slow'));
+    expect((await executor.describe(signal)).engineAvailable).toBe(true);
     expect(events.seen.at(-1)).toEqual({ kind: 'resync' });
     await events.stop();
     await clock.settle();
