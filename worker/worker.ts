@@ -356,7 +356,7 @@ function newHistory(
 }
 
 function newMemoryWatch(
-  { gauges, memory, clock }: WorkerParts,
+  { gauges, memory, clock, log }: WorkerParts,
   journal: Journal,
   changed: () => void,
   executor: () => DockerExecutor,
@@ -366,6 +366,7 @@ function newMemoryWatch(
     gauges,
     memory,
     clock,
+    log,
     changed,
     tasks: () => journal.content.assignments.values(),
     inspect: (taskId, signal) => executor().inspect(taskId, signal),

@@ -1,4 +1,4 @@
-import { readdirSync } from 'node:fs';
+import { readdirSync, writeFileSync } from 'node:fs';
 import type { HostMemory, MemoryReading, UnitReading } from '../ports/host-memory.ts';
 import { field, readKernelFile } from './host-gauges.ts';
 
@@ -26,6 +26,7 @@ export class KernelMemory implements HostMemory {
     return {
       totalBytes,
       availableBytes: Math.max(0, available),
+      freeSwapBytes: (field(info, 'SwapFree:') || 0) * 1024,
       stalledPercent: Number(stalled ?? 0),
       kills: sum(events.map((text) => field(text, 'oom_kill') || 0)),
       limitHits: sum(events.map((text) => field(text, 'oom') || 0)),
@@ -47,6 +48,16 @@ export class KernelMemory implements HostMemory {
       if (Number.isNaN(fixedBytes + minBytes + sliceMinBytes)) return [];
       return [{ unit, minBytes, fixedBytes, cacheBytes, sliceMinBytes }];
     });
+  }
+
+  runOomKiller(): boolean {
+    if ((this.units()[0]?.minBytes ?? 0) === 0) return false;
+    try {
+      writeFileSync(`${this.#root}/proc/sysrq-trigger`, 'f');
+      return true;
+    } catch {
+      return false;
+    }
   }
 
   #topCgroups(): readonly string[] {

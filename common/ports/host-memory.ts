@@ -2,6 +2,7 @@ export interface MemoryReading {
   readonly totalBytes: number;
   /** Free memory, and the page cache that the kernel may evict. */
   readonly availableBytes: number;
+  readonly freeSwapBytes: number;
   /** The share of the last 10 s in which some process waited for memory (PSI); 0 where the kernel does not tell. */
   readonly stalledPercent: number;
   /** Processes that the OOM killer has ended, for the host or for a cgroup's limit. Always 0 with cgroup v1. */
@@ -25,4 +26,6 @@ export interface HostMemory {
   read(): MemoryReading | undefined;
   /** Empty unless the daemon is a systemd service under the memory controller of cgroup v2. */
   units(): readonly UnitReading[];
+  /** Runs the kernel's OOM killer once, which chooses the process. @returns false if the daemon's unit has no `MemoryMin`, or the kernel refuses */
+  runOomKiller(): boolean;
 }

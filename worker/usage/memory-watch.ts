@@ -1,4 +1,5 @@
 import type { HostMemory, MemoryReading } from '../../common/ports/host-memory.ts';
+import type { Log } from '../../common/ports/log.ts';
 import { newMemoryPressure, type MemoryPressure } from '../../proto/gen/objects.ts';
 import type { KilledContainer, MemoryKills } from '../executor/docker/memory-exit.ts';
 import { TaskGauges, type TaskGaugesParts } from './task-gauges.ts';
@@ -9,21 +10,25 @@ const shortageHoldMs = 60_000;
 const killHoldMs = 300_000;
 /** A kill and a container's exit within this time are the same event. A starved engine notices an exit late. */
 const sameEventMs = 15_000;
+/** How long the host may thrash before the OOM killer is run, and again after that. */
+const thrashingMs = 10_000;
 const mebibyte = 1024 * 1024;
 
 export interface MemoryWatchParts extends TaskGaugesParts {
-  readonly memory: Pick<HostMemory, 'read'>;
+  readonly memory: Pick<HostMemory, 'read' | 'runOomKiller'>;
+  readonly log: Log;
   /** Called when `report` has changed. */
   readonly changed: () => void;
 }
 
-/** Notices that the host is short of memory, and which service is concerned. */
+/** Notices that the host is short of memory, and which service is concerned. Ends a stall that the kernel lets last. */
 export class MemoryWatch implements MemoryKills {
   readonly #parts: MemoryWatchParts;
   readonly #tasks: TaskGauges;
   #reading: MemoryReading | undefined;
   #report: MemoryPressure | undefined;
   #shortAtMs = -Infinity;
+  #thrashingSinceMs: number | undefined;
   #hostKillAtMs = -Infinity;
   #limitHitAtMs = -Infinity;
   #victim = { serviceId: '', atMs: -Infinity };
@@ -42,6 +47,7 @@ export class MemoryWatch implements MemoryKills {
     const { clock } = this.#parts;
     for (;;) {
       const reading = this.#read();
+      this.#endThrashing(reading);
       if (reading !== undefined && isShort(reading)) {
         this.#shortAtMs = clock.nowMs();
         await this.#findLargest(signal);
@@ -59,6 +65,26 @@ export class MemoryWatch implements MemoryKills {
     if (hasLimit && (!isNear(this.#hostKillAtMs) || isNear(this.#limitHitAtMs))) return false;
     if (atMs > this.#victim.atMs) this.#victim = { serviceId, atMs };
     return true;
+  }
+
+  /**
+   * The kernel kills only when it can evict nothing more, and it can evict the programs' code over and over for many minutes.
+   * `MemoryMin` does not end that, and does not cover the other containers.
+   */
+  #endThrashing(reading: MemoryReading | undefined): void {
+    const { clock, memory, log } = this.#parts;
+    // A shortage that no service explains is left to the kernel.
+    if (!reading || !isThrashing(reading) || this.#largest.bytes === 0) {
+      this.#thrashingSinceMs = undefined;
+      return;
+    }
+    this.#thrashingSinceMs ??= clock.nowMs();
+    if (clock.nowMs() - Math.max(this.#thrashingSinceMs, this.#hostKillAtMs) < thrashingMs) return;
+    this.#thrashingSinceMs = undefined;
+    if (memory.runOomKiller())
+      log.at('warn', "the host is out of memory and stalls; ran the kernel's OOM killer", {
+        ...reading,
+      });
   }
 
   #read(): MemoryReading | undefined {
@@ -83,7 +109,8 @@ export class MemoryWatch implements MemoryKills {
     const known = top?.serviceId === serviceId ? bytes : (uses.get(serviceId)?.memoryBytes ?? 0);
     // If the shortage has ended meanwhile, the container that caused it is missing from the figures.
     const after = this.#read();
-    if (top && top.bytes > known * 1.25 && after && isShort(after)) this.#largest = top;
+    if (top === undefined || after === undefined || !isShort(after)) return;
+    if (top.bytes > Math.max(known * 1.25, after.totalBytes / 10)) this.#largest = top;
   }
 
   #publish(): void {
@@ -105,8 +132,17 @@ export class MemoryWatch implements MemoryKills {
   }
 }
 
+function lowBytesOf(totalBytes: number): number {
+  return Math.min(totalBytes / 20, 128 * mebibyte);
+}
+
+function isThrashing(reading: MemoryReading): boolean {
+  const { totalBytes, availableBytes, freeSwapBytes, stalledPercent } = reading;
+  return availableBytes + freeSwapBytes < lowBytesOf(totalBytes) && stalledPercent >= 40;
+}
+
 /** Stalls alone prove nothing: a container at its own limit stalls too. */
 function isShort({ totalBytes, availableBytes, stalledPercent }: MemoryReading): boolean {
-  const lowBytes = Math.min(totalBytes / 20, 128 * mebibyte);
+  const lowBytes = lowBytesOf(totalBytes);
   return availableBytes < (stalledPercent >= 10 ? 3 * lowBytes : lowBytes);
 }

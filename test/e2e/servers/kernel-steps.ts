@@ -5,6 +5,7 @@ import { outsideAddress } from '../../integration/testbed/network.ts';
 import { capture } from '../lib/capture.ts';
 import { outputOf } from '../lib/clients.ts';
 import type { SharedServers } from './cluster.ts';
+import { memorySteps } from './memory-steps.ts';
 import { shoalOn } from './rolling.ts';
 
 const limitMs = 900_000;
@@ -92,6 +93,8 @@ export function kernelSteps(servers: SharedServers): void {
       await shoal('encryption on');
       expect(await markersBetweenNodes()).toBe(0);
     });
+
+    memorySteps(servers, () => machine);
   });
 }
 

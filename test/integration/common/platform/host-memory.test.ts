@@ -1,4 +1,4 @@
-import { mkdir, mkdtempDisposable, writeFile } from 'node:fs/promises';
+import { mkdir, mkdtempDisposable, readFile, writeFile } from 'node:fs/promises';
 import { tmpdir, totalmem } from 'node:os';
 import { dirname, join } from 'node:path';
 import { expect, test } from 'vitest';
@@ -34,11 +34,16 @@ test('counts the page cache as available, unless it is protected', async () => {
   expect(memory.units()).toMatchObject([
     { unit: 'shoal.service', minBytes: 5000, fixedBytes: 3000 },
   ]);
+  expect(memory.runOomKiller()).toBe(true);
+  expect(await readFile(join(root.path, 'proc/sysrq-trigger'), 'utf8')).toBe('f');
   expect(memory.read()).toEqual({
     totalBytes: 102_400,
     availableBytes: 49_200,
+    freeSwapBytes: 0,
     stalledPercent: 12.5,
     kills: 6,
     limitHits: 2,
   });
+  await writeFile(join(root.path, slice, 'shoal.service/memory.min'), '0');
+  expect(memory.runOomKiller()).toBe(false);
 });

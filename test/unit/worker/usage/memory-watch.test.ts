@@ -5,6 +5,7 @@ import { taskLabels } from '../../../../common/pure/task-labels.ts';
 import { containerView } from '../../../../worker/executor/docker/container-view.ts';
 import { withMemoryCause } from '../../../../worker/executor/docker/memory-exit.ts';
 import { MemoryWatch } from '../../../../worker/usage/memory-watch.ts';
+import { KeptLog } from '../../../lib/fakes/kept-log.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 
 const mib = 2 ** 20;
@@ -16,6 +17,7 @@ function start() {
     totalBytes: 1000 * mib,
     availableBytes: 500 * mib,
     stalledPercent: 0,
+    freeSwapBytes: 0,
     kills: 3,
     limitHits: 1,
   };
@@ -23,7 +25,8 @@ function start() {
   const reports = [];
   const watch = new MemoryWatch({
     clock,
-    memory: { read: () => ({ ...host }) },
+    memory: { read: () => ({ ...host }), runOomKiller: () => (host.kills += 1) > 0 },
+    log: new KeptLog(),
     tasks: () => Object.keys(uses).map((id) => ({ taskId: id, serviceId: id })),
     inspect: async (containerId) => ({ containerId, state: 'running', pid: 1, startedAtMs: 0 }),
     gauges: { container: (id) => async () => ({ cpuNs: 0, memoryBytes: uses[id] }) },
@@ -85,6 +88,22 @@ test.each([0, 4096 * mib])(
     ]);
   },
 );
+
+test.each([
+  [1, {}, {}],
+  [0, { freeSwapBytes: 500 * mib }, {}],
+  [0, { stalledPercent: 20 }, {}],
+  [0, { availableBytes: 100 * mib }, {}],
+  [0, {}, { db: mib, leak: mib }],
+])('runs the OOM killer %d times in a stall with %j %j', async (kills, reading, sizes) => {
+  const { clock, host, uses } = start();
+  Object.assign(host, { availableBytes: mib, stalledPercent: 80, kills: 0 }, reading);
+  Object.assign(uses, sizes);
+  await clock.advance(10_000);
+  expect(host.kills).toBe(0);
+  await clock.advance(12_000);
+  expect(host.kills).toBe(kills);
+});
 
 test('an old kill and a plain SIGKILL raise no alarm', async () => {
   const { clock, reports, exit } = start();
