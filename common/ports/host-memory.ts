@@ -29,3 +29,15 @@ export interface HostMemory {
   /** Runs the kernel's OOM killer once, which chooses the process. @returns false if the daemon's unit has no `MemoryMin`, or the kernel refuses */
   runOomKiller(): boolean;
 }
+
+export interface KilledContainer {
+  readonly serviceId: string;
+  readonly hasLimit: boolean;
+  /** By the wall clock. */
+  readonly finishedAtMs: number;
+}
+
+export interface MemoryKills {
+  /** Idempotent. @returns true if the host ran out of memory, and false if the container reached its own limit */
+  noteKill(container: KilledContainer): boolean;
+}

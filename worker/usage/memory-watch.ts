@@ -1,7 +1,11 @@
-import type { HostMemory, MemoryReading } from '../../common/ports/host-memory.ts';
+import type {
+  HostMemory,
+  KilledContainer,
+  MemoryKills,
+  MemoryReading,
+} from '../../common/ports/host-memory.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { newMemoryPressure, type MemoryPressure } from '../../proto/gen/objects.ts';
-import type { KilledContainer, MemoryKills } from '../executor/docker/memory-exit.ts';
 import { TaskGauges, type TaskGaugesParts } from './task-gauges.ts';
 
 const sampleMs = 2_000;

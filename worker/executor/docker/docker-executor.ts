@@ -7,6 +7,7 @@ import type {
   ManagedPlugin,
 } from '../../../common/ports/engine-api.ts';
 import type { TaskFiles } from '../../../common/ports/task-files.ts';
+import type { MemoryKills } from '../../../common/ports/host-memory.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { remappedRoot, type RemappedRoot } from '../../../common/pure/id-mapping.ts';
@@ -26,7 +27,7 @@ import type { TaskNetworks } from '../networks.ts';
 import { containerBody, endpointSettings, hookBody } from './container-body.ts';
 import { ContainerTable } from './container-table.ts';
 import { containerView } from './container-view.ts';
-import { withMemoryCause, type MemoryKills } from './memory-exit.ts';
+import { withMemoryCause } from './memory-exit.ts';
 import { describeByVersion, describeEngine } from './describe.ts';
 import { endedWithEngine } from './engine-shutdown.ts';
 import { EngineWatch } from './engine-watch.ts';

@@ -1,18 +1,7 @@
 import type { ContainerDetails } from '../../../common/ports/engine-api.ts';
+import type { MemoryKills } from '../../../common/ports/host-memory.ts';
 import { taskLabels } from '../../../common/pure/task-labels.ts';
 import type { ContainerView } from '../contract.ts';
-
-export interface KilledContainer {
-  readonly serviceId: string;
-  readonly hasLimit: boolean;
-  /** By the wall clock. */
-  readonly finishedAtMs: number;
-}
-
-export interface MemoryKills {
-  /** Idempotent. @returns true if the host ran out of memory, and false if the container reached its own limit */
-  noteKill(container: KilledContainer): boolean;
-}
 
 /** Corrects the cause of an exit for which the host's memory is to blame. The engine sets `OOMKilled` for that too. */
 export function withMemoryCause(
