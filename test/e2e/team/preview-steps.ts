@@ -37,14 +37,13 @@ export function previewSteps(cluster: Cluster): void {
     await third().startDaemon({ '--api-addr': address() });
     await cluster.swarm.settled();
     await cluster.must(
-      "shoal ca >ca.pem; shoal token create -q --role operator --stack 'pr-*' pr >pr.token",
+      "shoal ca >ca.pem; shoal token create -q --role operator --stack 'pr-*' --grant volume:pr-42_old pr >pr.token",
     );
     await mkdir(cluster.path('preview'));
     for (const [name, text] of Object.entries(files))
       await writeFile(cluster.path(`preview/${name}`), text);
     for (const host of [cluster.bed.host(1), third()])
       await loadBusyboxImage(host.engine.socketPath);
-    await engine('volume', 'create', '--label=com.docker.stack.namespace=pr-42', 'pr-42_old');
     await engine('run', '--rm', '-v', 'pr-42_old:/old', busyboxImage, 'mkdir', '/old/precious');
     const said = await inCi('shoal deploy pr-42 --expires 3d --yes');
     expect(said).toContain('volume pr-42_data is deleted then');
