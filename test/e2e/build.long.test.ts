@@ -192,7 +192,7 @@ test.for([
   ["the manager's", noEngine],
 ])('a Dockerfile that needs BuildKit builds on %s engine', async ([whose, env]) => {
   const run = 'RUN --mount=type=tmpfs,target=/t ["/base/busybox", "touch", "/mounted"]';
-  await write({ 'app/Dockerfile': `FROM shop-base AS last\n${run}\n# ${whose}\n` });
+  await write({ 'app/Dockerfile': `FROM shop-base AS last\n${run}\n# ${String(whose)}\n` });
   // Debian's client has BuildKit built in; later ones need the buildx plugin.
   const client = { ...env(), PATH: `${noProgram.PATH}:/usr/bin` };
   outputOf(await deploy(client));

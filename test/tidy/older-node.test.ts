@@ -24,6 +24,10 @@ test('the built client uses nothing that Node.js 22 or macOS lacks', async () =>
       (text) => `${relative(root, path)}: ${text}`,
     ),
   );
-  // This module first checks that /proc exists.
-  expect(found).toEqual(["cli/commands/dashboard/platform/socket-owner.ts: ('/proc/"]);
+  // These modules have a fallback for a system without /proc.
+  expect(found).toEqual([
+    "cli/commands/cluster/platform/own-run.ts: ('/proc/",
+    "cli/commands/cluster/platform/own-run.ts: ('/proc/",
+    "cli/commands/dashboard/platform/socket-owner.ts: ('/proc/",
+  ]);
 });

@@ -130,8 +130,9 @@ describe('packages', () => {
     const withScripts = Object.entries(lock.packages)
       .filter(([, entry]) => entry.hasInstallScript)
       .map(([path]) => path.split('node_modules/').at(-1));
+    // Only macOS installs fsevents, and registries differ on whether it has a script.
     expect(manifest.allowScripts).toEqual(
-      Object.fromEntries(withScripts.map((name) => [name, false])),
+      Object.fromEntries([...withScripts, 'fsevents'].map((name) => [name, false])),
     );
   });
 

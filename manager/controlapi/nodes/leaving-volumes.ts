@@ -46,19 +46,18 @@ function blocked(Reason: string): Verdict {
 }
 
 function judgeHome(view: StoreView, node: NodeRow, row: VolumeRow): Verdict {
-  const word = shellQuote(row.id);
-  const recover = `restore it with "shoal volume recover ${word} --to NODE --from backup"`;
+  const recover = `restore it with "shoal volume recover ${shellQuote(row.id)} --to NODE --from backup"`;
   if (!isReporting(node)) return blocked(`the node is down. Bring the node back, or ${recover}`);
   if (activeOperation(row) !== undefined) return { Fate: 'moves' };
   if (hasVanished(view, row)) return blocked(`its data is missing from the node; ${recover}`);
   if (isHostPath(row.id))
     return blocked(
-      `Shoal never moves a host path. Copy it, and run "shoal volume adopt ${word} NODE"`,
+      `Shoal never moves a host path. Copy it, and run "shoal volume adopt ${shellQuote(row.id)} NODE"`,
     );
   if (slotsBoundTo(view, row.id).length === 0) return judgeUnused(view, node, row.id);
   const why = whyBlocked(view, row, node);
   if (why === undefined) return { Fate: 'moves' };
-  return blocked(`${why}. Change that, or try "shoal volume move ${word} NODE"`);
+  return blocked(`${why}. Change that, or try "shoal volume move ${shellQuote(row.id)} NODE"`);
 }
 
 /** Judges a copy with data that is not a home. Undefined for the leftover of a move. */
