@@ -92,11 +92,16 @@ export class Evacuation {
   /** Copies the node's lone images. The managers copy file trees by themselves. */
   async #copyFiles(): Promise<void> {
     const roll = this.#roll;
+    // Only the losses that the plan has warned of are accepted.
+    const lost = new Set(
+      this.#plan.losses.Images.filter(({ To }) => To === '').map(({ ID }) => ID),
+    );
     await roll.persist(() => this.#copyImages());
     await roll.until(async () => {
       const { Images, Trees } = await askLosses(roll, this.#plan.node);
-      const image = this.#givesUpImages ? undefined : Images.find(({ To }) => To !== '');
-      if (image !== undefined) return `only this node has image ${image.Tag}`;
+      const image = Images.find(({ ID, To }) => To !== '' || !lost.has(ID));
+      if (image !== undefined && !this.#givesUpImages)
+        return `only this node has image ${image.Tag}`;
       return Trees === 0 ? undefined : 'no other manager has copied its file trees yet';
     });
   }

@@ -98,6 +98,13 @@ test('keeps the quorum, the last manager, and a live node that ssh does not reac
   expect(rig.log).toEqual([]);
 });
 
+test('gives up an image whose loss the plan names', async () => {
+  const rig = new RemovalRig();
+  rig.losses.Images = [{ Tag: 'api:1', ID: 'a', To: '' }];
+  expect(await rig.rm('w1')).toBe('');
+  expect(rig.out).toContain('no other node has or can get a version of image api:1');
+});
+
 test("gives up a dead node's volume only with --abandon-data", async () => {
   const rig = new RemovalRig();
   rig.node('m3').upAtMs = Infinity;
@@ -110,6 +117,7 @@ test("gives up a dead node's volume only with --abandon-data", async () => {
 test.each([
   ['volume pg cannot move', (rig) => (rig.losses.Volumes = [{ Name: 'pg', Fate: 'blocked' }])],
   ['service web runs 2 of 3', (rig) => (rig.isWebBroken = true)],
+  ['has image api:1', (rig) => (rig.losses.Images = [{ Tag: 'api:1', ID: 'a', To: '' }])],
   ['file trees', (rig) => (rig.losses.Trees = 1)],
 ])('stops after the drain with "%s", which the plan did not foresee', async (cause, happen) => {
   const rig = new RemovalRig();
