@@ -12,7 +12,7 @@ const maxContextBytes = 2 ** 31;
 const smallFileBytes = 2 ** 20;
 
 export interface ContextHash {
-  /** Covers what git would: names, contents, link targets and the executable bit. */
+  /** Covers names, contents, link targets, the executable bit and `grantedBits`. */
   readonly content: string;
   /** Covers which files and directories other users may not read. Empty if there are none. */
   readonly access: string;
@@ -39,7 +39,9 @@ export async function hashContext(
     const content = isFile ? await hashFile(`${directory}/${name}`, size) : link;
     const isProgram = isFile && (mode & 0o100) !== 0;
     // macOS may list a name in its decomposed form.
-    lines.push(JSON.stringify([name.normalize(), type, content, isProgram]));
+    lines.push(
+      JSON.stringify([name.normalize(), type, content, isProgram, grantedBits(type, mode)]),
+    );
     const open = isFile && !isProgram ? 0o004 : 0o005;
     if (link === '' && (mode & open) !== open) closed.push(`${name.normalize()} ${mode & 0o055}`);
   }
@@ -50,4 +52,10 @@ export async function hashContext(
     access: closed.length === 0 ? '' : hash(closed),
     isUniform: [0, entries.filter(({ link }) => link === '').length].includes(closed.length),
   };
+}
+
+/** The mode bits that a usual clone lacks: write access for others, sticky and set-ID. A directory may inherit set-group-ID. */
+function grantedBits(type: TarEntry['type'], mode: number): number {
+  if (type === '0') return mode & 0o6002;
+  return type === '5' ? mode & 0o1002 : 0;
 }
