@@ -22,6 +22,11 @@ export interface EngineImages {
   usesContainerdStore(signal: AbortSignal): Promise<boolean>;
   /** The digest of a file, as `sha256:...`. */
   digest(content: Uint8Array): string;
+  /** Passes on a layer, and returns the digest of its uncompressed content, or '' if it is damaged. `head` includes its first four bytes. */
+  digestLayer(
+    head: Uint8Array,
+    rest: AsyncIterable<Uint8Array>,
+  ): AsyncGenerator<Uint8Array, string>;
   /** Counts the layers, from the lowest up, that an archive for this engine may leave out. */
   countHeldLayers(layers: readonly string[], signal: AbortSignal): Promise<number>;
   /** Streams the archive that `docker save` writes. */

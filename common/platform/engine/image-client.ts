@@ -5,6 +5,7 @@ import { splitImageReference } from '../../pure/image-reference.ts';
 import { limits } from '../../pure/limits.ts';
 import { countHeldLayers, usesContainerdStore } from '../../run/image-archive/layers.ts';
 import { loadImage } from '../../run/image-archive/load.ts';
+import { digestLayer } from './layer-digest.ts';
 import { member, numberOf, parseEngineJson, textOf, textsOf } from './parse.ts';
 import { engineError, type EngineCall, type EngineTransport } from './transport.ts';
 import { enginePullSilenceMs } from './limits.ts';
@@ -14,6 +15,7 @@ const imageTransferMs = 3_600_000;
 
 /** Saves, loads and tags images. The calls carry no API version, because they mean the same in all of them. */
 export class EngineImageClient implements EngineImages {
+  readonly digestLayer: EngineImages['digestLayer'] = digestLayer;
   readonly #transport: EngineTransport;
 
   constructor(transport: EngineTransport) {

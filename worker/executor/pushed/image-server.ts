@@ -5,6 +5,7 @@ import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { digestOf, keeperTag } from '../../../common/pure/image-reference.ts';
 import { decodeUtf8, encodeUtf8 } from '../../../common/pure/utf8.ts';
+import { withCheckedLayers } from '../../../common/run/image-archive/checked-layers.ts';
 import { archiveAbove } from '../../../common/run/image-archive/layers.ts';
 import { ImageIdentity } from '../../../common/run/image-archive/image-identity.ts';
 import { readerOf, tarFile, TarReader } from '../../../common/run/image-archive/tar.ts';
@@ -137,10 +138,11 @@ async function load(
 async function receive({ engine }: Holder, imageId: string, stream: ByteStream): Promise<void> {
   const { signal } = stream;
   const identity = new ImageIdentity(imageId, (content) => engine.digest(content));
-  const archive = untaggedArchive(new TarReader(() => stream.read()), {
+  const untagged = untaggedArchive(new TarReader(() => stream.read()), {
     identity,
     refusesIndex: true,
   });
+  const archive = withCheckedLayers(untagged, imageId, engine);
   if ((await engine.find(keeperTag(imageId), signal)) === undefined)
     await engine.tag(await engine.load(archive, signal), keeperTag(imageId), signal);
   else for await (const _ of archive);
