@@ -22,6 +22,7 @@ export type GrantKind =
   | 'volume'
   | 'host'
   | 'port'
+  | 'proxy'
   | 'image'
   | 'registry';
 

@@ -1,4 +1,5 @@
 // A plan is made on the whole cluster, so its sentences can name the other users of something that is granted or taken.
+import { isPredefinedNetwork } from '../../../common/pure/network-kinds.ts';
 import { isGranted, isInScope } from '../../../common/pure/stack-scope.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
@@ -14,7 +15,7 @@ const hidden = '(hidden)';
  * @param own the names of the caller's services in the Compose file, which a service without a stack may have too
  */
 export function foreignNameMask(
-  limit: Limit,
+  limit: Pick<Limit, 'view' | 'scope'>,
   own: readonly string[] = [],
 ): (text: string) => string {
   const { view, scope } = limit;
@@ -24,8 +25,9 @@ export function foreignNameMask(
   const networks = view
     .networks()
     .filter(
-      ({ spec }) =>
+      ({ id, spec }) =>
         !spec.ingress &&
+        !isPredefinedNetwork(id) &&
         !isInScope(scope, stackOf(spec)) &&
         !isGranted(scope, 'network', spec.name),
     );

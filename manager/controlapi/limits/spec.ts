@@ -12,6 +12,7 @@ import { nodesAsked, nodesWithImage, type Nodes } from '../stacks/local-images.t
 import { askNodes } from '../volumes/survey.ts';
 import { foreignImage, imageRefusals, needsRegistry } from './images.ts';
 import { identityRefusals } from './names.ts';
+import { proxyRefusals } from './proxies.ts';
 import {
   fileRefusals,
   networkRefusals,
@@ -31,6 +32,7 @@ export function specRefusals(limit: RequestLimit, spec: ServiceSpec): Refusal[] 
     referenceRefusals,
     shareRefusals,
     trafficRefusals,
+    proxyRefusals,
     labelRefusals,
     treeRefusals,
   ].flatMap((check) => check(limit, spec));

@@ -33,6 +33,7 @@ function routeRefusals(running: Running, spec: ServiceSpec): Refusal[] {
   return route.hosts.flatMap((host) => {
     const covers = (other: string): boolean =>
       other === host ||
+      (other === '*' && !isBelowGrant(running, host)) ||
       (other.startsWith('*.') &&
         host.endsWith(other.slice(1)) &&
         !isGranted(running.scope, 'host', other));
@@ -46,6 +47,11 @@ function routeRefusals(running: Running, spec: ServiceSpec): Refusal[] {
       : `the host name ${host} is not this stack's`;
     return unlessGranted(running, 'host', host, { key, text });
   });
+}
+
+function isBelowGrant({ scope }: Limit, host: string): boolean {
+  const parents = [...host.matchAll(/\./g)].map(({ index }) => `*${host.slice(index)}`);
+  return ['*', ...parents].some((wildcard) => isGranted(scope, 'host', wildcard));
 }
 
 function portRefusals(running: Running, spec: ServiceSpec): Refusal[] {
@@ -79,10 +85,19 @@ function aliasRefusals(running: Running, spec: ServiceSpec): Refusal[] {
     return namesOn(spec, target).flatMap((name) => {
       const text = `the name ${name} could hide another host on the shared network ${row.spec.name}`;
       if (name.includes('{{')) return [{ key: 'hostname', text: `${text}: use no template` }];
-      if (held.has(name) || !(taken.has(name) || name.includes('.'))) return [];
+      const mayHide = taken.has(name) || name.includes('.') || mayBeFullName(running, spec, name);
+      if (held.has(name) || !mayHide) return [];
       return unlessGranted(running, 'host', name, { key: 'networks', text });
     });
   });
+}
+
+/** True if a later service of another stack could be called `name`, as `STACK_SERVICE`. */
+function mayBeFullName({ stack }: Limit, spec: ServiceSpec, name: string): boolean {
+  if (!name.includes('_') || name === spec.name.toLowerCase()) return false;
+  // The stack's own forms are `shop_db`, and Compose's `shop-my_db-1` and `shop_db_1`.
+  const ownRest = /^[_-](?:[^_]*|.*[_-]\d+)$/;
+  return !(name.startsWith(stack.toLowerCase()) && ownRest.test(name.slice(stack.length)));
 }
 
 function networksOf({ task }: ServiceSpec): readonly string[] {

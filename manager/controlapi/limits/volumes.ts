@@ -1,6 +1,7 @@
 // The volumes that a stack token may mount or fill.
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { isGranted, isInScope, type StackScope } from '../../../common/pure/stack-scope.ts';
+import { Table } from '../../../proto/gen/objects.ts';
 import { MountType, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { declaredVolumes, ownsVolume, stacksOfVolume, storedSpecs } from '../../releases/owners.ts';
 import { stackOf } from '../../releases/stack.ts';
@@ -104,6 +105,7 @@ export function checkMayFill(
 
 /**
  * Keeps any caller from giving `db` of the stack `shop_eu` the volume that `shop` has created as `eu_db`, and the reverse.
+ * Stacks that no token separates may share it, and get the plan's warning.
  * @throws ShoalError `invalidSpec`
  */
 export function checkVolumesApart(
@@ -112,13 +114,17 @@ export function checkVolumesApart(
   before: ServiceSpec | undefined,
 ): void {
   const stack = stackOf(spec);
+  const isSeparated = (other: string): boolean =>
+    view
+      .rows(Table.apiTokens)
+      .some(({ spec: token }) => isInScope(token, other) !== isInScope(token, stack));
   const known = before === undefined ? [] : declaredVolumes(before);
   for (const name of declaredVolumes(spec)) {
     if (known.includes(name) || !name.startsWith(`${stack}_`)) continue;
     const owners = stacksOfVolume(view, name);
     const seeders = seedersOf(view, name);
     const other =
-      owners.find((one) => name.startsWith(`${one}_`)) ??
+      owners.find((one) => name.startsWith(`${one}_`) && isSeparated(one)) ??
       (isInScope(seeders, stack) ? undefined : seeders?.stacks[0]);
     if (other === undefined || owners.includes(stack)) continue;
     throw new ShoalError(

@@ -6,6 +6,7 @@ import type { Problem, ProblemSubject } from '../../../proto/http/problems.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { ownsVolume } from '../../releases/owners.ts';
 import type { StoreView } from '../../store/view.ts';
+import { foreignNameMask } from '../limits/masks.ts';
 import { serviceNamed } from '../services/service.ts';
 import { viewFor } from './scoped-view.ts';
 
@@ -25,9 +26,15 @@ export function problemsFor(
     domain: (host) =>
       own.servicesWithRoutes().some(({ current }) => current.spec.route?.hosts.includes(host)),
   };
-  return problems.filter(
-    ({ Kind, Subject: { Type, ID } }) => Kind === 'no-leader' || tests[Type]?.(ID),
-  );
+  const mask = foreignNameMask({ view, scope });
+  return problems
+    .filter(({ Kind, Subject: { Type, ID } }) => Kind === 'no-leader' || tests[Type]?.(ID))
+    .map((one) => ({
+      ...one,
+      Cause: mask(one.Cause),
+      Output: one.Output && mask(one.Output),
+      Remedy: mask(one.Remedy),
+    }));
 }
 
 export function volumeProblemsFor(

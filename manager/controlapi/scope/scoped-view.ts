@@ -9,6 +9,7 @@ import type { SpecRevisionRow, TaskRow } from '../../store/rows.ts';
 import { type RowIn, TableView } from '../../store/table-view.ts';
 import type { AnyRow, ListedTable, RowOf, StoredTable } from '../../store/tables.ts';
 import type { ClaimKey, StoreView } from '../../store/view.ts';
+import { foreignNameMask } from '../limits/masks.ts';
 
 /**
  * The store as a caller may see it. For a stack token, the objects of other stacks do not exist, so no list, filter or id prefix finds them.
@@ -56,10 +57,13 @@ function rowFilters(view: StoreView, scope: StackScope): RowFilters {
 class ScopedView extends TableView implements StoreView {
   readonly #whole: StoreView;
   readonly #filters: Partial<Record<Table, (row: AnyRow) => boolean>>;
+  readonly #scope: StackScope;
+  #mask: ((text: string) => string) | undefined;
 
   constructor(whole: StoreView, scope: StackScope) {
     super();
     this.#whole = whole;
+    this.#scope = scope;
     this.#filters = rowFilters(whole, scope) as Partial<Record<Table, (row: AnyRow) => boolean>>;
   }
 
@@ -77,7 +81,7 @@ class ScopedView extends TableView implements StoreView {
 
   row<Key extends Table>(table: Key, key: string): RowIn<Key> | undefined {
     const row = this.#whole.row(table, key);
-    return row !== undefined && this.#shows(table, row) ? row : undefined;
+    return row !== undefined && this.#shows(table, row) ? this.#masked(table, row) : undefined;
   }
 
   rows<Key extends ListedTable>(table: Key): readonly RowOf[Key][] {
@@ -148,7 +152,23 @@ class ScopedView extends TableView implements StoreView {
   }
 
   #visible<Row extends AnyRow>(table: Table, rows: Iterable<Row>): Row[] {
-    return [...rows].filter((row) => this.#shows(table, row));
+    return [...rows]
+      .filter((row) => this.#shows(table, row))
+      .map((row) => this.#masked(table, row));
+  }
+
+  /** The reason why a task waits or has failed can name what is in its way. */
+  #masked<Row extends AnyRow>(table: Table, row: Row): Row {
+    if (table !== Table.tasks) return row;
+    const { error, networkError, explanation } = row as TaskRow;
+    if (error + networkError + explanation === '') return row;
+    const mask = (this.#mask ??= foreignNameMask({ view: this.#whole, scope: this.#scope }));
+    return {
+      ...row,
+      error: mask(error),
+      networkError: mask(networkError),
+      explanation: mask(explanation),
+    };
   }
 }
 

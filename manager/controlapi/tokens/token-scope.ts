@@ -4,7 +4,17 @@ import type { StackScope } from '../../../common/pure/stack-scope.ts';
 
 /** Stacks of one token, and likewise its grants. */
 const maxScopeEntries = 64;
-const grantKinds = ['network', 'secret', 'config', 'volume', 'host', 'image', 'registry', 'port'];
+const grantKinds = [
+  'network',
+  'secret',
+  'config',
+  'volume',
+  'host',
+  'image',
+  'registry',
+  'port',
+  'proxy',
+];
 
 /** Validates the limit of a new token. @throws ShoalError `invalidArgument` */
 export function checkScope(role: ApiRole, { stacks, grants }: StackScope): void {

@@ -191,7 +191,12 @@ export class BackupControl implements VolumeBackupApi {
         'permissionDenied',
         'a stack token sees only the snapshots of volumes that its stacks already have',
       );
-    const all = await this.#list(this.#readerOf(name), name, signal);
+    const listed = await this.#list(this.#readerOf(name), name, signal);
+    // An earlier volume of this name may have been another stack's.
+    const sinceMs = volumeRow(this.#view, name)?.createdAtMs ?? Infinity;
+    const all = listed.filter(
+      ({ series, timeMs }) => scope === undefined || Number(series || timeMs) >= sinceMs,
+    );
     return all.map((one) => ({
       ...snapshotView(one),
       Damaged: isSnapshotDamaged(volumeRow(this.#view, name)?.backups, one.id) || undefined,

@@ -4,13 +4,21 @@ import { beforeAll, describe, expect, test } from 'vitest';
 
 import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
 import { pushedFor } from '../../../../manager/controlapi/images/pushed-for.ts';
+import { problemsFor } from '../../../../manager/controlapi/scope/scoped-reports.ts';
+import { createTokenChange } from '../../../../manager/controlapi/tokens/api-token.ts';
 import { TreeControl } from '../../../../manager/controlapi/trees/tree-control.ts';
 import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
 import { authorizeSpec } from '../../../../node/httpapi/access/operator-services.ts';
-import { newImageVersion } from '../../../../proto/gen/objects.ts';
-import { newNetworkSpec, newPlatform, newSecretSpec } from '../../../../proto/gen/specs.ts';
+import { newImageVersion, newTaskStatus, TaskState } from '../../../../proto/gen/objects.ts';
+import {
+  newApiTokenSpec,
+  newNetworkSpec,
+  newPlatform,
+  newSecretSpec,
+} from '../../../../proto/gen/specs.ts';
 import { context } from '../../../lib/manager/control-rig.ts';
 import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+import { putValue } from '../../../lib/manager/store-fixture.ts';
 
 const hash = 'a'.repeat(64);
 const idOf = (digit) => `sha256:${String(digit).repeat(64)}`;
@@ -26,6 +34,7 @@ const port = (published, mode?) => ({ ports: [{ target: 80, published, mode }] }
 const bind = (source, read_only) => ({
   volumes: [{ type: 'bind', source, target: source, read_only }],
 });
+const traefik = (rule) => ({ labels: { 'traefik.http.routers.a.rule': rule } });
 
 class Rig extends ReleasesRig {
   /** Makes the next requests an admin's, or those of a token of `stack`. */
@@ -114,6 +123,9 @@ describe('a plan', () => {
       'host:a.wild.test',
       host('a.test', { 'shoal.http.redirect-from': 'a.wild.test' }),
     ],
+    ['labels', 'proxy:traefik', labels({ 'traefik.http.routers.a.rule': 'Host(`eu.test`)' })],
+    ['labels', 'proxy:caddy', { labels: { caddy: 'eu.test' } }],
+    ['environment', 'proxy:nginx-proxy', { environment: { VIRTUAL_HOST: 'eu.test' } }],
     ['ports', 'port:22', port('22')],
     ['image', 'image:theirs', { image: 'theirs:1' }],
     ['image', 'image:other', { image: `other@${idOf(9)}` }],
@@ -143,6 +155,7 @@ describe('a plan', () => {
     ['by its id', { web: { image: `docker.io/library/shoal-pushed:${'9'.repeat(64)}` } }],
     ['has not been uploaded', { web: labels({ 'shoal.files': `ro:${hash}:/x` }) }],
     ['the name db could hide', { db: joining() }, network('proxy')],
+    ['the name blog_db could hide', { web: joining(['blog_db']) }, network('proxy')],
     ['the name bank.test could hide', { web: joining(['bank.test']) }, network('proxy')],
     [
       'not a private one',
@@ -249,8 +262,44 @@ test.each([
   await rig.api.stacks.remove(rig.caller, first, false);
   rig.run(2000);
   expect(await rig.as(second).errors(...project(second))).toContain("is not this stack's");
+  expect(await rig.as().errors(...project(second))).toBe('');
+  const token = newApiTokenSpec({ name: 'ci', role: 'operator', stacks: [first] });
+  rig.fixture.change(createTokenChange(rig.view, 't', token));
   expect(await rig.as().errors(...project(second))).toContain(`belongs to the stack ${first}:`);
   expect(await rig.as(first).errors(...project(first))).toBe('');
+});
+
+test("a token keeps an admin's proxy labels, and cannot change them", async () => {
+  const rig = new Rig();
+  await rig.deploy({ web: traefik('Host(`a`)') });
+  expect(await rig.as('shop').errors({ web: traefik('Host(`a`)') })).toBe('');
+  expect(await rig.errors({ web: traefik('Host(`b`)') })).toContain('grant proxy:traefik');
+});
+
+test("a name that another stack's default route serves needs a grant", async () => {
+  const rig = new Rig();
+  await rig.deploy({ web: host('*') }, { name: 'blog' });
+  const services = { web: host('a.b.test') };
+  expect(await rig.as('shop').errors(services)).toContain('grant host:a.b.test');
+  for (const grant of ['host:a.b.test', 'host:*.b.test'])
+    expect(await rig.as('shop', grant).errors(services)).toBe('');
+});
+
+test("a task's error names no service of another stack", async () => {
+  const rig = await besideOthers();
+  await rig.as('shop', 'network:proxy').deploy({ web: joining() }, network('proxy'));
+  const [{ id }] = rig.view.tasksOfService(rig.named('web').id);
+  const value = newTaskStatus({
+    state: TaskState.failed,
+    error: 'shop_web waits for the host of shop_eu_site',
+  });
+  rig.fixture.change({ ops: [putValue(id, { kind: 'taskStatus', value })] });
+  expect((await rig.api.getTask(rig.caller.context, id)).status.error).toBe(
+    'shop_web waits for the host of (hidden)',
+  );
+  expect((await rig.api.getTask(context, id)).status.error).toBe(value.error);
+  const problem = { Subject: { Type: 'stack', ID: 'shop' }, Cause: value.error, Remedy: '' };
+  expect(problemsFor(rig.view, rig.caller.context, [problem])[0].Cause).toContain('(hidden)');
 });
 
 test('a seed fills only a volume of the stack that sent it', async () => {

@@ -3,10 +3,12 @@ import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { volumeProblems } from '../../../../../manager/reports/problems/volume-problems.ts';
-import { deleteOp } from '../../../../../manager/store/ops.ts';
+import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';
 import { backupRepository } from '../../../../../manager/volumes/rules/backups.ts';
 import {
   CopyState,
+  newStack,
+  newStackMemory,
   NodeState,
   Table,
   VolumeOperationState,
@@ -211,6 +213,13 @@ describe('a restore', () => {
     expect(await plan()).toMatch(warning);
     expect((await rig.backups.snapshots(admin, 'data')).at(-1).Warning).toMatch(warning);
     expect(await plan('4')).not.toContain('WARNING');
+
+    // A stack token sees only the snapshots of the present volume.
+    const value = newStack({ id: 'shop', memory: newStackMemory({ volumes: ['data'] }) });
+    rig.fixture.change({ ops: [createOp({ kind: 'stack', value })] });
+    const token = { ...admin, role: 'operator', scope: { stacks: ['shop'], grants: [] } };
+    const seen = await rig.backups.snapshots(token, 'data');
+    expect(seen.map(({ ID }) => ID[0])).toEqual(['3', '4']);
   });
 
   test('repeats a swap whose response was lost', async () => {
