@@ -38,7 +38,10 @@ export class PreviewExpiry {
     const wakeup = new Wakeup();
     using _watch = watchTables(subscribe, [Table.stacks], () => wakeup.notify());
     while (!signal.aborted) {
-      while (this.#previews().length === 0) await wakeup.wait(signal);
+      if (this.#previews().length === 0) {
+        await wakeup.wait(signal);
+        continue;
+      }
       await this.pass(signal);
       await clock.sleep(pauseMs.min, signal);
       const left = this.#previews().map(({ preview }) => expiryMsOf(preview) - this.#writer.nowMs);
