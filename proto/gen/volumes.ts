@@ -968,6 +968,8 @@ export function readRemoveVolumeRequest(reader: Reader): RemoveVolumeRequest {
 
 export interface RemoveVolumeResponse {
   readonly freedBytes: number;
+  /** The copy stays, because it does not belong to `only_preview_id` alone. */
+  readonly kept: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -976,6 +978,7 @@ export interface RemoveVolumeResponse {
 export function newRemoveVolumeResponse(fields: Partial<RemoveVolumeResponse> = {}): RemoveVolumeResponse {
   const value: RemoveVolumeResponse = {
     freedBytes: fields.freedBytes ?? 0,
+    kept: fields.kept ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -994,14 +997,16 @@ export function decodeRemoveVolumeResponse(bytes: Uint8Array): RemoveVolumeRespo
 
 export function writeRemoveVolumeResponse(writer: Writer, value: RemoveVolumeResponse): void {
   if (value.freedBytes !== 0) writer.uint64(8, value.freedBytes, 'RemoveVolumeResponse.freedBytes');
+  if (value.kept) writer.bool(1080, value.kept);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const removeVolumeResponseFields: readonly number[] = [1];
+const removeVolumeResponseFields: readonly number[] = [1, 135];
 
 export function readRemoveVolumeResponse(reader: Reader): RemoveVolumeResponse {
   const value: Draft<RemoveVolumeResponse> = {
     freedBytes: 0,
+    kept: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1009,6 +1014,9 @@ export function readRemoveVolumeResponse(reader: Reader): RemoveVolumeResponse {
     switch (tag) {
       case 8:
         value.freedBytes = reader.uint64('freedBytes');
+        break;
+      case 1080:
+        value.kept = reader.bool('kept');
         break;
       default:
         unknown = reader.skip(tag, removeVolumeResponseFields, unknown);

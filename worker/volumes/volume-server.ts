@@ -137,7 +137,8 @@ export class VolumeServer implements NodeVolumesServer {
       // An outdated request is refused before it can disturb a starting task.
       if (volume && onlyStale) await this.#requireStale(volume, onlyStale, hold.signal);
       if (volume && onlyRecord) requireRecord(volume, onlyRecord);
-      if (onlyPreviewId) await this.#requireOfPreview(name, volume, onlyPreviewId, hold.signal);
+      if (onlyPreviewId && !(await this.#isOfPreview(name, volume, onlyPreviewId, hold.signal)))
+        return newRemoveVolumeResponse({ kept: true });
       await hold.excludeContainers();
       // A task that has just ended may have written since the first check.
       if (volume && onlyStale) await this.#requireStale(volume, onlyStale, hold.signal);
@@ -224,19 +225,16 @@ export class VolumeServer implements NodeVolumesServer {
     return usages;
   }
 
-  /** @throws ShoalError with the field `isForeign` if the copy is to outlast the preview */
-  async #requireOfPreview(
+  /** True if the preview has created the copy, and only tasks mount it. */
+  async #isOfPreview(
     name: string,
     volume: HostVolume | undefined,
     id: string,
     signal: AbortSignal,
-  ): Promise<void> {
+  ): Promise<boolean> {
     const { copies, nodeId } = this.#parts;
     const users = (await copies.host.users(signal)).filter((user) => mounts(user, name));
-    if (volume?.labels[previewLabel] === id && users.every((user) => isTaskOf(user, nodeId)))
-      return;
-    const text = `volume ${name} does not belong to the preview alone`;
-    throw new ShoalError('failedPrecondition', text, { fields: { isForeign: true } });
+    return volume?.labels[previewLabel] === id && users.every((user) => isTaskOf(user, nodeId));
   }
 
   async #requireStale(volume: HostVolume, request: CopyRecord, signal: AbortSignal): Promise<void> {

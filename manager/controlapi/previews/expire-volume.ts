@@ -86,11 +86,10 @@ async function expireCopy(
   try {
     const request = newRemoveVolumeRequest({ name, onlyPreviewId: state.preview.id });
     const options = { signal, deadlineMs: volumeRemoveMs };
-    await nodeVolumesClient(channelTo(node.id)).removeVolume(request, options);
-    return true;
+    const { kept } = await nodeVolumesClient(channelTo(node.id)).removeVolume(request, options);
+    return !kept;
   } catch (error) {
     if (!isShoalError(error) || signal.aborted) throw error;
-    if (error.fields['isForeign'] === true) return false;
     throw wait(error.message);
   }
 }

@@ -30,6 +30,7 @@ const preview = { volumes, options: { ExpiresSeconds: 3600 } };
 class Rig extends ReleasesRig {
   /** The preview label of each volume, by node. */
   readonly disks = { n1: new Map(), n2: new Map() };
+  isBorrowed = false;
   onInspect = async () => undefined;
 
   override onReport = () => {
@@ -48,6 +49,7 @@ class Rig extends ReleasesRig {
 
   async #call(id, { names = [], name }) {
     const disk = this.disks[id];
+    if (name && this.isBorrowed) return { kept: true };
     if (disk.delete(name)) this.#list(id);
     await this.onInspect();
     return {
@@ -125,6 +127,7 @@ it.each([
   ['of an earlier stack', (rig) => rig.deploy({ app }, { volumes }).then(() => rig.rm()), {}],
   ['that its node had not reported', (rig) => rig.disks.n1.set('shop_data', ''), {}],
   ['of an earlier preview', (rig) => rig.disks.n1.set('shop_data', 'earlier'), {}],
+  ['that a plain container mounts', (rig) => (rig.isBorrowed = true), {}],
   ['with a fixed name', () => undefined, { volumes: { data: { name: 'shopping' } } }],
 ])('keeps a volume %s', async (_, prepare, more) => {
   const rig = new Rig();

@@ -1,5 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { asId } from '../../../../common/pure/ids.ts';
+import { previewLabel } from '../../../../common/pure/previews.ts';
 import { newCopyRecord, type CopyRecord } from '../../../../proto/gen/objects.ts';
 import { VolumeServer } from '../../../../worker/volumes/volume-server.ts';
 import { signal, silent } from '../../../lib/worker/executor-world.ts';
@@ -111,9 +112,9 @@ describe('removing', () => {
     await rig.world.launch(dbTask('a'));
     await expect(rig.remove()).rejects.toThrow('container web.1.a uses volume db');
     rig.engine.exitContainer('web.1.a', 0);
-    expect(await rig.remove()).toEqual({ freedBytes: 5 });
+    expect(await rig.remove()).toEqual({ freedBytes: 5, kept: false });
     expect([rig.host.names(), rig.engine.containers()]).toEqual([[], []]);
-    expect(await rig.remove()).toEqual({ freedBytes: 0 });
+    expect(await rig.remove()).toEqual({ freedBytes: 0, kept: false });
   });
 
   test('removes nothing while a job, a prepared task or any other container has the volume', async () => {
@@ -163,16 +164,28 @@ describe('removing', () => {
     await rig.mark(3);
     for (const listed of [newCopyRecord(), recordOf(live, 2), recordOf(incoming, 3)])
       await expect(remove(listed)).rejects.toThrow('has changed its role');
-    expect(await remove(recordOf(live, 3))).toEqual({ freedBytes: 5 });
+    expect(await remove(recordOf(live, 3))).toEqual({ freedBytes: 5, kept: false });
     rig.host.write('db', 'rows', '1');
-    expect(await remove(newCopyRecord())).toEqual({ freedBytes: 1 });
+    expect(await remove(newCopyRecord())).toEqual({ freedBytes: 1, kept: false });
+  });
+
+  test('for a preview keeps a copy that another has created or a plain container mounts', async () => {
+    await using rig = new Rig();
+    const remove = (onlyPreviewId: string) =>
+      rig.world.run(rig.server.removeVolume({ name: 'pr', onlyPreviewId }, call));
+    await rig.world.run(rig.host.create('pr', { [previewLabel]: 'p' }, signal));
+    expect((await remove('other')).kept).toBe(true);
+    await rig.runForeign('borrower', 'pr');
+    expect((await remove('p')).kept).toBe(true);
+    rig.engine.dropContainer('borrower');
+    expect([(await remove('p')).kept, rig.host.names()]).toEqual([false, ['db']]);
   });
 
   test('of a host path removes only the record', async () => {
     await using rig = new Rig();
     rig.host.write('/srv/pg', 'rows', 'kept');
     await rig.mark(1, '/srv/pg');
-    expect(await rig.remove(undefined, '/srv/pg')).toEqual({ freedBytes: 0 });
+    expect(await rig.remove(undefined, '/srv/pg')).toEqual({ freedBytes: 0, kept: false });
     expect([rig.host.record('/srv/pg'), rig.host.files('/srv/pg')?.size]).toEqual([undefined, 1]);
   });
 });
