@@ -2,6 +2,7 @@ import { mkdir } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { afterAll, beforeAll, expect, vi } from 'vitest';
 
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { Problem, ProblemKind } from '../../../proto/http/problems.ts';
 import type { Host } from '../../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
@@ -70,6 +71,11 @@ export class Cluster {
     const result = await this.run(`exec 2>&1; ${line}`, folder);
     expect(result.code, `${line}: ${result.stdout}`).toBe(1);
     return result.stdout;
+  }
+
+  /** Wraps a shell command so that `run` runs it outside every host, in the same folder. */
+  outside(line: string): string {
+    return `${this.bed.outside.join(' ')} env -C "$PWD" sh -ec ${shellQuote(line)}`;
   }
 
   /** The running containers of a service, as the engines list them. */

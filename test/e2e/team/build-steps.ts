@@ -12,7 +12,7 @@ import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-im
 import { Registry, registryLogin } from '../../integration/lib/registry.ts';
 import type { Host } from '../../integration/testbed/host.ts';
 import { runCommand } from '../lib/clients.ts';
-import { type Cluster, patience } from '../lib/project-cluster.ts';
+import type { Cluster } from '../lib/project-cluster.ts';
 
 const compose = `services:
   app:
@@ -42,6 +42,7 @@ class Team {
     const first = cluster.bed.host(1);
     await first.stop();
     await first.startDaemon({ '--api-addr': `${first.address}:2376` });
+    await cluster.swarm.settled();
     await loadBusyboxImage(first.engine.socketPath);
     await cluster.must(`docker tag ${busyboxImage} $REGISTRY/base; docker push $REGISTRY/base`);
     for (const name of ['ann', 'bob']) {
@@ -57,7 +58,7 @@ class Team {
         await writeFile(cluster.path(`${name}/${path}`), text);
     }
     await cluster.must('chmod -R g+w bob; chown -R 1001 bob; touch -t 200101010000 bob/app/*');
-    await expect.poll(() => cluster.must('shoal ca >built-ca.pem'), patience).toBe('');
+    await cluster.must('shoal ca >built-ca.pem');
     this.#token = await cluster.must('shoal token create -q --role operator --stack built builder');
   }
 

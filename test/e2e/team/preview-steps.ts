@@ -28,7 +28,7 @@ export function previewSteps(cluster: Cluster): void {
   const address = () => `${third().address}:2376`;
   const inCi = (line) =>
     cluster.must(
-      `SHOAL_HOST=tcp://${address()} SHOAL_TOKEN=$(cat ../pr.token) SHOAL_CA_FILE=../ca.pem ${cluster.bed.outside.join(' ')} env -C "$PWD" ${line} 2>&1`,
+      `SHOAL_HOST=tcp://${address()} SHOAL_TOKEN=$(cat ../pr.token) SHOAL_CA_FILE=../ca.pem ${cluster.outside(line)} 2>&1`,
       'preview',
     );
 

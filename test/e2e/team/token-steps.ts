@@ -1,7 +1,6 @@
 import { mkdir, writeFile } from 'node:fs/promises';
 import { beforeAll, expect, test } from 'vitest';
 
-import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { busyboxImage, loadBusyboxImage } from '../../integration/lib/busybox-image.ts';
 import { Chromium, follow, submitToken } from '../../lib/peers/browser.ts';
 import type { Cluster } from '../lib/project-cluster.ts';
@@ -28,8 +27,7 @@ export function tokenSteps(cluster: Cluster): void {
   /** Runs a command of the pipeline: `shoal` has the operator's bearer token, and `docker` a read-only certificate. */
   async function expectOutput(line: string, expected: RegExp, code = 0) {
     const variables = `SHOAL_HOST=tcp://${address()} SHOAL_TOKEN=${token} SHOAL_CA_FILE=../viewer/ca.pem DOCKER_HOST=tcp://${address()} DOCKER_TLS_VERIFY=1 DOCKER_CERT_PATH=../viewer`;
-    const command = [...cluster.bed.outside, 'sh', '-ec', line].map(shellQuote).join(' ');
-    const result = await cluster.run(`${variables} ${command} 2>&1`, 'till');
+    const result = await cluster.run(`${variables} ${cluster.outside(line)} 2>&1`, 'till');
     expect.soft(result, line).toMatchObject({ code, stdout: expect.stringMatching(expected) });
     if (!line.includes('till_eu')) expect.soft(result.stdout, line).not.toContain('till_eu');
     if (code === 0) expect.soft(result.stdout, line).not.toMatch(/needs a token|needs the admin/);
