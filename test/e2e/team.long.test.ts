@@ -2,18 +2,23 @@
 import { describe } from 'vitest';
 
 import { Cluster } from './lib/project-cluster.ts';
+import { admitSteps } from './team/admit-steps.ts';
 import { buildSteps } from './team/build-steps.ts';
 import { previewSteps } from './team/preview-steps.ts';
 import { tokenSteps } from './team/token-steps.ts';
 
 const cluster = new Cluster({});
 
-describe('previews', () => {
-  previewSteps(cluster);
+describe('deploys from CI', () => {
+  admitSteps(cluster);
 });
 
 describe('stack tokens', () => {
   tokenSteps(cluster);
+});
+
+describe('previews', () => {
+  previewSteps(cluster);
 });
 
 describe('builds', () => {
