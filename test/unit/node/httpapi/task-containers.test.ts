@@ -124,7 +124,7 @@ test("a request for another node's task fails if the manager's own engine hangs"
   const facts = () => ({ controlAvailable: true, nodeId: 'n1' });
   const hanging = { request: (_, inner) => awaitSignal(new Promise(() => undefined), inner) };
   const parts = { clock, engine: hanging, control: { facts, cluster: () => ({ containers }) } };
-  const call = { params: { id: 'web.1' }, request: { signal } };
+  const call = { params: { id: 'web.1' }, request: { signal }, caller: { role: 'admin' } };
   const outcome = resolveTask(parts, call, 'kill').catch((error: unknown) => error);
   await clock.advance(limits.streamOpenMs);
   expect(await Promise.race([outcome, sleep(100, 'waits')])).toMatchObject({
