@@ -105,7 +105,7 @@ function commandSteps(
       'service ps till_web',
       'explain till_web',
       'timeline',
-      'top',
+      'top --no-stream',
       'volume ls',
       'secret ls',
       'network ls',
