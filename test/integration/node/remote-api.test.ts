@@ -147,11 +147,12 @@ async function routesShowing(text, role, name, taskId) {
     .map(({ path }) =>
       path.replaceAll(/(\*\*)?:\w+/g, /^\/(tasks|containers)/.test(path) ? taskId : name),
     );
-  const found = paths.map(async (path) => {
+  // One at a time: on a busy machine, so many handshakes at once miss their deadline.
+  const found = await Array.fromAsync(paths, async (path) => {
     const response = await open('GET', `${path}?${query}`, { token: tokens[role] });
     return Buffer.concat(await response.toArray()).includes(text) ? [path] : [];
   });
-  return (await Promise.all(found)).flat();
+  return found.flat();
 }
 
 test('a monitor sees no environment value, not even in an error that quotes one', async () => {
