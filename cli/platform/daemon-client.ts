@@ -127,9 +127,13 @@ export class DaemonClient implements DaemonApi, Disposable {
       request.on('error', reject);
       request.setTimeout(isSlow === true ? 0 : limits.clientAnswerMs, () => {
         const seconds = String(limits.clientAnswerMs / 1000);
+        const hint =
+          request.socket?.connecting === true
+            ? '. Is the host off, or does a firewall block that port?'
+            : '';
         request.destroy(
           new ConnectionError(
-            `no answer from the Shoal daemon at ${this.#host} within ${seconds} seconds`,
+            `no answer from the Shoal daemon at ${this.#host} within ${seconds} seconds${hint}`,
           ),
         );
       });
