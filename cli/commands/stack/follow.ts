@@ -13,6 +13,8 @@ const pollMs = 100;
 /** A release whose services have been up for this long waits for its routes. */
 const silenceMs = 5000;
 const routesLine = "all services are up; waiting until the stack's routes serve requests";
+const unchangedLine =
+  'the release waits for unchanged services too: fix what "shoal status" names, or it fails at its timeout, which can undo its changes';
 const logLines = 20;
 
 export interface FollowFlags {
@@ -87,6 +89,7 @@ function awaitEnd(
   const shown = new Set<string>();
   const explained = new Set<string>();
   const input = { name, number: String(number) };
+  const noteUnchanged = unchangedNotes(context);
   let upSinceMs: number | undefined;
   const observe = async (): Promise<Observation<ReleaseStatus>> => {
     const status = await callRoute(
@@ -100,6 +103,7 @@ function awaitEnd(
       if ((Changed || State === 'failed') && !shown.has(line)) context.err(`${printable(line)}\n`);
       shown.add(line);
     }
+    noteUnchanged(status);
     const isUp = status.Services.every(({ State }) => State === 'ready' || State === 'done');
     upSinceMs =
       isUp && status.State === 'running' ? (upSinceMs ?? context.clock.nowMs()) : undefined;
@@ -124,6 +128,24 @@ function awaitEnd(
   const advice = (): string =>
     `release ${number} of ${name} continues in the cluster: see "shoal stack history ${name}"`;
   return waitFor(context, { observe, advice, pollMs }, signal);
+}
+
+/** Returns a function that names the unchanged services that stay unready, and says once what to do. */
+function unchangedNotes(context: CommandContext): (status: ReleaseStatus) => void {
+  const shown = new Set<string>();
+  let sinceMs: number | undefined;
+  return ({ State, Services }) => {
+    // A service with a warning is excused.
+    const open = Services.filter((one) => !one.Changed && one.State === 'starting' && !one.Warning);
+    sinceMs =
+      State === 'running' && open.length > 0 ? (sinceMs ?? context.clock.nowMs()) : undefined;
+    if (sinceMs === undefined || context.clock.nowMs() - sinceMs < silenceMs) return;
+    const lines = open.map(({ Name, Message }) => `${Name}: unchanged, but not ready (${Message})`);
+    for (const line of [...lines, unchangedLine]) {
+      if (!shown.has(line)) context.err(`${printable(line)}\n`);
+      shown.add(line);
+    }
+  };
 }
 
 /** Prints a failed task's status and the end of its log. */

@@ -50,7 +50,7 @@ export async function storeOneOff(
         'the cluster is still being restored: see "shoal status"',
       );
     if (stack?.releases.lock !== undefined || isExpired(stack))
-      throw new ShoalError('conflict', busyText(stack) ?? '');
+      throw new ShoalError('conflict', busyText(parts.proposer.view, stack, parts.nowMs()) ?? '');
   };
   const known = parts.proposer.view.row(Table.stacks, name);
   try {

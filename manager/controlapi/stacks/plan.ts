@@ -288,7 +288,8 @@ function checkUnchanged(
     if (action !== 'unchanged' || before === undefined || before.job !== undefined) return [];
     const watch = { sinceRevision: Infinity, needsEngine: true, nowMs };
     const { isUp, message } = conditionOf(stored, before, watch);
-    return isUp ? [] : { Service: name, Message: `it is unchanged, but not ready: ${message}` };
+    const Message = `it is unchanged, but not ready: ${message}. The release may wait for it and fail: first fix what "shoal status" names`;
+    return isUp ? [] : { Service: name, Message };
   });
   draft.warnings.push(...down);
   return down.length === 0;

@@ -60,7 +60,7 @@ export async function removeStack(
   for (const { id } of servicesOfStack(view, stack)) await caller.authorizeRemoval(id);
   const lock = new StackLock(parts, caller.context, stack, lockPrefix);
   const prepare = (now: StoreView, row: StackRow | undefined): [] => {
-    if (isExpired(row)) throw new ShoalError('conflict', busyText(row) ?? '');
+    if (isExpired(row)) throw new ShoalError('conflict', busyText(now, row, parts.nowMs()) ?? '');
     if (resumed) checkNothingNew(now, stack, resumed);
     const held = row?.releases.lock;
     if (held === undefined || (resumed && held.id.startsWith(lockPrefix))) return [];

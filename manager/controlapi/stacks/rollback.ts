@@ -2,6 +2,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { PartAction, type Release } from '../../../proto/gen/objects.ts';
 import type { ReleaseDependency } from '../../../proto/http/release-request.ts';
+import type { StackPlan } from '../../../proto/http/stacks.ts';
 import { currentRelease, isMember, keptReleases, partsOf } from '../../releases/stack.ts';
 import type { StackRow } from '../../store/tables/stacks.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -23,6 +24,12 @@ export function rollbackTarget(
   throw new ShoalError('notFound', message);
 }
 
+/** Names the release that a rollback returns to. */
+export function withTarget(plan: StackPlan, target: Release): StackPlan {
+  const Message = `${plan.Stack} returns to release ${target.number}`;
+  return { ...plan, Warnings: [...plan.Warnings, { Message }] };
+}
+
 export function goalOfRelease(view: StoreView, release: Release): Goal {
   const parts = partsOf(view, release);
   const services = parts.filter(isMember).flatMap(({ spec: { name, service, dependsOn } }) => {
@@ -36,4 +43,12 @@ export function goalOfRelease(view: StoreView, release: Release): Goal {
   });
   const orphans = parts.filter(({ spec }) => spec.action === PartAction.partOrphan);
   return { services, spared: orphans.flatMap(({ spec }) => spec.service?.name ?? []), prune: true };
+}
+
+/** Says what a rollback does to the release in progress. */
+export function stopText(stack: StackRow | undefined, active: Release): string {
+  const stopped = `release ${active.number} is in progress, and is stopped`;
+  if (!active.hasFallback) return stopped;
+  const current = currentRelease(stack);
+  return `${stopped} and rolled back${current ? ` to release ${current.number}` : ''}`;
 }

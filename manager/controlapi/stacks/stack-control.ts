@@ -43,7 +43,7 @@ import { checkAcceptedPaths, newPathsOf } from './plan-paths.ts';
 import { goalOfProject, planGoal, type Goal, type PlanContext, type Planned } from './plan.ts';
 import { withPulls } from './pulls.ts';
 import { removeStack } from './removal.ts';
-import { goalOfRelease, rollbackTarget } from './rollback.ts';
+import { goalOfRelease, rollbackTarget, stopText, withTarget } from './rollback.ts';
 import {
   busyText,
   knowsPaths,
@@ -204,7 +204,7 @@ export class StackControl implements StackApi {
       { stack, runsJobs: false, accepted: request.HostPaths },
       goalOf,
     );
-    if (request.PlanOnly === true) return { Plan: this.#shown(checked) };
+    if (request.PlanOnly === true) return { Plan: withTarget(this.#shown(checked), target) };
     const staged = {
       ...checked,
       pathClasses: new Map(),
@@ -370,9 +370,14 @@ export class StackControl implements StackApi {
     return await checkedPlan(this.#nodes(caller.context), caller, planned, project);
   }
 
+  #busyText(stack: string): string | undefined {
+    const { view } = this.#parts.proposer;
+    return busyText(view, view.row(Table.stacks, stack), this.#nowMs());
+  }
+
   /** A plan also says that the stack is busy, which a release reports as a conflict. */
   #shown({ plan }: Planned): http.StackPlan {
-    const Message = busyText(this.#parts.proposer.view.row(Table.stacks, plan.Stack));
+    const Message = this.#busyText(plan.Stack);
     return withErrors(plan, Message === undefined ? [] : [{ Message }]);
   }
 
@@ -383,7 +388,7 @@ export class StackControl implements StackApi {
     options: http.ReleaseOptions,
   ): Promise<http.ReleaseStart> {
     const { plan } = checked;
-    const busy = busyText(staging.proposer.view.row(Table.stacks, plan.Stack));
+    const busy = this.#busyText(plan.Stack);
     if (busy !== undefined) throw new ShoalError('conflict', busy);
     checkAccepted(checked, options);
     checkAcceptedPaths(plan, options.HostPaths);
@@ -427,7 +432,7 @@ export class StackControl implements StackApi {
     const active = activeRelease(view.row(Table.stacks, name));
     if (active === undefined) throw stalePlan(name);
     await authorizeStop(view, caller, active);
-    const Message = `release ${active.number} is in progress, and is stopped${active.hasFallback ? ' and rolled back' : ''}`;
+    const Message = stopText(view.row(Table.stacks, name), active);
     const lists = { Services: [], Creates: [], Questions: [], Errors: [] };
     const Plan = {
       Stack: name,

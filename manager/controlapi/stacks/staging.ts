@@ -32,6 +32,7 @@ import {
   releaseTitle,
   servicesOfStack,
 } from '../../releases/stack.ts';
+import { awaitedText } from '../../releases/waiting.ts';
 import { readServiceSpec } from '../../orchestrator/slot/drafts.ts';
 import { isScheduled } from '../../specs/cron-labels.ts';
 import { createOp, homeOf, putOp, readOf } from '../../store/ops.ts';
@@ -80,15 +81,22 @@ const actions: Readonly<Record<ServicePlan['action'], PartAction>> = {
 };
 
 /** Says why no release can start now; undefined if one can. */
-export function busyText(stack: StackRow | undefined): string | undefined {
+export function busyText(
+  view: StoreView,
+  stack: StackRow | undefined,
+  nowMs: number,
+): string | undefined {
   if (isExpired(stack))
     return `the preview ${stack?.id} has expired and is being removed: try again in a moment, or see "shoal status"`;
   if (stack?.releases.lock !== undefined)
     return `another request is changing the stack ${stack.id}: try again in a moment`;
   const active = activeRelease(stack);
   if (stack === undefined || active === undefined) return undefined;
-  const stop = active.failure ? '' : `, or stop it with "shoal stack rollback ${stack.id}"`;
-  return `${releaseTitle(stack.id, active)} is in progress: wait for it${stop}`;
+  const busy = `${releaseTitle(stack.id, active)} is in progress`;
+  if (active.failure) return `${busy}: wait for its rollback`;
+  const awaited = awaitedText(view, active, nowMs);
+  const undoes = active.hasFallback ? ', which undoes all its changes, also the healthy ones' : '';
+  return `${busy}${awaited && ` and waits for ${awaited}`}: wait for it, fix what "shoal status" names, or stop it with "shoal stack rollback ${stack.id}"${undoes}`;
 }
 
 /** The exclusive right to change a stack. Every write under it fails once the leader has taken it away. */
@@ -187,7 +195,7 @@ export function startRelease(
   const prepare = (view: StoreView, stack: StackRow | undefined): readonly Release[] => {
     const busy = isRestoring(view)
       ? 'the cluster is still being restored: see "shoal status"'
-      : busyText(stack);
+      : busyText(view, stack, parts.nowMs());
     if (busy !== undefined) throw new ShoalError('conflict', busy);
     checkBasis(view);
     return stack?.releases.history ?? [];

@@ -1,0 +1,16 @@
+import type { Release } from '../../proto/gen/objects.ts';
+import { shortList } from '../../proto/http/doctor-report.ts';
+import type { StoreView } from '../store/view.ts';
+import { isSettled, progressOf, type PartProgress } from './progress.ts';
+
+/** Names the services that a running release waits for; empty if there are none. */
+export function awaitedText(view: StoreView, release: Release, nowMs: number): string {
+  const open = progressOf(view, release, nowMs).filter((one) => !isSettled(one));
+  return shortList(open.map(nameWithCause));
+}
+
+/** Leaves out the condition's message, which may name the objects of another stack. */
+function nameWithCause({ part: { spec }, condition }: PartProgress): string {
+  if (condition?.cause === 'node-down') return `${spec.name} (its node or engine is down)`;
+  return condition?.cause === 'volume' ? `${spec.name} (its volume is not ready)` : spec.name;
+}

@@ -1,0 +1,33 @@
+import { expect, test } from 'vitest';
+import { NodeState } from '../../../../proto/gen/objects.ts';
+import { ReleasesRig } from '../../../lib/manager/releases-rig.ts';
+
+const more = { volumes: { data: { name: 'shop_data' } } };
+const shop = (image) => ({
+  redis: { volumes: [{ type: 'volume', source: 'data', target: '/data' }] },
+  web: { image, depends_on: { redis: { condition: 'service_started', required: true } } },
+});
+
+test('a release says that it waits for an unchanged service on a dead node', async () => {
+  const rig = new ReleasesRig();
+  await rig.deploy(shop('web:1'), more);
+  const [{ nodeId }] = rig.view.tasksOfService(rig.named('redis').id);
+  rig.nodeState(nodeId, NodeState.nodeDown);
+  rig.run(1000);
+  const started = await rig.start(shop('web:2'), more);
+  expect(JSON.stringify(started.Plan.Warnings)).toMatch(/redis.*down.*may wait for it/);
+  rig.run(60_000);
+  expect((await rig.status(2)).Services).toMatchObject([
+    { Name: 'redis', Changed: false, State: 'starting' },
+    { Name: 'web', State: 'ready' },
+  ]);
+  await expect(rig.start(shop('web:3'), more)).rejects.toThrow(
+    /waits for redis \(its node.*undoes all its changes/,
+  );
+  const stop = await rig.rollBack({ PlanOnly: true });
+  expect(stop.Plan.Warnings[0].Message).toContain('rolled back to release 1');
+  rig.nodeState(nodeId, NodeState.nodeReady);
+  expect((await rig.finish(started)).State).toBe('succeeded');
+  const { Plan } = await rig.rollBack({ PlanOnly: true });
+  expect(Plan.Warnings).toContainEqual({ Message: 'shop returns to release 1' });
+});
