@@ -52,6 +52,7 @@ function VolumeList({ volumes }: { readonly volumes: readonly ClusterVolume[] })
                 <>
                   {' · backed up '}
                   <TimeAgo time={volume.LastBackup.Time} />
+                  {volume.LastBackup.Unavailable && ` (${volume.LastBackup.Unavailable})`}
                 </>
               )}
             </div>

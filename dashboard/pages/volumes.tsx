@@ -100,7 +100,10 @@ function VolumeRow({ cluster, volume, health, size }: RowProps): VNode {
       <td class="wide name">
         <ServiceLinks services={servicesNamed(cluster, Services)} />
       </td>
-      <td class="wide muted">{LastBackup ? <TimeAgo time={LastBackup.Time} /> : 'never'}</td>
+      <td class="wide muted">
+        {LastBackup ? <TimeAgo time={LastBackup.Time} /> : 'never'}
+        {LastBackup?.Unavailable && ` (${LastBackup.Unavailable})`}
+      </td>
       <td class="wide muted">{LastBackup && <Verified verification={volume.Verification} />}</td>
     </tr>
   );

@@ -4992,6 +4992,8 @@ export interface BackupSuccess {
   /** Cluster time at which the backup ended. */
   readonly atMs: number;
   readonly sizeBytes: number;
+  /** The node that `storage_host` stood for, if any. It is set only with that field. */
+  readonly storageNode: StorageNode | undefined;
   /** See `BackupResult.storage_host`. Needs the feature `risks`. */
   readonly storageHost: string;
   /** For the cluster: the state that was stored. Needs the feature `clusterRestores`. */
@@ -5008,6 +5010,7 @@ export function newBackupSuccess(fields: Partial<BackupSuccess> = {}): BackupSuc
     snapshot: fields.snapshot ?? '',
     atMs: fields.atMs ?? 0,
     sizeBytes: fields.sizeBytes ?? 0,
+    storageNode: fields.storageNode,
     storageHost: fields.storageHost ?? '',
     state: fields.state,
     pause: fields.pause,
@@ -5031,6 +5034,11 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   if (value.snapshot !== '') writer.string(10, value.snapshot);
   if (value.atMs !== 0) writer.uint64(16, value.atMs, 'BackupSuccess.atMs');
   if (value.sizeBytes !== 0) writer.uint64(24, value.sizeBytes, 'BackupSuccess.sizeBytes');
+  if (value.storageNode !== undefined) {
+    const mark = writer.begin(882);
+    writeStorageNode(writer, value.storageNode);
+    writer.finish(mark);
+  }
   if (value.storageHost !== '') writer.string(1602, value.storageHost);
   if (value.state !== undefined) {
     const mark = writer.begin(1762);
@@ -5045,13 +5053,14 @@ export function writeBackupSuccess(writer: Writer, value: BackupSuccess): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupSuccessFields: readonly number[] = [1, 2, 3, 200, 220, 240];
+const backupSuccessFields: readonly number[] = [1, 2, 3, 110, 200, 220, 240];
 
 export function readBackupSuccess(reader: Reader): BackupSuccess {
   const value: Draft<BackupSuccess> = {
     snapshot: '',
     atMs: 0,
     sizeBytes: 0,
+    storageNode: undefined,
     storageHost: '',
     state: undefined,
     pause: undefined,
@@ -5069,6 +5078,12 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
       case 24:
         value.sizeBytes = reader.uint64('sizeBytes');
         break;
+      case 882: {
+        const outerEnd = reader.enter('storageNode');
+        value.storageNode = readStorageNode(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       case 1602:
         value.storageHost = reader.string('storageHost');
         break;
@@ -5086,6 +5101,65 @@ export function readBackupSuccess(reader: Reader): BackupSuccess {
       }
       default:
         unknown = reader.skip(tag, backupSuccessFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface StorageNode {
+  readonly id: string;
+  readonly name: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StorageNode of `fields`, with defaults for the rest. */
+export function newStorageNode(fields: Partial<StorageNode> = {}): StorageNode {
+  const value: StorageNode = {
+    id: fields.id ?? '',
+    name: fields.name ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStorageNode(value: StorageNode): Uint8Array {
+  const writer = new Writer();
+  writeStorageNode(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStorageNode(bytes: Uint8Array): StorageNode {
+  return readStorageNode(new Reader(bytes, 'StorageNode'));
+}
+
+export function writeStorageNode(writer: Writer, value: StorageNode): void {
+  if (value.id !== '') writer.string(10, value.id);
+  if (value.name !== '') writer.string(18, value.name);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const storageNodeFields: readonly number[] = [1, 2];
+
+export function readStorageNode(reader: Reader): StorageNode {
+  const value: Draft<StorageNode> = {
+    id: '',
+    name: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.id = reader.string('id');
+        break;
+      case 18:
+        value.name = reader.string('name');
+        break;
+      default:
+        unknown = reader.skip(tag, storageNodeFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);

@@ -23,6 +23,8 @@ export interface ClusterVolume {
     | {
         readonly Time: string;
         readonly Snapshot: string;
+        /** Present if a lost node holds it, such as "on n1, which is down". */
+        readonly Unavailable?: string | undefined;
         readonly Pause?: BackupPauseInfo | undefined;
       }
     | undefined;

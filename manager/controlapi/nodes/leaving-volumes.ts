@@ -21,6 +21,7 @@ import { isHostPath } from '../../volumes/rules/policy.ts';
 import { slotsBoundTo, slotsUsing, volumeRow } from '../../volumes/rules/users.ts';
 import { hasVanished } from '../../volumes/rules/vanished.ts';
 import { whyBlocked } from '../volumes/drained-volumes.ts';
+import { lostBackupNote } from '../../volumes/rules/lost-backup.ts';
 
 type Verdict = Pick<LeavingVolume, 'Fate' | 'To' | 'Reason'>;
 
@@ -46,7 +47,7 @@ function blocked(Reason: string): Verdict {
 }
 
 function judgeHome(view: StoreView, node: NodeRow, row: VolumeRow): Verdict {
-  const recover = `restore it with "shoal volume recover ${shellQuote(row.id)} --to NODE --from backup"`;
+  const recover = `restore it with "shoal volume recover ${shellQuote(row.id)} --to NODE --from backup"${lostBackupNote(view, row)}`;
   if (!isReporting(node)) return blocked(`the node is down. Bring the node back, or ${recover}`);
   if (activeOperation(row) !== undefined) return { Fate: 'moves' };
   if (hasVanished(view, row)) return blocked(`its data is missing from the node; ${recover}`);

@@ -8,6 +8,8 @@ import { nodeVolumesClient } from '../../../proto/rpc/volumes.ts';
 import { readVolume } from '../../volumes/rules/changes.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { isHostPath } from '../../volumes/rules/policy.ts';
+import { lostBackupNote } from '../../volumes/rules/lost-backup.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
@@ -50,7 +52,8 @@ export class RestoreStarter {
     const target = { name, to, ownNodeId: ownNodeId() };
     const { node, consequences } = planRestore(proposer.view, target);
     const snapshots = await this.#snapshots(node, request, context.signal);
-    const snapshot = findSnapshot(snapshots, { name, ref, content: 'files' });
+    const note = lostBackupNote(proposer.view, volumeRow(proposer.view, name));
+    const snapshot = findSnapshot(snapshots, { name, ref, content: 'files', note });
     refuseDamagedNewest(proposer.view, { name, ref }, snapshot, snapshots);
     // A host path may be on another disk than the volumes.
     if (!isHostPath(name)) await this.#checkSpace(node, name, snapshot, context.signal);

@@ -210,12 +210,14 @@ export interface SnapshotQuery {
   readonly ref: string;
   /** What the snapshot must hold, if that matters. */
   readonly content?: 'files' | 'command';
+  /** Ends the error about a missing snapshot. */
+  readonly note?: string;
 }
 
 /** @throws ShoalError `notFound`, `invalidArgument`, `failedPrecondition` for a snapshot with other content */
 export function findSnapshot(
   snapshots: readonly BackupSnapshot[],
-  { name, ref, content }: SnapshotQuery,
+  { name, ref, content, note = '' }: SnapshotQuery,
 ): BackupSnapshot {
   const fits = ({ fileName }: BackupSnapshot): boolean =>
     content === undefined || (fileName === '') === (content === 'files');
@@ -224,7 +226,7 @@ export function findSnapshot(
   const found = named.at(-1);
   if (found === undefined) {
     const which = isLatest ? '' : ` ${ref}`;
-    throw new ShoalError('notFound', `the repository has no snapshot${which} of ${name}`);
+    throw new ShoalError('notFound', `the repository has no snapshot${which} of ${name}${note}`);
   }
   if (named.length > 1 && !isLatest)
     throw new ShoalError(

@@ -31,6 +31,7 @@ import type { StoreView } from '../../store/view.ts';
 export type NodeAnswer = readonly CopyDetails[] | string;
 import { backupStatus } from './backup-views.ts';
 import { lacksData } from '../../../common/pure/vanished-data.ts';
+import { lostBackup } from '../../volumes/rules/lost-backup.ts';
 
 const kindNames: Readonly<Record<VolumeOperationKind, VolumeOperationInfo['Kind']>> = {
   [VolumeOperationKind.operationMove]: 'move',
@@ -123,6 +124,7 @@ function volumeView(
     .toSorted((left, right) => (sortKey(left) < sortKey(right) ? -1 : 1));
   const counted = Copies.filter(({ State }) => row === undefined || State === 'home');
   const sizes = counted.flatMap(({ Size }) => Size ?? []);
+  const { Last, Verification } = backupStatus(row?.backups);
   const isMeasured = sizes.length > 0 && sizes.length === counted.length;
   return {
     Name: name,
@@ -132,8 +134,8 @@ function volumeView(
     Size: isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined,
     Copies,
     Operation: row?.operation && operationView(view, row.operation),
-    LastBackup: backupStatus(row?.backups).Last,
-    Verification: backupStatus(row?.backups).Verification,
+    LastBackup: Last && { ...Last, Unavailable: lostBackup(view, row)?.place },
+    Verification,
   };
 }
 

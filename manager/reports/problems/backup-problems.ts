@@ -19,6 +19,7 @@ import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { checkFindings } from './backup-check-problems.ts';
 import { errorWithOutput } from '../../volumes/rules/command-output.ts';
+import { lostBackup } from '../../volumes/rules/lost-backup.ts';
 
 /** How long after its scheduled time a backup that has not ended is overdue. */
 const overdueAfterMs = 3_600_000;
@@ -59,7 +60,28 @@ export function backupProblems(view: StoreView, nowMs: number): readonly VolumeP
     Volume: '',
     Services: [],
   }));
-  return [...ofVolumes, ...ofChecks, ...ofCluster, ...ofServices];
+  return [...ofVolumes, ...ofChecks, ...ofCluster, ...ofServices, ...onLostNodes(view)];
+}
+
+/** A node that is only down may return, so it counts once the volume's data was given up. */
+function onLostNodes(view: StoreView): readonly VolumeProblem[] {
+  const repository = backupRepository(view);
+  return [...view.rows(Table.volumes), ...(repository ? [repository] : [])].flatMap((row) => {
+    const lost = lostBackup(view, row);
+    const { seriesMs = 0, success } = row.backups ?? {};
+    if (!lost || (!lost.isRemoved && seriesMs <= (success?.atMs ?? 0))) return [];
+    const Volume = row === repository ? '' : row.id;
+    const next = Volume
+      ? `run "shoal volume backup ${shellQuote(Volume)}"`
+      : 'let its schedule back up the cluster';
+    return {
+      Kind: 'backup-failed',
+      Volume,
+      Services: [],
+      Message: `the repository with the last backup of ${Volume ? describeVolume(Volume) : 'the cluster'} is ${lost.place}`,
+      Remedy: `choose storage outside the cluster with "shoal volume repository set LOCATION", then ${next}`,
+    };
+  });
 }
 
 function findingsOf(state: BackupState | undefined, what: string, nowMs: number): Finding[] {

@@ -39,7 +39,7 @@ function startOf(view: StoreView, { Kind, Volume }: VolumeProblem): number | und
     vanished: row.home.vanishedAtMs || undefined,
     'operation-failed': row.operation?.endedAtMs,
     'backup-damaged': row.backups?.checks?.damagedSinceMs,
-    'backup-failed': row.backups?.failedAtMs,
+    'backup-failed': row.backups?.failedAtMs || undefined,
     'backup-overdue': row.backups?.dueAtMs,
   };
   return starts[Kind];

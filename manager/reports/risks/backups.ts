@@ -19,6 +19,7 @@ import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { StoreView } from '../../store/view.ts';
 import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
 import { labelRemedy, nightly, scheduleRemedy } from './remedies.ts';
+import { lostBackup } from '../../volumes/rules/lost-backup.ts';
 
 /** A backup that is this late no longer counts. */
 const lateMs = 86_400_000;
@@ -35,7 +36,9 @@ export function volumeBackupRisks(sources: RiskSources): readonly RiskFinding[] 
     const lack = lackOf(sources, volume.backups, schedule);
     if (lack !== undefined) {
       const why = exclusion && isLeftOut(one) ? ` (${exclusions[exclusion]})` : '';
-      return { ...about, cause: `${what} ${lack}${why}`, remedy: volumeRemedy(view, one) };
+      const lost = lostBackup(view, volume);
+      const where = lost ? `; the last backup is ${lost.place}` : '';
+      return { ...about, cause: `${what} ${lack}${why}${where}`, remedy: volumeRemedy(view, one) };
     }
     const other = one.mode === 'command' ? otherDumped(view, one, dumped) : undefined;
     if (other === undefined) return [];

@@ -35,7 +35,10 @@ function placeOf(
   const reports = [
     ...volumes.map(({ volume }) => ({ by: homeName(view, volume), state: volume.backups })),
     { by: 'the leading manager', state: backups },
-  ].map(({ by, state }) => ({ by, host: successAtLocation(view, state)?.storageHost ?? '' }));
+  ].map(({ by, state }) => ({
+    by: state?.success?.storageNode?.name ?? by,
+    host: successAtLocation(view, state)?.storageHost ?? '',
+  }));
   const named = serverOfLocation(location)?.host ?? '';
   const hosts = [...new Set([named, ...reports.map(({ host }) => host)])].filter(Boolean);
   const [node] = hosts.flatMap((host) =>

@@ -1,7 +1,7 @@
 import type { Log } from '../../../common/ports/log.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { clusterTarget, type Taken } from '../rules/backups.ts';
-import { reportedHost } from '../rules/own-storage.ts';
+import { reportedStorage } from '../rules/own-storage.ts';
 import { damagedContents } from '../rules/backup-damage.ts';
 import { contentsInUse } from '../../releases/contents.ts';
 import { stateMark } from '../../releases/stored-state.ts';
@@ -62,7 +62,7 @@ export async function backUpCluster(
   const taken = {
     snapshot: snapshot.id,
     sizeBytes: snapshot.sizeBytes,
-    storageHost: reportedHost(view, stored),
+    ...reportedStorage(view, stored, parts.nodeId),
     state: mark,
     ...tidied,
     ...(tidied.skippedHousekeeping ? {} : await expireContents(parts, jobs, signal)),

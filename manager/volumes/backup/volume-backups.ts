@@ -17,7 +17,7 @@ import {
 } from '../rules/backups.ts';
 import { awaitsLoad } from '../rules/dumps.ts';
 import { activeOperation, beginOperation, readVolume } from '../rules/changes.ts';
-import { reportedHost } from '../rules/own-storage.ts';
+import { reportedStorage } from '../rules/own-storage.ts';
 import { tasksMounting, volumeRow } from '../rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
@@ -73,7 +73,7 @@ export class VolumeBackups {
     const taken = {
       snapshot: snapshot.id,
       sizeBytes: snapshot.sizeBytes,
-      storageHost: reportedHost(this.#view, result),
+      ...reportedStorage(this.#view, result, volume.home.nodeId),
       pause,
       isManual,
     };

@@ -10,6 +10,7 @@ import {
   type BackupState,
   type SkippedHousekeeping,
   type StateMark,
+  type StorageNode,
 } from '../../../proto/gen/objects.ts';
 import { homeOf, putOp, readOf } from '../../store/ops.ts';
 import type { ServiceRow } from '../../store/rows.ts';
@@ -169,6 +170,7 @@ export interface Taken {
   readonly sizeBytes: number;
   readonly pause?: BackupPause | undefined;
   readonly storageHost?: string;
+  readonly storageNode?: StorageNode | undefined;
   /** It does not stand in for a scheduled backup that has become due meanwhile. */
   readonly isManual?: boolean;
   /** Scheduled times after this one stay due. By default it is the backup's end. */
@@ -203,7 +205,15 @@ export function afterAttempt(
   const dueAtMs = result.isManual
     ? state.dueAtMs
     : nextDueMs(calendar, state.schedule, result.coversUntilMs ?? endedAtMs);
-  const { snapshot, sizeBytes, pause, storageHost = '', skippedHousekeeping } = result;
-  const success = { snapshot, sizeBytes, pause, storageHost, state: result.state, atMs: endedAtMs };
+  const { snapshot, sizeBytes, pause, storageHost = '', storageNode, skippedHousekeeping } = result;
+  const success = {
+    snapshot,
+    sizeBytes,
+    pause,
+    storageHost,
+    storageNode,
+    state: result.state,
+    atMs: endedAtMs,
+  };
   return { ...ended, dueAtMs, success, skippedHousekeeping, failedAtMs: 0, failures: 0 };
 }

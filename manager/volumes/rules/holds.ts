@@ -33,6 +33,7 @@ import { hasVanished, vanishedText } from './vanished.ts';
 import { backupRepository } from './backups.ts';
 import { dumpGap, pendingDumpOf } from './dumps.ts';
 import { awaitsRestore, restoreGap, successorOf, unrestored } from './unrestored.ts';
+import { lostBackupNote } from './lost-backup.ts';
 
 /** Why a volume keeps a task from running. */
 export interface VolumeHold {
@@ -126,7 +127,12 @@ export function vanishedHold(view: StoreView, row: VolumeRow): VolumeHold | unde
       : [`load your own copy with "shoal volume import ${shellQuote(volume)} PATH"`]),
     `start without the data with ${recover(home, 'empty')}`,
   ].join(', or ');
-  return { volume, kind: 'vanished', reason: vanishedText(view, row), remedy };
+  return {
+    volume,
+    kind: 'vanished',
+    reason: vanishedText(view, row),
+    remedy: remedy + lostBackupNote(view, row),
+  };
 }
 
 function orAdoptTwin(view: StoreView, row: VolumeRow): string {
@@ -258,7 +264,8 @@ function busyHold(volume: string, node: NodeRow, container: string): VolumeHold 
 
 /** The way out that does not need the lost home. */
 function withoutHome(view: StoreView, row: VolumeRow): string {
-  if (!holdsOnlyShipped(view, row)) return `give up its data with "${recoverCommand(row)}"`;
+  if (!holdsOnlyShipped(view, row))
+    return `give up its data with "${recoverCommand(row)}"${lostBackupNote(view, row)}`;
   const recover = `replace that copy by the shipped files with "shoal volume recover ${shellQuote(row.id)} --to NODE --from empty"`;
   return slotsBoundTo(view, row.id).every((slot) => isTiedOnlyByShipped(view, slot))
     ? `${recover}; if the service only reads them, mounting them with :ro lets it run on any node`

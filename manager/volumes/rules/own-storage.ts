@@ -1,16 +1,29 @@
 // Whether the cluster itself holds its backup repository.
+import { asId } from '../../../common/pure/ids.ts';
 import { serverOfLocation } from '../../../common/pure/storage-server.ts';
 import type { BackupResult } from '../../../proto/gen/backups.ts';
 import { hasFeature } from '../../store/levels.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
-import { backupRepository } from './backups.ts';
+import { backupRepository, type Taken } from './backups.ts';
+import { nodeName } from './copies.ts';
 
 const hostLengthMax = 253;
 
-/** What to store as `BackupSuccess.storageHost`. */
-export function reportedHost(view: StoreView, { storageHost }: BackupResult): string {
-  return hasFeature(view, 'risks') ? storageHost.slice(0, hostLengthMax).toWellFormed() : '';
+/** What to store about the machine that holds a backup which the node `byNodeId` took. */
+export function reportedStorage(
+  view: StoreView,
+  result: BackupResult,
+  byNodeId: string,
+): Pick<Taken, 'storageHost' | 'storageNode'> {
+  if (!hasFeature(view, 'risks')) return {};
+  const storageHost = result.storageHost.slice(0, hostLengthMax).toWellFormed();
+  // A service's data need not be on the node whose port was used.
+  if (storageService(view) !== undefined) return { storageHost };
+  const node = isLoopbackHost(storageHost)
+    ? view.node(asId<'node'>(byNodeId))
+    : nodeAtHost(view, storageHost);
+  return { storageHost, storageNode: node && { id: node.id, name: nodeName(node) } };
 }
 
 export function isLoopbackHost(host: string): boolean {

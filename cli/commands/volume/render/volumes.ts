@@ -39,7 +39,7 @@ export function renderVolumes(
       sizeText(volume.Size),
       volume.Services.join(', ') || '-',
       otherCopiesText(volume.Copies),
-      agoText(volume.LastBackup?.Time, nowMs) ?? '-',
+      lastBackupText(volume, nowMs),
       verifiedText(volume.LastBackup, volume.Verification, nowMs),
     ]),
     format,
@@ -55,7 +55,7 @@ export function renderVolume(volume: ClusterVolume, nowMs: number): string {
     ['Policy', volume.Policy || '-'],
     ['Services', volume.Services.join(', ') || '-'],
     ['Size', sizeText(volume.Size)],
-    ['Last backup', agoText(volume.LastBackup?.Time, nowMs) ?? '-'],
+    ['Last backup', lastBackupText(volume, nowMs)],
     ...(pause === undefined ? [] : [['Last pause', pause.Text] as const]),
     ['Verified', verifiedText(volume.LastBackup, volume.Verification, nowMs)],
     ['Operation', latestOperationText(volume, nowMs)],
@@ -156,4 +156,9 @@ function sizeText(bytes: number | undefined): string {
 export function agoText(time: string | undefined, nowMs: number): string | undefined {
   const atMs = parseRfc3339(time ?? '');
   return atMs === undefined ? undefined : humanAgo(atMs, nowMs);
+}
+
+function lastBackupText({ LastBackup }: ClusterVolume, nowMs: number): string {
+  const ago = agoText(LastBackup?.Time, nowMs) ?? '-';
+  return LastBackup?.Unavailable ? `${ago} (${LastBackup.Unavailable})` : ago;
 }
