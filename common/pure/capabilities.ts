@@ -71,6 +71,8 @@ export const Capability = {
   heldRequests: 'held-requests',
   /** The node attaches a client to a task's container, and closes the container's input with the client's. */
   oneOffs: 'one-offs',
+  /** The node follows its pairs (`proto/standby.proto`). Its `StandbyReport` says whether the host has DRBD. */
+  standbys: 'standbys',
 } as const;
 
 export type Capability = (typeof Capability)[keyof typeof Capability];

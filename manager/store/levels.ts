@@ -149,6 +149,8 @@ export const featureLevel = {
   previews: 4,
   /** Nodes report memory pressure. */
   memoryPressure: 4,
+  /** A volume has a second copy on another node, which takes over. */
+  standbys: 4,
 } as const;
 
 export type Feature = keyof typeof featureLevel;

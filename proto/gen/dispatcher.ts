@@ -1554,6 +1554,8 @@ export interface AssignedVolume {
   readonly exclusive: boolean;
   /** See `VolumeHome.had_data`. */
   readonly hadData: boolean;
+  /** Set for a volume with an active standby: the task starts only on this pair's file system. */
+  readonly pairId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1566,6 +1568,7 @@ export function newAssignedVolume(fields: Partial<AssignedVolume> = {}): Assigne
     generation: fields.generation ?? 0,
     exclusive: fields.exclusive ?? false,
     hadData: fields.hadData ?? false,
+    pairId: fields.pairId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1588,10 +1591,11 @@ export function writeAssignedVolume(writer: Writer, value: AssignedVolume): void
   if (value.generation !== 0) writer.uint64(24, value.generation, 'AssignedVolume.generation');
   if (value.exclusive) writer.bool(32, value.exclusive);
   if (value.hadData) writer.bool(1120, value.hadData);
+  if (value.pairId !== '') writer.string(2402, value.pairId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignedVolumeFields: readonly number[] = [1, 2, 3, 4, 140];
+const assignedVolumeFields: readonly number[] = [1, 2, 3, 4, 140, 300];
 
 export function readAssignedVolume(reader: Reader): AssignedVolume {
   const value: Draft<AssignedVolume> = {
@@ -1600,6 +1604,7 @@ export function readAssignedVolume(reader: Reader): AssignedVolume {
     generation: 0,
     exclusive: false,
     hadData: false,
+    pairId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1619,6 +1624,9 @@ export function readAssignedVolume(reader: Reader): AssignedVolume {
         break;
       case 1120:
         value.hadData = reader.bool('hadData');
+        break;
+      case 2402:
+        value.pairId = reader.string('pairId');
         break;
       default:
         unknown = reader.skip(tag, assignedVolumeFields, unknown);

@@ -293,6 +293,51 @@ export function restoreStageName(restoreStage: number): string {
   }
 }
 
+export const StandbyPhase = {
+  /** The plain volume counts. The nodes create the pair, and an operation fills it. */
+  standbyFilling: 0,
+  /** The pair counts. */
+  standbyActive: 1,
+  /** A plain copy counts, which the home still has to put in the pair's place. No task starts. */
+  standbyLeaving: 2,
+} as const;
+export type StandbyPhase = (typeof StandbyPhase)[keyof typeof StandbyPhase];
+
+/** Key of `standbyPhase` in `StandbyPhase`; the number itself when this version does not know it. */
+export function standbyPhaseName(standbyPhase: number): string {
+  switch (standbyPhase) {
+    case 0:
+      return 'standbyFilling';
+    case 1:
+      return 'standbyActive';
+    case 2:
+      return 'standbyLeaving';
+    default:
+      return String(standbyPhase);
+  }
+}
+
+export const Conversion = {
+  conversionNone: 0,
+  conversionToPair: 1,
+  conversionToPlain: 2,
+} as const;
+export type Conversion = (typeof Conversion)[keyof typeof Conversion];
+
+/** Key of `conversion` in `Conversion`; the number itself when this version does not know it. */
+export function conversionName(conversion: number): string {
+  switch (conversion) {
+    case 0:
+      return 'conversionNone';
+    case 1:
+      return 'conversionToPair';
+    case 2:
+      return 'conversionToPlain';
+    default:
+      return String(conversion);
+  }
+}
+
 export const VolumeOperationKind = {
   operationMove: 0,
   /** Fills the volume on `to_node_id` from a snapshot. That node becomes the home. */
@@ -1538,6 +1583,8 @@ export interface NodeDescription {
   readonly floating: readonly FloatingReport[];
   /** Absent unless the node is short of memory, or has just been. */
   readonly memoryPressure: MemoryPressure | undefined;
+  /** Absent from a node without the capability `standbys`. */
+  readonly standby: StandbyReport | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1575,6 +1622,7 @@ export function newNodeDescription(fields: Partial<NodeDescription> = {}): NodeD
     paths: fields.paths,
     floating: fields.floating ?? noItems,
     memoryPressure: fields.memoryPressure,
+    standby: fields.standby,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1662,10 +1710,15 @@ export function writeNodeDescription(writer: Writer, value: NodeDescription): vo
     writeMemoryPressure(writer, value.memoryPressure);
     writer.finish(mark);
   }
+  if (value.standby !== undefined) {
+    const mark = writer.begin(2402);
+    writeStandbyReport(writer, value.standby);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140];
+const nodeDescriptionFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 19, 20, 21, 22, 23, 24, 25, 48, 70, 80, 95, 140, 300];
 
 export function readNodeDescription(reader: Reader): NodeDescription {
   const value: Draft<NodeDescription> = {
@@ -1699,6 +1752,7 @@ export function readNodeDescription(reader: Reader): NodeDescription {
     paths: undefined,
     floating: noItems,
     memoryPressure: undefined,
+    standby: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1821,6 +1875,12 @@ export function readNodeDescription(reader: Reader): NodeDescription {
       case 1122: {
         const outerEnd = reader.enter('memoryPressure');
         value.memoryPressure = readMemoryPressure(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 2402: {
+        const outerEnd = reader.enter('standby');
+        value.standby = readStandbyReport(reader);
         reader.leave(outerEnd);
         break;
       }
@@ -6155,6 +6215,10 @@ export interface VolumeHome {
   readonly vanishedAtMs: number;
   /** No service used the volume at that time. */
   readonly vanishedUnused: boolean;
+  /** Needs the feature `standbys`, as does `stale_copy_ids`. */
+  readonly standby: VolumeStandby | undefined;
+  /** The latest copies that left the pair without a write of their own. Any other `KeptCopy` is diverged. */
+  readonly staleCopyIds: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6171,6 +6235,8 @@ export function newVolumeHome(fields: Partial<VolumeHome> = {}): VolumeHome {
     hadData: fields.hadData ?? false,
     vanishedAtMs: fields.vanishedAtMs ?? 0,
     vanishedUnused: fields.vanishedUnused ?? false,
+    standby: fields.standby,
+    staleCopyIds: fields.staleCopyIds ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6197,10 +6263,16 @@ export function writeVolumeHome(writer: Writer, value: VolumeHome): void {
   if (value.hadData) writer.bool(1120, value.hadData);
   if (value.vanishedAtMs !== 0) writer.uint64(1128, value.vanishedAtMs, 'VolumeHome.vanishedAtMs');
   if (value.vanishedUnused) writer.bool(1136, value.vanishedUnused);
+  if (value.standby !== undefined) {
+    const mark = writer.begin(2402);
+    writeVolumeStandby(writer, value.standby);
+    writer.finish(mark);
+  }
+  for (const item of value.staleCopyIds) writer.string(2410, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142];
+const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301];
 
 export function readVolumeHome(reader: Reader): VolumeHome {
   const value: Draft<VolumeHome> = {
@@ -6213,6 +6285,8 @@ export function readVolumeHome(reader: Reader): VolumeHome {
     hadData: false,
     vanishedAtMs: 0,
     vanishedUnused: false,
+    standby: undefined,
+    staleCopyIds: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6245,8 +6319,516 @@ export function readVolumeHome(reader: Reader): VolumeHome {
       case 1136:
         value.vanishedUnused = reader.bool('vanishedUnused');
         break;
+      case 2402: {
+        const outerEnd = reader.enter('standby');
+        value.standby = readVolumeStandby(reader);
+        reader.leave(outerEnd);
+        break;
+      }
+      case 2410:
+        value.staleCopyIds = reader.added('staleCopyIds', value.staleCopyIds, reader.string('staleCopyIds'));
+        break;
       default:
         unknown = reader.skip(tag, volumeHomeFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** The DRBD pair of a volume: one copy on its home, and one on the standby's node. */
+export interface VolumeStandby {
+  /** Lower-case letters and digits. It names the DRBD resource, and stays when a copy is replaced. */
+  readonly pairId: string;
+  readonly phase: StandbyPhase;
+  readonly nodeId: string;
+  /** The node's name, for messages after the node was removed. */
+  readonly nodeName: string;
+  /** Every change of this message raises it. */
+  readonly epoch: number;
+  /** The home acknowledges no write alone. Otherwise the standby is behind. */
+  readonly isInSync: boolean;
+  /** Cluster time at which `is_in_sync` or a node last changed. */
+  readonly sinceMs: number;
+  /** A multiple of 1 MiB. It never shrinks. */
+  readonly sizeBytes: number;
+  /** DRBD's device number, unique in the cluster, and its TCP port inside the tunnel. */
+  readonly minor: number;
+  readonly port: number;
+  /** Each names one reserved file on one node, in lower-case letters and digits. They swap with the roles. */
+  readonly homeCopyId: string;
+  readonly standbyCopyId: string;
+  /** The tasks have ended, and the home is to pass its role to the standby. */
+  readonly isHandingOver: boolean;
+  /** The row may be older than the copies, as after a restore of the cluster. No copy starts alone or is discarded before they were compared. */
+  readonly isDoubted: boolean;
+  /** An admin has chosen the home's copy, which may therefore start although it is not known to be current. */
+  readonly isForced: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A VolumeStandby of `fields`, with defaults for the rest. */
+export function newVolumeStandby(fields: Partial<VolumeStandby> = {}): VolumeStandby {
+  const value: VolumeStandby = {
+    pairId: fields.pairId ?? '',
+    phase: fields.phase ?? StandbyPhase.standbyFilling,
+    nodeId: fields.nodeId ?? '',
+    nodeName: fields.nodeName ?? '',
+    epoch: fields.epoch ?? 0,
+    isInSync: fields.isInSync ?? false,
+    sinceMs: fields.sinceMs ?? 0,
+    sizeBytes: fields.sizeBytes ?? 0,
+    minor: fields.minor ?? 0,
+    port: fields.port ?? 0,
+    homeCopyId: fields.homeCopyId ?? '',
+    standbyCopyId: fields.standbyCopyId ?? '',
+    isHandingOver: fields.isHandingOver ?? false,
+    isDoubted: fields.isDoubted ?? false,
+    isForced: fields.isForced ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeVolumeStandby(value: VolumeStandby): Uint8Array {
+  const writer = new Writer();
+  writeVolumeStandby(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeVolumeStandby(bytes: Uint8Array): VolumeStandby {
+  return readVolumeStandby(new Reader(bytes, 'VolumeStandby'));
+}
+
+export function writeVolumeStandby(writer: Writer, value: VolumeStandby): void {
+  if (value.pairId !== '') writer.string(10, value.pairId);
+  if (value.phase !== StandbyPhase.standbyFilling) writer.int32(16, value.phase, 'VolumeStandby.phase');
+  if (value.nodeId !== '') writer.string(26, value.nodeId);
+  if (value.nodeName !== '') writer.string(34, value.nodeName);
+  if (value.epoch !== 0) writer.uint64(40, value.epoch, 'VolumeStandby.epoch');
+  if (value.isInSync) writer.bool(48, value.isInSync);
+  if (value.sinceMs !== 0) writer.uint64(56, value.sinceMs, 'VolumeStandby.sinceMs');
+  if (value.sizeBytes !== 0) writer.uint64(64, value.sizeBytes, 'VolumeStandby.sizeBytes');
+  if (value.minor !== 0) writer.uint32(72, value.minor, 'VolumeStandby.minor');
+  if (value.port !== 0) writer.uint32(80, value.port, 'VolumeStandby.port');
+  if (value.homeCopyId !== '') writer.string(90, value.homeCopyId);
+  if (value.standbyCopyId !== '') writer.string(98, value.standbyCopyId);
+  if (value.isHandingOver) writer.bool(104, value.isHandingOver);
+  if (value.isDoubted) writer.bool(112, value.isDoubted);
+  if (value.isForced) writer.bool(120, value.isForced);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const volumeStandbyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
+
+export function readVolumeStandby(reader: Reader): VolumeStandby {
+  const value: Draft<VolumeStandby> = {
+    pairId: '',
+    phase: StandbyPhase.standbyFilling,
+    nodeId: '',
+    nodeName: '',
+    epoch: 0,
+    isInSync: false,
+    sinceMs: 0,
+    sizeBytes: 0,
+    minor: 0,
+    port: 0,
+    homeCopyId: '',
+    standbyCopyId: '',
+    isHandingOver: false,
+    isDoubted: false,
+    isForced: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.pairId = reader.string('pairId');
+        break;
+      case 16:
+        value.phase = reader.int32('phase') as StandbyPhase;
+        break;
+      case 26:
+        value.nodeId = reader.string('nodeId');
+        break;
+      case 34:
+        value.nodeName = reader.string('nodeName');
+        break;
+      case 40:
+        value.epoch = reader.uint64('epoch');
+        break;
+      case 48:
+        value.isInSync = reader.bool('isInSync');
+        break;
+      case 56:
+        value.sinceMs = reader.uint64('sinceMs');
+        break;
+      case 64:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 72:
+        value.minor = reader.uint32('minor');
+        break;
+      case 80:
+        value.port = reader.uint32('port');
+        break;
+      case 90:
+        value.homeCopyId = reader.string('homeCopyId');
+        break;
+      case 98:
+        value.standbyCopyId = reader.string('standbyCopyId');
+        break;
+      case 104:
+        value.isHandingOver = reader.bool('isHandingOver');
+        break;
+      case 112:
+        value.isDoubted = reader.bool('isDoubted');
+        break;
+      case 120:
+        value.isForced = reader.bool('isForced');
+        break;
+      default:
+        unknown = reader.skip(tag, volumeStandbyFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** What a node knows of standbys. Figures are rounded, because every change is stored. */
+export interface StandbyReport {
+  /** Why the node can hold no copy, with the remedy, or empty. */
+  readonly error: string;
+  readonly pairs: readonly PairReport[];
+  readonly kept: readonly KeptCopy[];
+  /** What the host's own DRBD resources use, in decimal. */
+  readonly foreignMinors: readonly string[];
+  readonly foreignPorts: readonly string[];
+  /** Of the file system that holds the copies, rounded down. */
+  readonly freeBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StandbyReport of `fields`, with defaults for the rest. */
+export function newStandbyReport(fields: Partial<StandbyReport> = {}): StandbyReport {
+  const value: StandbyReport = {
+    error: fields.error ?? '',
+    pairs: fields.pairs ?? noItems,
+    kept: fields.kept ?? noItems,
+    foreignMinors: fields.foreignMinors ?? noItems,
+    foreignPorts: fields.foreignPorts ?? noItems,
+    freeBytes: fields.freeBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStandbyReport(value: StandbyReport): Uint8Array {
+  const writer = new Writer();
+  writeStandbyReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStandbyReport(bytes: Uint8Array): StandbyReport {
+  return readStandbyReport(new Reader(bytes, 'StandbyReport'));
+}
+
+export function writeStandbyReport(writer: Writer, value: StandbyReport): void {
+  if (value.error !== '') writer.string(10, value.error);
+  for (const item of value.pairs) {
+    const mark = writer.begin(18);
+    writePairReport(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.kept) {
+    const mark = writer.begin(26);
+    writeKeptCopy(writer, item);
+    writer.finish(mark);
+  }
+  for (const item of value.foreignMinors) writer.string(34, item);
+  for (const item of value.foreignPorts) writer.string(42, item);
+  if (value.freeBytes !== 0) writer.uint64(48, value.freeBytes, 'StandbyReport.freeBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const standbyReportFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+
+export function readStandbyReport(reader: Reader): StandbyReport {
+  const value: Draft<StandbyReport> = {
+    error: '',
+    pairs: noItems,
+    kept: noItems,
+    foreignMinors: noItems,
+    foreignPorts: noItems,
+    freeBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.error = reader.string('error');
+        break;
+      case 18: {
+        const outerEnd = reader.enter('pairs');
+        value.pairs = reader.added('pairs', value.pairs, readPairReport(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 26: {
+        const outerEnd = reader.enter('kept');
+        value.kept = reader.added('kept', value.kept, readKeptCopy(reader));
+        reader.leave(outerEnd);
+        break;
+      }
+      case 34:
+        value.foreignMinors = reader.added('foreignMinors', value.foreignMinors, reader.string('foreignMinors'));
+        break;
+      case 42:
+        value.foreignPorts = reader.added('foreignPorts', value.foreignPorts, reader.string('foreignPorts'));
+        break;
+      case 48:
+        value.freeBytes = reader.uint64('freeBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, standbyReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface PairReport {
+  readonly name: string;
+  readonly copyId: string;
+  /** The epoch that the node has acted on. */
+  readonly epoch: number;
+  readonly isConnected: boolean;
+  /** DRBD's word for the node's own disk, such as `UpToDate` or `Diskless`; empty while the resource is down. */
+  readonly disk: string;
+  /** The file system is mounted and, in the active phase, the engine's volume leads to it. */
+  readonly isServing: boolean;
+  readonly holdsWrites: boolean;
+  readonly isResyncing: boolean;
+  readonly resyncPercent: number;
+  /** The reserved size; on a home that serves, the size to which the file system has grown. */
+  readonly sizeBytes: number;
+  readonly usedPercent: number;
+  /** A `StandbyWait` (proto/ports/standby-host.ts), or empty. */
+  readonly wait: string;
+  /** Why the latest step has failed, or empty. */
+  readonly error: string;
+  /** DRBD's generation ids, while the pair is doubted or cannot connect. */
+  readonly generationIds: string;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A PairReport of `fields`, with defaults for the rest. */
+export function newPairReport(fields: Partial<PairReport> = {}): PairReport {
+  const value: PairReport = {
+    name: fields.name ?? '',
+    copyId: fields.copyId ?? '',
+    epoch: fields.epoch ?? 0,
+    isConnected: fields.isConnected ?? false,
+    disk: fields.disk ?? '',
+    isServing: fields.isServing ?? false,
+    holdsWrites: fields.holdsWrites ?? false,
+    isResyncing: fields.isResyncing ?? false,
+    resyncPercent: fields.resyncPercent ?? 0,
+    sizeBytes: fields.sizeBytes ?? 0,
+    usedPercent: fields.usedPercent ?? 0,
+    wait: fields.wait ?? '',
+    error: fields.error ?? '',
+    generationIds: fields.generationIds ?? '',
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodePairReport(value: PairReport): Uint8Array {
+  const writer = new Writer();
+  writePairReport(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodePairReport(bytes: Uint8Array): PairReport {
+  return readPairReport(new Reader(bytes, 'PairReport'));
+}
+
+export function writePairReport(writer: Writer, value: PairReport): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.copyId !== '') writer.string(18, value.copyId);
+  if (value.epoch !== 0) writer.uint64(24, value.epoch, 'PairReport.epoch');
+  if (value.isConnected) writer.bool(32, value.isConnected);
+  if (value.disk !== '') writer.string(42, value.disk);
+  if (value.isServing) writer.bool(48, value.isServing);
+  if (value.holdsWrites) writer.bool(56, value.holdsWrites);
+  if (value.isResyncing) writer.bool(64, value.isResyncing);
+  if (value.resyncPercent !== 0) writer.uint32(72, value.resyncPercent, 'PairReport.resyncPercent');
+  if (value.sizeBytes !== 0) writer.uint64(80, value.sizeBytes, 'PairReport.sizeBytes');
+  if (value.usedPercent !== 0) writer.uint32(88, value.usedPercent, 'PairReport.usedPercent');
+  if (value.wait !== '') writer.string(98, value.wait);
+  if (value.error !== '') writer.string(106, value.error);
+  if (value.generationIds !== '') writer.string(114, value.generationIds);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const pairReportFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14];
+
+export function readPairReport(reader: Reader): PairReport {
+  const value: Draft<PairReport> = {
+    name: '',
+    copyId: '',
+    epoch: 0,
+    isConnected: false,
+    disk: '',
+    isServing: false,
+    holdsWrites: false,
+    isResyncing: false,
+    resyncPercent: 0,
+    sizeBytes: 0,
+    usedPercent: 0,
+    wait: '',
+    error: '',
+    generationIds: '',
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.copyId = reader.string('copyId');
+        break;
+      case 24:
+        value.epoch = reader.uint64('epoch');
+        break;
+      case 32:
+        value.isConnected = reader.bool('isConnected');
+        break;
+      case 42:
+        value.disk = reader.string('disk');
+        break;
+      case 48:
+        value.isServing = reader.bool('isServing');
+        break;
+      case 56:
+        value.holdsWrites = reader.bool('holdsWrites');
+        break;
+      case 64:
+        value.isResyncing = reader.bool('isResyncing');
+        break;
+      case 72:
+        value.resyncPercent = reader.uint32('resyncPercent');
+        break;
+      case 80:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 88:
+        value.usedPercent = reader.uint32('usedPercent');
+        break;
+      case 98:
+        value.wait = reader.string('wait');
+        break;
+      case 106:
+        value.error = reader.string('error');
+        break;
+      case 114:
+        value.generationIds = reader.string('generationIds');
+        break;
+      default:
+        unknown = reader.skip(tag, pairReportFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Data that a node keeps although no pair uses it: a pair's former copy, or the plain volume that a pair has replaced. */
+export interface KeptCopy {
+  readonly name: string;
+  readonly copyId: string;
+  /** An ext4 image, or a directory. */
+  readonly path: string;
+  readonly isImage: boolean;
+  readonly sizeBytes: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A KeptCopy of `fields`, with defaults for the rest. */
+export function newKeptCopy(fields: Partial<KeptCopy> = {}): KeptCopy {
+  const value: KeptCopy = {
+    name: fields.name ?? '',
+    copyId: fields.copyId ?? '',
+    path: fields.path ?? '',
+    isImage: fields.isImage ?? false,
+    sizeBytes: fields.sizeBytes ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeKeptCopy(value: KeptCopy): Uint8Array {
+  const writer = new Writer();
+  writeKeptCopy(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeKeptCopy(bytes: Uint8Array): KeptCopy {
+  return readKeptCopy(new Reader(bytes, 'KeptCopy'));
+}
+
+export function writeKeptCopy(writer: Writer, value: KeptCopy): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.copyId !== '') writer.string(18, value.copyId);
+  if (value.path !== '') writer.string(26, value.path);
+  if (value.isImage) writer.bool(32, value.isImage);
+  if (value.sizeBytes !== 0) writer.uint64(40, value.sizeBytes, 'KeptCopy.sizeBytes');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const keptCopyFields: readonly number[] = [1, 2, 3, 4, 5];
+
+export function readKeptCopy(reader: Reader): KeptCopy {
+  const value: Draft<KeptCopy> = {
+    name: '',
+    copyId: '',
+    path: '',
+    isImage: false,
+    sizeBytes: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.copyId = reader.string('copyId');
+        break;
+      case 26:
+        value.path = reader.string('path');
+        break;
+      case 32:
+        value.isImage = reader.bool('isImage');
+        break;
+      case 40:
+        value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      default:
+        unknown = reader.skip(tag, keptCopyFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -6283,6 +6865,8 @@ export interface VolumeOperation {
   readonly stack: string;
   /** The `FailureCode` of `error` (manager/volumes/rules/changes.ts). Empty below level 4. */
   readonly errorCode: string;
+  /** Set for a move within the home. Needs the feature `standbys`. */
+  readonly conversion: Conversion;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6306,6 +6890,7 @@ export function newVolumeOperation(fields: Partial<VolumeOperation> = {}): Volum
     replacedId: fields.replacedId ?? '',
     stack: fields.stack ?? '',
     errorCode: fields.errorCode ?? '',
+    conversion: fields.conversion ?? Conversion.conversionNone,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6339,10 +6924,11 @@ export function writeVolumeOperation(writer: Writer, value: VolumeOperation): vo
   if (value.replacedId !== '') writer.string(1522, value.replacedId);
   if (value.stack !== '') writer.string(1530, value.stack);
   if (value.errorCode !== '') writer.string(2242, value.errorCode);
+  if (value.conversion !== Conversion.conversionNone) writer.int32(2400, value.conversion, 'VolumeOperation.conversion');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280];
+const volumeOperationFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 160, 190, 191, 280, 300];
 
 export function readVolumeOperation(reader: Reader): VolumeOperation {
   const value: Draft<VolumeOperation> = {
@@ -6362,6 +6948,7 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
     replacedId: '',
     stack: '',
     errorCode: '',
+    conversion: Conversion.conversionNone,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6414,6 +7001,9 @@ export function readVolumeOperation(reader: Reader): VolumeOperation {
         break;
       case 2242:
         value.errorCode = reader.string('errorCode');
+        break;
+      case 2400:
+        value.conversion = reader.int32('conversion') as Conversion;
         break;
       default:
         unknown = reader.skip(tag, volumeOperationFields, unknown);

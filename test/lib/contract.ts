@@ -13,6 +13,7 @@ import * as logs from '../../proto/gen/logs.ts';
 import * as managers from '../../proto/gen/managers.ts';
 import * as moves from '../../proto/gen/moves.ts';
 import * as floating from '../../proto/gen/floating.ts';
+import * as standby from '../../proto/gen/standby.ts';
 import * as node from '../../proto/gen/node.ts';
 import * as objects from '../../proto/gen/objects.ts';
 import * as raft from '../../proto/gen/raft.ts';
@@ -68,6 +69,7 @@ const modules: Readonly<Record<string, unknown>> = {
   ...moves,
   ...raft,
   ...floating,
+  ...standby,
   ...node,
   ...objects,
   ...routes,

@@ -43,6 +43,7 @@ const features: Readonly<Record<Capability, string>> = {
   'file-trees': 'file trees',
   'mount-owners': 'owners of project directories',
   floating: 'floating addresses',
+  standbys: 'standbys of volumes',
   traffic: 'traffic reports',
   'route-guards': 'route guards',
   'default-route': 'the default route',

@@ -1,4 +1,5 @@
 import {
+  Conversion,
   Facet,
   newVolumeHome,
   type BackupState,
@@ -37,9 +38,10 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'operation',
       versionProperty: 'desiredVersion',
       isDeletable: true,
-      levelOf: ({ replacedId, stack, errorCode }: VolumeOperation) =>
+      levelOf: ({ replacedId, stack, errorCode, conversion }: VolumeOperation) =>
         levelNeeded({
           statusCodes: errorCode !== '',
+          standbys: conversion !== Conversion.conversionNone,
           restoreUndo: replacedId !== '' || stack !== '',
         }),
     },
@@ -50,7 +52,11 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       property: 'home',
       versionProperty: 'placementVersion',
       empty: newVolumeHome,
-      levelOf: (value: VolumeHome) => levelNeeded({ vanishedData: value.hadData }),
+      levelOf: (value: VolumeHome) =>
+        levelNeeded({
+          vanishedData: value.hadData,
+          standbys: value.standby !== undefined || value.staleCopyIds.length > 0,
+        }),
     },
     {
       facet: Facet.status,
