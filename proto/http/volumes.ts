@@ -6,6 +6,8 @@ export interface ClusterVolume {
   readonly Name: string;
   /** Absent from a volume that is per-node, or that no task has used. */
   readonly Home?: VolumeHomeInfo | undefined;
+  /** Present if a second node keeps a current copy, to take over from the home. */
+  readonly Standby?: VolumeStandbyInfo | undefined;
   /** The strictest policy among the services that mount the volume. Empty if none does. */
   readonly Policy: 'exclusive' | 'shared' | 'per-node' | '';
   /** The names of the services that mount the volume. */
@@ -39,6 +41,22 @@ export interface VolumeHomeInfo {
   readonly Since: string;
 }
 
+export interface VolumeStandbyInfo {
+  readonly NodeID: string;
+  readonly Node: string;
+  /** Only an `in-sync` standby takes over. While it is `waiting`, neither copy serves. */
+  readonly State: 'creating' | 'in-sync' | 'behind' | 'resyncing' | 'waiting' | 'removing';
+  /** Bytes reserved on each of the two nodes. */
+  readonly Size: number;
+  /** Absent while the home does not serve the volume. */
+  readonly UsedPercent?: number | undefined;
+  readonly ResyncPercent?: number | undefined;
+  /** The home makes every write wait. */
+  readonly HoldsWrites?: boolean | undefined;
+  /** Why the state is not `in-sync`. */
+  readonly Reason?: string | undefined;
+}
+
 /**
  * - `home`: the copy that counts.
  * - `stale`: left behind by a move, and unchanged since.
@@ -55,6 +73,10 @@ export interface VolumeCopyInfo {
   readonly State: CopyStanding;
   /** Why the node could not be asked, such as `it is down`. The entry is then the node's last report. */
   readonly Unreachable?: string | undefined;
+  /** Present for data that a standby has left on the node, outside the engine's volume: an ext4 image, or a directory. */
+  readonly Kept?:
+    | { readonly ID: string; readonly Path: string; readonly Image: boolean }
+    | undefined;
   readonly Empty: boolean;
   /** Absent, like `ChangedAt`, if the copy was not measured. */
   readonly Size?: number | undefined;
