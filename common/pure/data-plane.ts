@@ -50,3 +50,9 @@ export function isShoalDevice(name: string): boolean {
     name.startsWith(prefix),
   );
 }
+
+/**
+ * The TCP ports on which DRBD replicates between tunnel addresses, one for each volume with a standby.
+ * They are privileged, so no user can take one, and no common server uses them.
+ */
+export const standbyPorts = { first: 256, last: 383 } as const;
