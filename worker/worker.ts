@@ -76,6 +76,7 @@ const capabilities = [
   Capability.labels,
   Capability.containerOptions,
   Capability.sharing,
+  Capability.imageProxies,
   Capability.templates,
   Capability.plugins,
   Capability.probeReports,

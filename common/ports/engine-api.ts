@@ -418,6 +418,8 @@ export interface ImageDetails {
   readonly PulledFrom?: readonly string[];
   /** The paths that the image declares as volumes; absent if there are none. */
   readonly Volumes?: readonly string[];
+  /** The reverse proxies that the image's own labels and variables configure; absent if there are none. */
+  readonly Proxies?: readonly string[];
 }
 
 /** A human-readable progress line of an image pull. */

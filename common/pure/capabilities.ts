@@ -37,6 +37,8 @@ export const Capability = {
   containerOptions: 'container-options',
   /** The node lets a container share namespaces and volumes, and runs its hooks. */
   sharing: 'sharing',
+  /** The node refuses an image that configures a barred proxy. */
+  imageProxies: 'image-proxies',
   /** The node reports its probes of other nodes, and sends extra heartbeats while it is suspected. */
   probeReports: 'probe-reports',
   /** The node serves byte streams (`proto/streams.proto`). */

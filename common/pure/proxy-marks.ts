@@ -1,5 +1,7 @@
 /** The reverse proxies that find containers through the engine's socket. */
-export type ProxyKind = 'traefik' | 'caddy' | 'nginx-proxy';
+export const proxyKinds = ['traefik', 'caddy', 'nginx-proxy'] as const;
+
+export type ProxyKind = (typeof proxyKinds)[number];
 
 /** The proxies that route to a container with these labels and these names of variables. */
 export function proxiesAskedFor(

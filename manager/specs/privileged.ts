@@ -200,6 +200,7 @@ const serviceRules: Rules<ServiceSpec> = {
   volumes: true,
   operatorVolumes: true,
   operatorShares: true,
+  barredProxies: true,
   hasLegacyNetworks: true,
   behaviours: true,
   fixedVips: true,

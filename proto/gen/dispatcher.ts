@@ -994,6 +994,8 @@ export interface Assignment {
   readonly inPlace: InPlaceRestarts | undefined;
   /** Present if the slot keeps its host name and its image's volumes. The node then reports a `FoundIdentity`. */
   readonly identity: AssignedIdentity | undefined;
+  /** See `ServiceSpec.barred_proxies`. */
+  readonly barredProxies: readonly string[];
   readonly readiness: ReadinessChecks | undefined;
   /** The container's standard input closes with that of the first client that attaches. */
   readonly closesStdin: boolean;
@@ -1032,6 +1034,7 @@ export function newAssignment(fields: Partial<Assignment> = {}): Assignment {
     requestDrain: fields.requestDrain,
     inPlace: fields.inPlace,
     identity: fields.identity,
+    barredProxies: fields.barredProxies ?? noItems,
     readiness: fields.readiness,
     closesStdin: fields.closesStdin ?? false,
     operatorShares: fields.operatorShares ?? false,
@@ -1117,6 +1120,7 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
     writeAssignedIdentity(writer, value.identity);
     writer.finish(mark);
   }
+  for (const item of value.barredProxies) writer.string(2722, item);
   if (value.readiness !== undefined) {
     const mark = writer.begin(3922);
     writeReadinessChecks(writer, value.readiness);
@@ -1128,7 +1132,7 @@ export function writeAssignment(writer: Writer, value: Assignment): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 490, 500, 530, 531];
+const assignmentFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 20, 21, 22, 23, 30, 48, 100, 101, 110, 120, 340, 490, 500, 530, 531];
 
 export function readAssignment(reader: Reader): Assignment {
   const value: Draft<Assignment> = {
@@ -1156,6 +1160,7 @@ export function readAssignment(reader: Reader): Assignment {
     requestDrain: undefined,
     inPlace: undefined,
     identity: undefined,
+    barredProxies: noItems,
     readiness: undefined,
     closesStdin: false,
     operatorShares: false,
@@ -1267,6 +1272,9 @@ export function readAssignment(reader: Reader): Assignment {
         reader.leave(outerEnd);
         break;
       }
+      case 2722:
+        value.barredProxies = reader.added('barredProxies', value.barredProxies, reader.string('barredProxies'));
+        break;
       case 3922: {
         const outerEnd = reader.enter('readiness');
         value.readiness = readReadinessChecks(reader);

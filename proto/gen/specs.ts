@@ -1287,6 +1287,8 @@ export interface ServiceSpec {
   readonly rollout: RolloutSettings | undefined;
   /** What the `shoal.scale.*` labels ask for. Only the control API sets it, so labels that an older release stored have no effect. */
   readonly scaling: ScaleSettings | undefined;
+  /** The proxies that the image may not configure, because a stack token without their grant has chosen it. Only the control API sets it. */
+  readonly barredProxies: readonly string[];
   /** Present in the job of `shoal compose run`. Only the control API sets it. */
   readonly oneOff: OneOff | undefined;
   /** Why the service must share a node with others. Only a release sets it, and clients never see it. */
@@ -1315,6 +1317,7 @@ export function newServiceSpec(fields: Partial<ServiceSpec> = {}): ServiceSpec {
     fixedVips: fields.fixedVips ?? noEntries,
     rollout: fields.rollout,
     scaling: fields.scaling,
+    barredProxies: fields.barredProxies ?? noItems,
     oneOff: fields.oneOff,
     group: fields.group,
     operatorShares: fields.operatorShares ?? false,
@@ -1386,6 +1389,7 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
     writeScaleSettings(writer, value.scaling);
     writer.finish(mark);
   }
+  for (const item of value.barredProxies) writer.string(2722, item);
   if (value.oneOff !== undefined) {
     const mark = writer.begin(4002);
     writeOneOff(writer, value.oneOff);
@@ -1400,7 +1404,7 @@ export function writeServiceSpec(writer: Writer, value: ServiceSpec): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95, 500, 520, 530];
+const serviceSpecFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 90, 95, 340, 500, 520, 530];
 
 export function readServiceSpec(reader: Reader): ServiceSpec {
   const value: Draft<ServiceSpec> = {
@@ -1419,6 +1423,7 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
     fixedVips: noEntries,
     rollout: undefined,
     scaling: undefined,
+    barredProxies: noItems,
     oneOff: undefined,
     group: undefined,
     operatorShares: false,
@@ -1499,6 +1504,9 @@ export function readServiceSpec(reader: Reader): ServiceSpec {
         reader.leave(outerEnd);
         break;
       }
+      case 2722:
+        value.barredProxies = reader.added('barredProxies', value.barredProxies, reader.string('barredProxies'));
+        break;
       case 4002: {
         const outerEnd = reader.enter('oneOff');
         value.oneOff = readOneOff(reader);

@@ -17,6 +17,7 @@ import type {
 import { imageIdentitySinceMinor } from '../../pure/image-reference.ts';
 import { isOlder } from './api-version.ts';
 import { listOf, mapOf, member, numberOf, textMapOf, textOf, textsOf } from './parse.ts';
+import { isHiddenFromTraefik, proxiesAskedFor } from '../../pure/proxy-marks.ts';
 
 /**
  * The functions in this file convert engine responses into the `EngineApi` types. They accept any
@@ -232,8 +233,14 @@ export function readImage(body: unknown, apiVersion: string): ImageDetails {
     isOlder(`1.${imageIdentitySinceMinor - 1}`, apiVersion);
   const pulls = listOf(member(body, 'Identity'), 'Pull');
   const Volumes = declaredVolumes(body);
+  const config = member(body, 'Config');
+  const labels = new Map(Object.entries(textMapOf(config, 'Labels')));
+  // A container's own label can turn Traefik on again.
+  if (isHiddenFromTraefik(labels)) labels.delete('traefik.enable');
+  const Proxies = proxiesAskedFor(labels, textsOf(config, 'Env'));
   return {
     ...(Volumes.length === 0 ? {} : { Volumes }),
+    ...(Proxies.length === 0 ? {} : { Proxies }),
     ...(hasIdentity ? { PulledFrom: pulls.map((pull) => textOf(pull, 'Repository')) } : {}),
     Id: textOf(body, 'Id'),
     Architecture: textOf(body, 'Architecture'),

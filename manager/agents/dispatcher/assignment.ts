@@ -61,6 +61,7 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
     specVersion: task.revision.version,
     volumes: isLive(task) ? volumesOf(view, task) : [],
     operatorVolumes: spec.operatorVolumes,
+    barredProxies: spec.barredProxies,
     volumesToSeed: volumesToSeed(view, task),
   });
   return withPreviewLabel(view, withSharing(view, task, withIdentity(view, task, assignment)));

@@ -48,6 +48,7 @@ import {
 import { withShareLink } from './share-link.ts';
 import type { StackScope } from '../../../common/pure/stack-scope.ts';
 import { checkVolumesApart } from '../limits/volumes.ts';
+import { withBarredProxies } from './barred-proxies.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -174,7 +175,8 @@ function completeSpec(
   const given = withOperatorVolumes(view, { ...spec, hasLegacyNetworks, group }, role, current);
   const shipping = withTrees(view, given, { role, pendingTrees }, current);
   const pinned = withPushedImage(view, withBehaviours(view, shipping, current), scope);
-  const routed = withRoute(view, withHostOptions(pinned, current), current);
+  const barred = withBarredProxies(pinned, scope, current);
+  const routed = withRoute(view, withHostOptions(barred, current), current);
   const scaled = withScaling(
     view,
     withVolumeSettings(view, withShareLink(withShares(view, routed, current)), row),

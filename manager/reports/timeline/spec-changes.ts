@@ -40,6 +40,7 @@ export function isSameSpec(one: ServiceSpec, other: ServiceSpec): boolean {
       ...spec,
       operatorVolumes: [],
       operatorShares: false,
+      barredProxies: [],
       volumes: spec.volumes && { ...spec.volumes, firstSlot: 0 },
     });
   return equalBytes(bytes(one), bytes(other));

@@ -48,6 +48,7 @@ const features: Readonly<Record<Capability, string>> = {
   'route-guards': 'route guards',
   'default-route': 'the default route',
   'held-requests': 'scale to zero',
+  'image-proxies': 'images of stack tokens',
   'one-offs': 'one-off tasks',
 };
 
@@ -67,6 +68,7 @@ export function neededCapabilities(view: StoreView, spec: ServiceSpec): readonly
   if (container?.labels.has(ownersLabel) === true) needed.push(Capability.mountOwners);
   if (hasContainerOptions(spec.task)) needed.push(Capability.containerOptions);
   if (hasSharesOrHooks(spec.task)) needed.push(Capability.sharing);
+  if (spec.barredProxies.length > 0) needed.push(Capability.imageProxies);
   // At cluster level 1, `shoal.*` labels have no effect, and older managers place such tasks on any
   // node.
   const labels = [...spec.labels.keys(), ...(container?.labels.keys() ?? [])];

@@ -259,6 +259,7 @@ function specLevel(spec: ServiceSpec): number {
     routes: spec.route !== undefined,
     sharedContainers: spec.operatorShares || hasSharesOrHooks(spec.task),
     singleWriters: spec.volumes?.isDeclared === true,
+    stackTokens: spec.barredProxies.length > 0,
     trafficRollouts: spec.rollout !== undefined,
     volumes: spec.volumes !== undefined || spec.operatorVolumes.length > 0,
     wideIntegers: hasWideInteger(spec),

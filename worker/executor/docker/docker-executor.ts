@@ -45,6 +45,7 @@ import { engineAttachmentsOf } from './task-attachments.ts';
 import type { TaskResolvConf } from './task-resolv-conf.ts';
 import type { PushedImages } from '../pushed/pushed-images.ts';
 import { withTrees, type TaskTrees } from './tree-mounts.ts';
+import { checkImageProxies } from './image-proxies.ts';
 
 /** Containers inspected concurrently while listing. */
 const maxEngineInspectFanOut = 16;
@@ -409,6 +410,7 @@ export class DockerExecutor implements Executor {
     body: ReturnType<typeof containerBody>,
     signal: AbortSignal,
   ): Promise<void> {
+    await checkImageProxies(this.#parts.engine, body.Image, assignment.barredProxies, signal);
     const { engine, nodeId, resolvConf } = this.#parts;
     const name = taskName(assignment, nodeId);
     const logging = assignment.rotatesLogs ? await this.#logRotation.apply(body, signal) : body;

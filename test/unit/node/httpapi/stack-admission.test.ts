@@ -276,6 +276,21 @@ test("a token keeps an admin's proxy labels, and cannot change them", async () =
   expect(await rig.errors({ web: traefik('Host(`b`)') })).toContain('grant proxy:traefik');
 });
 
+test("a token's image may configure only granted proxies, until an admin replaces it", async () => {
+  const rig = new Rig();
+  const barredAfter = async (web) => {
+    await rig.deploy({ web });
+    return rig.named('web').current.spec.barredProxies;
+  };
+  rig.as('shop', 'proxy:caddy');
+  expect(await barredAfter({ image: 'a:1' })).toEqual(['traefik', 'nginx-proxy']);
+  rig.as();
+  expect(await barredAfter({ image: 'a:1', user: '1' })).toEqual(['traefik', 'nginx-proxy']);
+  expect(await barredAfter({ image: 'a:2' })).toEqual([]);
+  rig.as('shop');
+  expect(await barredAfter({ image: 'a:2', user: '1' })).toEqual([]);
+});
+
 test("a name that another stack's default route serves needs a grant", async () => {
   const rig = new Rig();
   await rig.deploy({ web: host('*') }, { name: 'blog' });

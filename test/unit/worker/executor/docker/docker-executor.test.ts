@@ -20,6 +20,7 @@ import { fakeWebImage, webImage } from '../../../../lib/fakes/engine/web-image.t
 import { engineBackoffMsMax } from '../../../../../worker/executor/docker/engine-watch.ts';
 import { enginePullSilenceMs } from '../../../../../common/platform/engine/limits.ts';
 import { tagRefreshMs } from '../../../../../worker/executor/docker/tag-refresh.ts';
+import { readImage } from '../../../../../common/platform/engine/decode.ts';
 
 // Tests the executor over the fake engine: the engine calls of each operation, the failures that it
 // survives, and its error messages.
@@ -51,6 +52,20 @@ describe('running a task', () => {
     await run(executor.remove('t1', signal));
     expect(await run(executor.inspect('t1', signal))).toBeUndefined();
     expect(engine.containers()).toEqual([]);
+  });
+
+  it.each([
+    ['traefik', { Labels: { 'traefik.enable': 'false', 'traefik.http.routers.a.rule': 'x' } }],
+    ['nginx-proxy', { Env: ['VIRTUAL_HOST=a.test'] }],
+  ])('refuses an image that configures %s where that is barred', async (kind, Config) => {
+    const { executor, engine, run } = makeWorld();
+    engine.inspectImage = () => Promise.resolve(readImage({ Config }, '1.41'));
+    const prepare = (barred) =>
+      run(executor.prepare({ ...assignmentOf('t1'), barredProxies: [barred] }, silent, signal));
+    await expect(prepare(kind)).rejects.toThrow(`the grant proxy:${kind}`);
+    expect(engine.containers()).toEqual([]);
+    await prepare('caddy');
+    expect(engine.containers()).toHaveLength(1);
   });
 
   it('costs one create and one start, one look at the image and one network, however many start', async () => {
