@@ -6509,6 +6509,8 @@ export interface StandbyReport {
   readonly foreignPorts: readonly string[];
   /** Of the file system that holds the copies, rounded down. */
   readonly freeBytes: number;
+  /** The engine's mapping of user ids, as in `VolumeHost.storage`. Both nodes of a pair need the same. */
+  readonly idMapping: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6522,6 +6524,7 @@ export function newStandbyReport(fields: Partial<StandbyReport> = {}): StandbyRe
     foreignMinors: fields.foreignMinors ?? noItems,
     foreignPorts: fields.foreignPorts ?? noItems,
     freeBytes: fields.freeBytes ?? 0,
+    idMapping: fields.idMapping ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6553,10 +6556,11 @@ export function writeStandbyReport(writer: Writer, value: StandbyReport): void {
   for (const item of value.foreignMinors) writer.string(34, item);
   for (const item of value.foreignPorts) writer.string(42, item);
   if (value.freeBytes !== 0) writer.uint64(48, value.freeBytes, 'StandbyReport.freeBytes');
+  if (value.idMapping !== '') writer.string(2562, value.idMapping);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const standbyReportFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const standbyReportFields: readonly number[] = [1, 2, 3, 4, 5, 6, 320];
 
 export function readStandbyReport(reader: Reader): StandbyReport {
   const value: Draft<StandbyReport> = {
@@ -6566,6 +6570,7 @@ export function readStandbyReport(reader: Reader): StandbyReport {
     foreignMinors: noItems,
     foreignPorts: noItems,
     freeBytes: 0,
+    idMapping: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6594,6 +6599,9 @@ export function readStandbyReport(reader: Reader): StandbyReport {
         break;
       case 48:
         value.freeBytes = reader.uint64('freeBytes');
+        break;
+      case 2562:
+        value.idMapping = reader.string('idMapping');
         break;
       default:
         unknown = reader.skip(tag, standbyReportFields, unknown);

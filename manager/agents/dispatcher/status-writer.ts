@@ -77,6 +77,7 @@ export class StatusWriter {
       diskNearlyFull = false,
       paths,
       memoryPressure,
+      standby,
     } = view.node(nodeId)?.status.description ?? {};
     const description = status.description && {
       ...status.description,
@@ -84,6 +85,7 @@ export class StatusWriter {
       diskNearlyFull,
       paths,
       memoryPressure,
+      standby,
     };
     return nodeStatusOp(view, nodeId, { ...status, description }) === undefined;
   }

@@ -111,7 +111,7 @@ export function firstRefusal(
 }
 
 /** An automatic move never overwrites a copy that is not stale. */
-function whyOccupied(volumes: readonly VolumeRow[], node: NodeRow): string | undefined {
+export function whyOccupied(volumes: readonly VolumeRow[], node: NodeRow): string | undefined {
   const taken = volumes.find((volume) => {
     const copy = copyOn(node, volume.id);
     if (copy === undefined || (copy.empty && copy.record === undefined)) return false;

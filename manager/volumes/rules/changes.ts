@@ -1,4 +1,4 @@
-import type { ShoalError } from '../../../common/pure/errors.ts';
+import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import type { Op, Read } from '../../../proto/gen/changeset.ts';
 import {
@@ -40,8 +40,27 @@ export function putOperation(name: string, value: VolumeOperation): Op {
  * Makes `node` the volume's home, with a generation above that of every known copy. A volume
  * without a home continues the lineage of the node's copy, if that has one. The copy counts as it
  * is, which ends the wait for vanished data.
+ * @throws ShoalError `failedPrecondition` if that would take a volume with a standby away from its pair
  */
 export function setHome(view: StoreView, name: string, node: NodeRow, clusterMs: number): Op {
+  const before = volumeRow(view, name)?.home;
+  const home = plainHome(view, name, node, clusterMs);
+  if (before === undefined)
+    return createOp({ kind: 'volume', value: newVolume({ id: name, home }) });
+  if (before.standby !== undefined && before.nodeId !== node.id) {
+    const where = `its home is ${before.nodeName}, not ${nodeName(node)}`;
+    throw new ShoalError('failedPrecondition', `volume ${name} has a standby, and ${where}`);
+  }
+  return putHome(name, { ...home, standby: before.standby });
+}
+
+/** The home that `setHome` writes, without a standby. Storing it gives up a pair, whose copies are then diverged. */
+export function plainHome(
+  view: StoreView,
+  name: string,
+  node: NodeRow,
+  clusterMs: number,
+): VolumeHome {
   const before = volumeRow(view, name)?.home;
   const copy = copyOn(node, name);
   const lineage =
@@ -50,16 +69,15 @@ export function setHome(view: StoreView, name: string, node: NodeRow, clusterMs:
     .flatMap((each) => each.copy.record ?? [])
     .filter((record) => record.lineage === lineage)
     .map(({ generation }) => generation);
-  const home = newVolumeHome({
+  return newVolumeHome({
     nodeId: node.id,
     nodeName: nodeName(node),
     generation: Math.max(before?.generation ?? 0, ...generations) + 1,
     lineage,
     sinceMs: before?.nodeId === node.id ? before.sinceMs : clusterMs,
     established: copy !== undefined,
+    staleCopyIds: before?.staleCopyIds ?? [],
   });
-  if (before !== undefined) return putHome(name, home);
-  return createOp({ kind: 'volume', value: newVolume({ id: name, home }) });
 }
 
 /** The volume's operation while it has not ended. */

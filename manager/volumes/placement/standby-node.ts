@@ -1,0 +1,119 @@
+// Chooses the node for the standby of volumes that share a home.
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { Capability } from '../../../common/pure/capabilities.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { whyNotTogether } from '../../scheduler/fit-together.ts';
+import { compareText } from '../../store/order.ts';
+import type { NodeRow, ServiceRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { homeNode, isDown, isReporting, nodeName } from '../rules/copies.ts';
+import { companionsOf, usersOf } from '../rules/group-volumes.ts';
+import { pairReportOf } from '../rules/standby/pairs.ts';
+import { loadOf, whyNotDestination, whyOccupied } from './destination.ts';
+
+/** What stays free beside the copies, for DRBD's metadata and the engine. */
+const spareBytes = 128 * 1024 * 1024;
+const nodesShownMax = 5;
+
+/**
+ * Picks the standby's node, or says for each node why it does not fit. `sizes` are the bytes to reserve.
+ * `whyNot` adds the caller's own objections, as for services that are not stored yet.
+ */
+export function pickStandby(
+  view: StoreView,
+  volumes: readonly VolumeRow[],
+  sizes: readonly number[],
+  whyNot: (node: NodeRow) => string | undefined = () => undefined,
+): NodeRow | string {
+  const judged = view
+    .nodes()
+    .filter(({ id }) => id !== volumes[0]?.home.nodeId)
+    .map((node) => ({ node, why: whyNotStandby(view, volumes, sizes, node) ?? whyNot(node) }));
+  const [best] = judged
+    .flatMap(({ node, why }) => (why === undefined ? node : []))
+    .toSorted(
+      (left, right) =>
+        pairsOn(view, left.id).length - pairsOn(view, right.id).length ||
+        loadOf(view, left) - loadOf(view, right) ||
+        unreservedBytes(view, right) - unreservedBytes(view, left),
+    );
+  if (best !== undefined) return best;
+  if (judged.length === 0) return 'the cluster has no other node';
+  const reasons = judged.map(({ node, why = '' }) => `${nodeName(node)}: ${why}`);
+  return `no other node fits; ${reasons.toSorted(compareText).slice(0, nodesShownMax).join('; ')}`;
+}
+
+/** Returns why `node` cannot get a new standby of the volumes, or undefined. The text does not name the node. */
+export function whyNotStandby(
+  view: StoreView,
+  volumes: readonly VolumeRow[],
+  sizes: readonly number[],
+  node: NodeRow,
+): string | undefined {
+  const home = volumes[0] && homeNode(view, volumes[0]);
+  if (node.id === home?.id) return 'it is the home';
+  if (node.spec.availability !== NodeAvailability.active)
+    return `it is ${node.spec.availability === NodeAvailability.drain ? 'drained' : 'paused'}`;
+  const bytes = sizes.reduce((sum, size) => sum + size, 0);
+  return (
+    whyNoCopy(view, node, bytes) ??
+    whyOtherOwners(home, node) ??
+    whyNumberTaken(volumes, node) ??
+    whyOccupied(volumes, node) ??
+    whyNotDestination(view, volumes, node) ??
+    whyNotTogether(view, followersOf(view, volumes), node)
+  );
+}
+
+/** Returns why the node, be it the home or the standby, cannot reserve `bytes` more. The text does not name the node. */
+export function whyNoCopy(view: StoreView, node: NodeRow, bytes: number): string | undefined {
+  const { capabilities = [], standby } = node.status.description ?? {};
+  if (isDown(node)) return 'it is down';
+  if (!isReporting(node)) return 'it or its Docker Engine does not respond';
+  if (!capabilities.includes(Capability.standbys)) return 'it runs an older release of Shoal';
+  if (standby === undefined) return 'it has not reported yet whether it has DRBD';
+  if (standby.error !== '') return standby.error;
+  const free = unreservedBytes(view, node);
+  if (bytes === 0 || bytes + spareBytes <= free) return undefined;
+  return `it has ${humanBytes(free)} of free disk space, and needs ${humanBytes(bytes + spareBytes)}`;
+}
+
+/** The volumes of which the node has, or is to get, one copy of a pair. */
+export function pairsOn(view: StoreView, nodeId: string): readonly VolumeRow[] {
+  return view
+    .rows(Table.volumes)
+    .filter(({ home }) => home.standby && [home.nodeId, home.standby.nodeId].includes(nodeId));
+}
+
+/** The services that run wherever the volumes are. */
+export function followersOf(view: StoreView, volumes: readonly VolumeRow[]): readonly ServiceRow[] {
+  const companions = companionsOf(view, volumes).map(({ service }) => service);
+  return [...new Set([...usersOf(view, volumes), ...companions])].filter(
+    ({ current }) => current.spec.oneOff === undefined,
+  );
+}
+
+/** The node's free disk space, less what it has still to reserve. */
+function unreservedBytes(view: StoreView, node: NodeRow): number {
+  const owed = (row: VolumeRow): number =>
+    Math.max(0, (row.home.standby?.sizeBytes ?? 0) - (pairReportOf(node, row)?.sizeBytes ?? 0));
+  const pending = pairsOn(view, node.id).reduce((sum, row) => sum + owed(row), 0);
+  return Math.max(0, (node.status.description?.standby?.freeBytes ?? 0) - pending);
+}
+
+export function whyOtherOwners(home: NodeRow | undefined, node: NodeRow): string | undefined {
+  const [own, other] = [home, node].map((one) => one?.status.description?.standby?.idMapping);
+  if (own === undefined || other === undefined || own === other) return undefined;
+  return "it maps user ids differently (the engine's userns-remap)";
+}
+
+function whyNumberTaken(volumes: readonly VolumeRow[], node: NodeRow): string | undefined {
+  const { foreignMinors = [], foreignPorts = [] } = node.status.description?.standby ?? {};
+  for (const { minor, port } of volumes.flatMap(({ home }) => home.standby ?? [])) {
+    if (foreignMinors.includes(String(minor))) return `its own DRBD resource has minor ${minor}`;
+    if (foreignPorts.includes(String(port))) return `its own DRBD resource has port ${port}`;
+  }
+  return undefined;
+}

@@ -1,0 +1,155 @@
+// The state of a pair in words, from its row and the reports of its two nodes.
+import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { NodeState, StandbyPhase, type PairReport } from '../../../../proto/gen/objects.ts';
+import type { NodeRow } from '../../../store/rows.ts';
+import type { VolumeRow } from '../../../store/tables/volumes.ts';
+import type { StoreView } from '../../../store/view.ts';
+import { homeName, homeNode, isDown } from '../copies.ts';
+import { isInSync, liveReports, standbyGroup, standbyName, standbyNode } from './pairs.ts';
+
+export interface StandbyState {
+  /** While `waiting`, no node serves the volume, or its home holds all writes. */
+  readonly state: 'creating' | 'in-sync' | 'behind' | 'resyncing' | 'waiting' | 'removing';
+  /** A clause that names the nodes but not the volume. Empty while all is well. */
+  readonly reason: string;
+  /** The ways out. Empty if the state ends by itself. */
+  readonly remedy: string;
+}
+
+/** One node of the pair. `report` is undefined while the node has no session. */
+interface Side {
+  readonly name: string;
+  readonly node: NodeRow | undefined;
+  readonly report: PairReport | undefined;
+}
+
+interface Sides {
+  readonly row: VolumeRow;
+  readonly home: Side;
+  readonly standby: Side;
+}
+
+type Fault = Pick<StandbyState, 'reason' | 'remedy'>;
+
+/** Returns undefined for a volume without a standby. */
+export function standbyState(view: StoreView, row: VolumeRow): StandbyState | undefined {
+  const pair = row.home.standby;
+  if (pair === undefined) return undefined;
+  const sides = sidesOf(view, row);
+  const { home, standby } = sides;
+  if (pair.phase === StandbyPhase.standbyFilling)
+    return { state: 'creating', ...(faultOf(home) ?? faultOf(standby) ?? passing('')) };
+  if (pair.phase === StandbyPhase.standbyLeaving)
+    return { state: 'removing', ...(faultOf(home) ?? passing('')) };
+  const wait = isAway(home) ? withoutHome(view, sides) : whyUnserved(sides);
+  if (wait !== undefined) return { state: 'waiting', ...wait };
+  if (isInSync(view, row)) return { state: 'in-sync', ...passing('') };
+  const fault = faultOf(standby) ?? faultOf(home);
+  if (fault !== undefined) return { state: 'behind', ...fault };
+  if (home.report?.isResyncing === true || standby.report?.isResyncing === true) {
+    const target = home.report?.disk === 'Inconsistent' ? home : standby;
+    return { state: 'resyncing', ...passing(`the copy on ${target.name} is catching up`) };
+  }
+  if (standby.report === undefined)
+    return { state: 'behind', ...passing(`${standby.name} is setting up its copy`) };
+  if (home.report?.isConnected === true && standby.report.isConnected)
+    return { state: 'behind', ...passing(`the copy on ${standby.name} is not confirmed yet`) };
+  const reason = `${home.name} and ${standby.name} are not connected`;
+  return { state: 'behind', reason, remedy: 'check the network between them with "shoal doctor"' };
+}
+
+function sidesOf(view: StoreView, row: VolumeRow): Sides {
+  const { home, standby } = liveReports(view, row);
+  return {
+    row,
+    home: { name: homeName(view, row), node: homeNode(view, row), report: home },
+    standby: { name: standbyName(view, row), node: standbyNode(view, row), report: standby },
+  };
+}
+
+function passing(reason: string): Fault {
+  return { reason, remedy: '' };
+}
+
+function isAway({ node }: Side): boolean {
+  return node?.status.state !== NodeState.nodeReady;
+}
+
+function absenceOf({ name, node }: Side): Fault {
+  if (node === undefined) return { reason: `${name} was removed`, remedy: `join ${name} again` };
+  const reason = `${name} is ${isDown(node) ? 'down' : 'not connected'}`;
+  return { reason, remedy: `bring back ${name}` };
+}
+
+/** What is wrong with one node or its copy, whatever the other does. */
+function faultOf(side: Side): Fault | undefined {
+  if (isAway(side)) return absenceOf(side);
+  const { name, node, report } = side;
+  const remedy = `check the disk of ${name}`;
+  if (report?.wait === 'copy-missing') return { reason: `the copy on ${name} is missing`, remedy };
+  if (report?.disk === 'Diskless') return { reason: `the copy on ${name} has failed`, remedy };
+  const error = report?.error || (report?.disk ? '' : node?.status.description?.standby?.error);
+  return error ? { reason: `${name} reports: ${error}`, remedy: `repair ${name}` } : undefined;
+}
+
+function override(row: VolumeRow, node: string): string {
+  return `accept that writes may be lost and run "shoal volume standby promote ${shellQuote(row.id)} ${node}"`;
+}
+
+function withoutHome(view: StoreView, { row, home, standby }: Sides): Fault {
+  const { reason, remedy } = absenceOf(home);
+  const fault = faultOf(standby);
+  if (fault !== undefined)
+    return { reason: `${reason}, and ${fault.reason}`, remedy: `${remedy}, and ${fault.remedy}` };
+  const blocker = [row, ...standbyGroup(view, row)].find(
+    (one) => one.home.standby?.nodeId !== standby.node?.id || !mayTakeOver(view, one),
+  );
+  if (blocker === undefined) return passing(`${reason}, and ${standby.name} is taking over`);
+  const copy = `the copy ${blocker === row ? '' : `of ${blocker.id} `}on ${standby.name}`;
+  if (liveReports(view, blocker).standby?.disk === 'Inconsistent')
+    return { reason: `${reason}, and ${copy} is incomplete`, remedy };
+  return {
+    reason: `${reason}, and ${copy} may lack the latest writes`,
+    remedy: `${remedy}, or ${override(row, standby.name)}`,
+  };
+}
+
+/** True when the standby's copy is provably current. */
+export function mayTakeOver(view: StoreView, row: VolumeRow): boolean {
+  const pair = row.home.standby;
+  const report = liveReports(view, row).standby;
+  return pair?.isInSync === true && !pair.isDoubted && report?.disk === 'UpToDate';
+}
+
+/** Returns why a home that has a session takes no writes. */
+function whyUnserved({ row, home, standby }: Sides): Fault | undefined {
+  const { report, name } = home;
+  if (report?.isServing === true && !report.holdsWrites) return undefined;
+  const fault = faultOf(home);
+  const pair = row.home.standby;
+  if (pair?.isHandingOver === true)
+    return fault ?? passing(`${name} is handing over to ${standby.name}`);
+  const isIntact = standby.report?.disk === 'UpToDate' && pair?.isInSync && !pair.isDoubted;
+  if (isIntact && !standby.report.isConnected && report?.isServing !== true)
+    return passing(`${standby.name} is taking over from ${name}`);
+  if (fault !== undefined) {
+    const isWhole = ['UpToDate', 'Consistent', 'Outdated'].includes(standby.report?.disk ?? '');
+    const other = isWhole && !isIntact ? `, or ${override(row, standby.name)}` : '';
+    return { ...fault, remedy: fault.remedy + other };
+  }
+  if (report?.wait === 'split-brain') {
+    const reason = `the copies on ${name} and ${standby.name} both have writes of their own`;
+    return { reason, remedy: override(row, 'NODE') };
+  }
+  if (report?.wait === 'peer' || report?.wait === 'not-current') {
+    const reason = `the copy on ${name} may lack the latest writes until it has met the one on ${standby.name}`;
+    const other = faultOf(standby);
+    return {
+      reason: other ? `${reason}, and ${other.reason}` : reason,
+      remedy: `${other?.remedy ?? 'wait until they have connected'}, or ${override(row, name)}`,
+    };
+  }
+  if (report?.holdsWrites === true)
+    return passing(`${name} holds writes until the managers know that it has lost ${standby.name}`);
+  return passing(`${name} is mounting its copy`);
+}
