@@ -1,3 +1,4 @@
+import type { Op } from '../../proto/gen/changeset.ts';
 import type { VolumeOperation, VolumeOperationKind } from '../../proto/gen/objects.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 
@@ -13,6 +14,13 @@ export interface OperationRun {
    * @throws ShoalError `unavailable` if the home is down or was removed
    */
   stopTasks(): Promise<void>;
+  /** Applies `change` to the current row of each volume in one change set, unless the operation has ended. */
+  write(reason: string, change: (row: VolumeRow, nowMs: number) => readonly Op[]): Promise<void>;
+  /**
+   * Resolves once `isMet` holds for the current rows. It is asked after each change of the store, and may throw.
+   * @throws ShoalError `cancelled` if the operation has ended
+   */
+  until(isMet: (volumes: readonly VolumeRow[]) => boolean, signal: AbortSignal): Promise<void>;
 }
 
 /**

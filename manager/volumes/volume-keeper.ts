@@ -34,7 +34,7 @@ import { reasonWith } from '../reports/timeline/reasons.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { VolumeRow } from '../store/tables/volumes.ts';
 import { LeaderWriter } from '../leader/leader-writer.ts';
-import type { OperationRunners } from './operation.ts';
+import type { OperationRun, OperationRunners } from './operation.ts';
 import { hasVanished } from './rules/vanished.ts';
 
 /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
@@ -125,7 +125,14 @@ export class VolumeKeeper {
     try {
       const runner = this.#parts.runners.get(operation.kind);
       if (runner === undefined) throw new ShoalError('notImplemented', `no manager runs a ${verb}`);
-      await runner({ operation, volumes, stopTasks: () => this.#stopTasks(id, signal) }, signal);
+      const run: OperationRun = {
+        operation,
+        volumes,
+        stopTasks: () => this.#stopTasks(id, signal),
+        write: (reason, change) => this.#write({ id, reason }, change, signal),
+        until: (isMet, inner) => this.#until(id, isMet, inner),
+      };
+      await runner(run, signal);
       const finish = (row: VolumeRow, nowMs: number): readonly Op[] =>
         this.#finish(row, operation, nowMs);
       await this.#write({ id, reason: `volume ${verb} done` }, finish, signal);
@@ -157,14 +164,26 @@ export class VolumeKeeper {
         ? []
         : [putOperation(row.id, { ...row.operation, state, stoppedAtMs })];
     await this.#write({ id, reason: 'tasks stop for volume' }, stop, signal);
-    for (; ; await this.#storeChanged.next(signal)) {
+    const haveEnded = (volumes: readonly VolumeRow[]): boolean => {
       const { view } = this.#parts.proposer;
-      const volumes = this.#volumesOf(id);
-      if (volumes.length === 0) throw new ShoalError('cancelled', 'the operation was cancelled');
       const busy = volumes.find((row) => tasksMounting(view, row.id, row.home.nodeId).length > 0);
-      if (busy === undefined) return;
+      if (busy === undefined) return true;
       if ((homeNode(view, busy)?.status.state ?? NodeState.nodeDown) === NodeState.nodeDown)
         throw new ShoalError('unavailable', `node ${homeName(view, busy)} is down`);
+      return false;
+    };
+    await this.#until(id, haveEnded, signal);
+  }
+
+  async #until(
+    id: string,
+    isMet: (volumes: readonly VolumeRow[]) => boolean,
+    signal: AbortSignal,
+  ): Promise<void> {
+    for (; ; await this.#storeChanged.next(signal)) {
+      const volumes = this.#volumesOf(id);
+      if (volumes.length === 0) throw new ShoalError('cancelled', 'the operation was cancelled');
+      if (isMet(volumes)) return;
     }
   }
 

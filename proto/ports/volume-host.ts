@@ -17,6 +17,8 @@ export interface HostVolume {
   /** The engine's labels of the volume. */
   readonly labels: Readonly<Record<string, string>>;
   readonly record: StoredRecord | undefined;
+  /** Present if the directory lies in the mounted file system of this pair. */
+  readonly pairId?: string;
   /** False if in doubt. */
   readonly isEmpty: boolean;
   /** True when the daemon has no access to the engine's directories, so it cannot keep a record. */
