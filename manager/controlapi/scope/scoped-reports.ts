@@ -43,7 +43,9 @@ export function volumeProblemsFor(
   problems: readonly VolumeProblem[],
 ): readonly VolumeProblem[] {
   if (context.scope === undefined) return problems;
+  const mask = foreignNameMask({ view, scope: context.scope });
   return problems
+    .map((one) => ({ ...one, Message: mask(one.Message), Remedy: mask(one.Remedy) }))
     .map((problem) => withOwnServices(view, context, problem))
     .filter(({ Volume, Services }) =>
       Volume === '' ? Services.length > 0 : ownsVolume(view, context.scope, Volume),

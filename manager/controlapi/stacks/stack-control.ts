@@ -24,6 +24,7 @@ import { hasFeature } from '../../store/levels.ts';
 import type { PendingView } from '../../store/pending-view.ts';
 import type { StoreView } from '../../store/view.ts';
 import type { CaParts } from '../cluster/ca-update.ts';
+import { releaseStatusFor, stackFor } from '../scope/scoped-releases.ts';
 import { viewFor } from '../scope/scoped-view.ts';
 import { findService } from '../services/service.ts';
 import { submitAnyway, submitChange, type SubmitParts } from '../../proposer/submit.ts';
@@ -97,14 +98,15 @@ export class StackControl implements StackApi {
   }
 
   async list(context: RequestContext): Promise<readonly http.StackSummary[]> {
-    return listStacks(viewFor(await this.#fresh(context), context));
+    const view = await this.#fresh(context);
+    return listStacks(viewFor(view, context)).map((one) => stackFor(view, context, one));
   }
 
   async get(context: RequestContext, stack: string): Promise<http.Stack> {
     const view = await this.#fresh(context);
     const details = stackDetails(view, stack);
     if (details === undefined) throw new ShoalError('notFound', `stack ${stack} not found`);
-    return { ...details, Contents: contentsOf(view, stack) };
+    return { ...stackFor(view, context, details), Contents: contentsOf(view, stack) };
   }
 
   async status(context: RequestContext, name: string, number: number): Promise<http.ReleaseStatus> {
@@ -113,7 +115,7 @@ export class StackControl implements StackApi {
     const release = stack?.releases.history.find((one) => one.number === number);
     if (stack === undefined || release === undefined)
       throw new ShoalError('notFound', `stack ${name} has no release ${number}`);
-    return releaseStatus(view, stack, release, this.#nowMs());
+    return releaseStatusFor(view, context, releaseStatus(view, stack, release, this.#nowMs()));
   }
 
   async compare(context: RequestContext, ref: string, range: SpecRange): Promise<SpecComparison> {

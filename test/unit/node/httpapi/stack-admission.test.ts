@@ -4,7 +4,14 @@ import { beforeAll, describe, expect, test } from 'vitest';
 
 import { pushChange } from '../../../../manager/controlapi/images/pushed-image.ts';
 import { pushedFor } from '../../../../manager/controlapi/images/pushed-for.ts';
-import { problemsFor } from '../../../../manager/controlapi/scope/scoped-reports.ts';
+import {
+  releaseStatusFor,
+  stackFor,
+} from '../../../../manager/controlapi/scope/scoped-releases.ts';
+import {
+  problemsFor,
+  volumeProblemsFor,
+} from '../../../../manager/controlapi/scope/scoped-reports.ts';
 import { createTokenChange } from '../../../../manager/controlapi/tokens/api-token.ts';
 import { TreeControl } from '../../../../manager/controlapi/trees/tree-control.ts';
 import { uploadChange } from '../../../../manager/trees/tree-changes.ts';
@@ -315,6 +322,17 @@ test("a task's error names no service of another stack", async () => {
   expect((await rig.api.getTask(context, id)).status.error).toBe(value.error);
   const problem = { Subject: { Type: 'stack', ID: 'shop' }, Cause: value.error, Remedy: '' };
   expect(problemsFor(rig.view, rig.caller.context, [problem])[0].Cause).toContain('(hidden)');
+  const release = { Failure: { Cause: value.error }, Services: [{ Message: value.error }] };
+  const ofVolume = { Volume: '', Services: ['shop_web'], Message: value.error, Remedy: '' };
+  const shown = JSON.stringify([
+    releaseStatusFor(rig.view, rig.caller.context, release),
+    stackFor(rig.view, rig.caller.context, {
+      Services: [],
+      Releases: [{ Failure: release.Failure }],
+    }),
+    volumeProblemsFor(rig.view, rig.caller.context, [ofVolume]),
+  ]);
+  expect(shown.match(/host of [^"]*/g)).toEqual(Array(4).fill('host of (hidden)'));
 });
 
 test('a seed fills only a volume of the stack that sent it', async () => {

@@ -1,0 +1,50 @@
+// The reason why a release waits or has failed can name a service of another stack that was in its way.
+import type { RequestContext } from '../../../common/ports/api-call.ts';
+import type {
+  ReleaseFailure,
+  ReleaseStatus,
+  ReleaseSummary,
+  StackSummary,
+} from '../../../proto/http/stacks.ts';
+import type { StoreView } from '../../store/view.ts';
+import { foreignNameMask } from '../limits/masks.ts';
+
+export function stackFor<
+  Stack extends StackSummary & { readonly Releases?: readonly ReleaseSummary[] },
+>(view: StoreView, { scope }: RequestContext, stack: Stack): Stack {
+  if (scope === undefined) return stack;
+  const { Services, Release, Releases } = stack;
+  const mask = foreignNameMask(
+    { view, scope },
+    Services.map(({ Name }) => Name),
+  );
+  return {
+    ...stack,
+    Release: Release && masked(Release, mask),
+    Releases: Releases?.map((one) => masked(one, mask)),
+  };
+}
+
+export function releaseStatusFor(
+  view: StoreView,
+  { scope }: RequestContext,
+  status: ReleaseStatus,
+): ReleaseStatus {
+  if (scope === undefined) return status;
+  const mask = foreignNameMask(
+    { view, scope },
+    status.Services.map(({ Name }) => Name),
+  );
+  const Services = status.Services.map((one) => ({ ...one, Message: mask(one.Message) }));
+  return { ...masked(status, mask), Services };
+}
+
+function masked(release: ReleaseSummary, mask: (text: string) => string): ReleaseSummary {
+  const hide = (failure?: ReleaseFailure): ReleaseFailure | undefined =>
+    failure && { ...failure, Cause: mask(failure.Cause) };
+  return {
+    ...release,
+    Failure: hide(release.Failure),
+    RollbackFailure: hide(release.RollbackFailure),
+  };
+}
