@@ -16,6 +16,10 @@ export const BackupPass = {
   passStopped: 2,
   /** Stores the output of a command. */
   passCommand: 3,
+  /** On the home, before `PASS_STANDBY`: flushes the volume and identifies the repository. It stores no snapshot. */
+  passFlush: 330,
+  /** On the standby: reads a device snapshot of its copy. It creates no repository. */
+  passStandby: 331,
 } as const;
 export type BackupPass = (typeof BackupPass)[keyof typeof BackupPass];
 
@@ -30,6 +34,10 @@ export function backupPassName(backupPass: number): string {
       return 'passStopped';
     case 3:
       return 'passCommand';
+    case 330:
+      return 'passFlush';
+    case 331:
+      return 'passStandby';
     default:
       return String(backupPass);
   }
@@ -489,6 +497,8 @@ export interface BackUpVolumeJob {
   readonly withoutParent: boolean;
   /** A user has asked for the backup, and no scheduled one is due. */
   readonly isManual: boolean;
+  /** For `PASS_STANDBY`. */
+  readonly standby: StandbySource | undefined;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -507,6 +517,7 @@ export function newBackUpVolumeJob(fields: Partial<BackUpVolumeJob> = {}): BackU
     hadData: fields.hadData ?? false,
     withoutParent: fields.withoutParent ?? false,
     isManual: fields.isManual ?? false,
+    standby: fields.standby,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -535,10 +546,15 @@ export function writeBackUpVolumeJob(writer: Writer, value: BackUpVolumeJob): vo
   if (value.hadData) writer.bool(1120, value.hadData);
   if (value.withoutParent) writer.bool(1360, value.withoutParent);
   if (value.isManual) writer.bool(1440, value.isManual);
+  if (value.standby !== undefined) {
+    const mark = writer.begin(2642);
+    writeStandbySource(writer, value.standby);
+    writer.finish(mark);
+  }
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180];
+const backUpVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 140, 170, 180, 330];
 
 export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
   const value: Draft<BackUpVolumeJob> = {
@@ -553,6 +569,7 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
     hadData: false,
     withoutParent: false,
     isManual: false,
+    standby: undefined,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -591,8 +608,89 @@ export function readBackUpVolumeJob(reader: Reader): BackUpVolumeJob {
       case 1440:
         value.isManual = reader.bool('isManual');
         break;
+      case 2642: {
+        const outerEnd = reader.enter('standby');
+        value.standby = readStandbySource(reader);
+        reader.leave(outerEnd);
+        break;
+      }
       default:
         unknown = reader.skip(tag, backUpVolumeJobFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface StandbySource {
+  readonly copyId: string;
+  /** As the home sees it. The job fails if the standby finds another repository at the location. */
+  readonly repositoryId: string;
+  /** The `batch_size` jobs with this id take their device snapshots at one instant. */
+  readonly batchId: string;
+  readonly batchSize: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A StandbySource of `fields`, with defaults for the rest. */
+export function newStandbySource(fields: Partial<StandbySource> = {}): StandbySource {
+  const value: StandbySource = {
+    copyId: fields.copyId ?? '',
+    repositoryId: fields.repositoryId ?? '',
+    batchId: fields.batchId ?? '',
+    batchSize: fields.batchSize ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeStandbySource(value: StandbySource): Uint8Array {
+  const writer = new Writer();
+  writeStandbySource(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeStandbySource(bytes: Uint8Array): StandbySource {
+  return readStandbySource(new Reader(bytes, 'StandbySource'));
+}
+
+export function writeStandbySource(writer: Writer, value: StandbySource): void {
+  if (value.copyId !== '') writer.string(10, value.copyId);
+  if (value.repositoryId !== '') writer.string(18, value.repositoryId);
+  if (value.batchId !== '') writer.string(26, value.batchId);
+  if (value.batchSize !== 0) writer.uint32(32, value.batchSize, 'StandbySource.batchSize');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const standbySourceFields: readonly number[] = [1, 2, 3, 4];
+
+export function readStandbySource(reader: Reader): StandbySource {
+  const value: Draft<StandbySource> = {
+    copyId: '',
+    repositoryId: '',
+    batchId: '',
+    batchSize: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.copyId = reader.string('copyId');
+        break;
+      case 18:
+        value.repositoryId = reader.string('repositoryId');
+        break;
+      case 26:
+        value.batchId = reader.string('batchId');
+        break;
+      case 32:
+        value.batchSize = reader.uint32('batchSize');
+        break;
+      default:
+        unknown = reader.skip(tag, standbySourceFields, unknown);
     }
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
@@ -1898,7 +1996,7 @@ export interface BackupResult {
   readonly repositoryExists: boolean;
   /** For `PASS_WARM`. May be empty. */
   readonly warmSnapshotId: string;
-  /** For `PASS_PAUSE`. */
+  /** For `PASS_PAUSE` and `PASS_STANDBY`. */
   readonly pausedMs: number;
   /** For `import_volume`: the name of the only entry at the archive's top, if that is a directory. */
   readonly onlyDirectory: string;
@@ -1918,6 +2016,8 @@ export interface BackupResult {
   /** As in `BackupPause`. */
   readonly pauseMethod: PauseMethod;
   readonly pauseReason: string;
+  /** For `PASS_FLUSH`. */
+  readonly repositoryId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1937,6 +2037,7 @@ export function newBackupResult(fields: Partial<BackupResult> = {}): BackupResul
     storageHost: fields.storageHost ?? '',
     pauseMethod: fields.pauseMethod ?? PauseMethod.pauseUpload,
     pauseReason: fields.pauseReason ?? '',
+    repositoryId: fields.repositoryId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1978,10 +2079,11 @@ export function writeBackupResult(writer: Writer, value: BackupResult): void {
   if (value.storageHost !== '') writer.string(1602, value.storageHost);
   if (value.pauseMethod !== PauseMethod.pauseUpload) writer.int32(1920, value.pauseMethod, 'BackupResult.pauseMethod');
   if (value.pauseReason !== '') writer.string(1930, value.pauseReason);
+  if (value.repositoryId !== '') writer.string(2642, value.repositoryId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 170, 171, 172, 180, 200, 240, 241];
+const backupResultFields: readonly number[] = [1, 2, 3, 4, 160, 170, 171, 172, 180, 200, 240, 241, 330];
 
 export function readBackupResult(reader: Reader): BackupResult {
   const value: Draft<BackupResult> = {
@@ -1997,6 +2099,7 @@ export function readBackupResult(reader: Reader): BackupResult {
     storageHost: '',
     pauseMethod: PauseMethod.pauseUpload,
     pauseReason: '',
+    repositoryId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2046,6 +2149,9 @@ export function readBackupResult(reader: Reader): BackupResult {
         break;
       case 1930:
         value.pauseReason = reader.string('pauseReason');
+        break;
+      case 2642:
+        value.repositoryId = reader.string('repositoryId');
         break;
       default:
         unknown = reader.skip(tag, backupResultFields, unknown);

@@ -245,6 +245,8 @@ export const PauseMethod = {
   pauseCopy: 1,
   /** The same with reflinks. */
   pauseClone: 2,
+  /** No container is paused. Writes wait while the standby takes a device snapshot. */
+  pauseStandby: 330,
 } as const;
 export type PauseMethod = (typeof PauseMethod)[keyof typeof PauseMethod];
 
@@ -257,6 +259,8 @@ export function pauseMethodName(pauseMethod: number): string {
       return 'pauseCopy';
     case 2:
       return 'pauseClone';
+    case 330:
+      return 'pauseStandby';
     default:
       return String(pauseMethod);
   }
