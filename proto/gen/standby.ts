@@ -18,6 +18,12 @@ export const PairChange = {
   pairPromote: 2,
   /** The home has stepped down while it was connected to a current standby. The roles swap. */
   pairHandedOver: 3,
+  /** The standby is about to connect, or is not current. It counts as behind, and its late promotions fail. */
+  pairRejoin: 4,
+  /** The standby asks whether it could be promoted, before it cuts the link. Only the epoch changes. */
+  pairPrepare: 5,
+  /** The home has compared the copies of a doubted pair, or has started a forced one. Both flags end, and the standby is behind. */
+  pairSettled: 6,
 } as const;
 export type PairChange = (typeof PairChange)[keyof typeof PairChange];
 
@@ -32,6 +38,12 @@ export function pairChangeName(pairChange: number): string {
       return 'pairPromote';
     case 3:
       return 'pairHandedOver';
+    case 4:
+      return 'pairRejoin';
+    case 5:
+      return 'pairPrepare';
+    case 6:
+      return 'pairSettled';
     default:
       return String(pairChange);
   }
@@ -79,7 +91,7 @@ export function readWatchPairsRequest(reader: Reader): WatchPairsRequest {
 
 export interface PairList {
   readonly pairs: readonly Pair[];
-  /** The store's index. A node ignores a list that is older than one that it has. */
+  /** The store's index. A node ignores a list that is older than one that it got during the same watch. */
   readonly index: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;

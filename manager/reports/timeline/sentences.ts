@@ -76,6 +76,13 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'certificate removed': 'the unused certificate for {detail} was removed',
 
     'volume created': '{volume} was created {where}',
+    'standby behind': 'the standby of {volume} {where} is behind, so the home writes alone',
+    'standby in sync': 'the standby of {volume} {where} is in sync',
+    'standby promoted': 'the standby of {volume} {where} took over from its lost home',
+    'standby took over': 'the standby of {volume} {where} swapped roles with its home',
+    'standby connects': 'the standby of {volume} {where} is connecting to its home',
+    'standby lost its home': 'the standby of {volume} {where} lost contact with its home',
+    'standby settled': 'the home of {volume} has the copy that counts',
     'volume has data': '{volume} has data {where}',
     'volume has no data': '{volume} was emptied {where}',
     'volume data vanished': 'the data of {volume} vanished {where}',
