@@ -46,6 +46,7 @@ export interface DesiredState {
   readonly sets: ReadonlyMap<string, EndpointSet>;
   /** The networks of this node's bridges on the engine. */
   readonly bridged: readonly NodeNetwork[];
+  readonly standbyLinks: NodePlan['standbyLinks'];
   /**
    * False while endpoint sets or bridges are not known yet, as just after a restart. No kernel
    * state is deleted until it is true.

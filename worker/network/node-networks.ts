@@ -39,6 +39,7 @@ import type { BindUdp } from './datagrams.ts';
 import { pendingRepairs } from './dry-run.ts';
 import { Encryption, type EncryptionStatus } from './encryption/encryption.ts';
 import { meshReport } from './encryption/mesh-report.ts';
+import { WireGuardLinks } from './encryption/standby-links.ts';
 import { TunnelTest } from './encryption/tunnel-test.ts';
 import { HostFirewall } from './firewall/host-firewall.ts';
 import { Flows } from './flows.ts';
@@ -83,6 +84,7 @@ export interface NodeNetworksParts {
 
 /** The node's data plane: the cluster's networks as bridges of the engine, and the kernel state that joins them to other nodes. */
 export class NodeNetworks implements NetworkSink {
+  readonly standbyLinks: WireGuardLinks;
   readonly #parts: NodeNetworksParts;
   readonly #bridges: Bridges;
   readonly #bridgeReconciler: BridgeReconciler;
@@ -118,6 +120,7 @@ export class NodeNetworks implements NetworkSink {
     this.#parts = parts;
     this.#countRepairs = countRepairs;
     this.#firewall = this.#newFirewall();
+    this.standbyLinks = this.#newStandbyLinks();
     this.#bridges = new Bridges(engine, nodeId, (network) => parts.guard.refusal(network));
     this.#bridgeReconciler = new BridgeReconciler({
       nodeId,
@@ -164,6 +167,7 @@ export class NodeNetworks implements NetworkSink {
         topology: this.#topology,
         sets: this.#sets,
         bridged: [...this.#bridgeReconciler.known.values()].map(({ network }) => network),
+        standbyLinks: this.standbyLinks.peers,
         isComplete: this.#hasUpdate && this.#bridgeReconciler.isListed,
       }),
       changed: (changes, plan) => {
@@ -248,6 +252,7 @@ export class NodeNetworks implements NetworkSink {
    */
   async probe(signal: AbortSignal): Promise<void> {
     const before = this.#overlayError;
+    await this.standbyLinks.load();
     this.#overlayError = await probeOverlay(this.#parts.commands, signal);
     if (this.#isCapable) await this.#encryption.probe(signal);
     if (this.#overlayError === before || this.#isCapable) return;
@@ -456,6 +461,20 @@ export class NodeNetworks implements NetworkSink {
         const dataPathPort = this.#topology?.dataPathPort || defaultDataPathPort;
         const peers = vrrpPeers(this.#topology, this.#parts.nodeId);
         return this.#openPorts && { dataPathPort, ports: this.#openPorts, vrrpPeers: peers };
+      },
+    });
+  }
+
+  #newStandbyLinks(): WireGuardLinks {
+    return new WireGuardLinks({
+      ...this.#parts,
+      error: () => this.#overlayError || this.#encryption.standbyError,
+      applied: () => this.#kernel.plan && this.#encryption.plan,
+      sync: async (signal) => {
+        if (!this.#isCapable || !this.#hasUpdate) return;
+        await this.#kernel.sync(signal);
+        await this.#encryption.sync(signal);
+        this.#encryption.requestPass();
       },
     });
   }

@@ -4,6 +4,7 @@ import {
   dnsPort,
   peerPort,
   routedBridgePrefix,
+  standbyPorts,
   tunnelDevice,
   tunnelTestPort,
   wireGuardPrefix,
@@ -65,7 +66,7 @@ export function ufwCalls(
   ].map(words);
 }
 
-/** DNS, the reports and echoes of peers, and VXLAN inside WireGuard. Shoal's nftables table has checked their addresses. */
+/** DNS, the reports and echoes of peers, and VXLAN and DRBD inside WireGuard. Shoal's nftables table has checked their addresses. */
 function deviceRules({ dataPathPort }: Openings): string[] {
   return [
     ...['udp', 'tcp'].map(
@@ -75,6 +76,7 @@ function deviceRules({ dataPathPort }: Openings): string[] {
     `-i ${tunnelDevice} ${match('udp', peerPort)}`,
     `-i ${tunnelDevice}+ ${match('udp', tunnelTestPort)}`,
     `-i ${wireGuardPrefix}+ ${match('udp', dataPathPort)}`,
+    `-i ${wireGuardPrefix}+ ${match('tcp', `${standbyPorts.first}:${standbyPorts.last}`)}`,
   ];
 }
 
@@ -87,7 +89,7 @@ function portRule({ port, protocol, address }: OpenPort): string {
   return `${destination}${match(protocol, port)}`;
 }
 
-function match(protocol: string, port: number): string {
+function match(protocol: string, port: number | string): string {
   return `-p ${protocol} -m ${protocol} --dport ${port}`;
 }
 

@@ -36,6 +36,10 @@ export function nodeEntries(plan: NodePlan): Entry[] {
     entry('nodes', tunnel.dataPathAddress),
     entry('tunnels', tunnel.address),
   );
+  for (const [port, nodeId] of plan.standbyLinks) {
+    const peer = peers.get(nodeId);
+    if (peer !== undefined) entries.push(entry('standbys', `${peer.tunnelAddress} . ${port}`));
+  }
   const hasIngress = networks.values().some(({ isIngress }) => isIngress);
   for (const peer of peers.values()) {
     const { tunnelAddress, dataPathAddress, otherAddresses } = peer;

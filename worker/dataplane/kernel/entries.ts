@@ -8,6 +8,7 @@ export type NftCollection =
   | 'tunnels'
   | 'vxlan_port'
   | 'sealed_port'
+  | 'standbys'
   | 'mss_limit'
   | 'self'
   | 'dns'

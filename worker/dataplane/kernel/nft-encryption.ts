@@ -4,6 +4,7 @@ import {
   routedBridgePrefix,
   wireGuardPrefix,
 } from '../../../common/pure/data-plane.ts';
+import { standbyInputRules } from './standby-path.ts';
 
 /** The VXLAN network identifier of the traffic inside WireGuard. */
 export const encryptedVni = 4243;
@@ -34,6 +35,7 @@ export function encryptionChains(vni: number): { name: string; hook: string; rul
         // firewalld trusts the WireGuard device, which must carry nothing else to the host.
         `${innerVxlan} accept`,
         `udp dport @vxlan_port @th,96,24 ${vni} accept`,
+        ...standbyInputRules,
         `iifname ${wireGuard} meta l4proto != icmp ct state new drop`,
       ],
     },

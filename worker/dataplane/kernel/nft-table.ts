@@ -15,6 +15,7 @@ import type { NftCollection } from './entries.ts';
 import { encryptionChains } from './nft-encryption.ts';
 import { probeChains } from './nft-probes.ts';
 import { replyFlag, replyMask } from './reply-path.ts';
+import { standbyOutputChain, standbyOutputRules } from './standby-path.ts';
 
 export const nftTable = 'ip shoal';
 
@@ -42,6 +43,8 @@ export const nftCollections: Readonly<Record<NftCollection, string>> = {
   vxlan_port: 'type inet_service;',
   // The VXLAN port, while only WireGuard may carry it.
   sealed_port: 'type inet_service;',
+  // The tunnel address of each DRBD port's peer.
+  standbys: 'type ipv4_addr . inet_service;',
   mss_limit: 'type inet_proto : verdict;',
   self: 'type ipv4_addr . ipv4_addr;',
   dns: 'type ipv4_addr : ipv4_addr;',
@@ -250,6 +253,7 @@ const hostChains: readonly NftChain[] = [
       `ct state new ${notLoopback} ${port} @closed_ports fib daddr type local goto refuse`,
     ],
   },
+  standbyOutputChain,
   {
     name: 'filter_output',
     hook: 'type filter hook output priority -5;',
@@ -258,6 +262,7 @@ const hostChains: readonly NftChain[] = [
       `${sealedVxlan} oifname != ${wireGuard} drop`,
       // An echo that has missed its routing rule must not pass for a proof of WireGuard.
       `${tunnelTest} oifname "${tunnelDevice}" drop`,
+      ...standbyOutputRules,
     ],
   },
   {

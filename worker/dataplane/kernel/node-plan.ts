@@ -44,6 +44,8 @@ export interface NodePlan {
   readonly canEncrypt: boolean;
   readonly meshStage: MeshStage;
   readonly meshRound: number;
+  /** The id of the peer of each port on which DRBD replicates. */
+  readonly standbyLinks: ReadonlyMap<number, string>;
 }
 
 export interface Tunnel {
@@ -70,13 +72,15 @@ export interface NodePlanInput {
   /** The networks of this node's bridges on the engine. They may have left the topology. */
   readonly bridged: readonly NodeNetwork[];
   readonly links: readonly Link[];
+  readonly standbyLinks?: NodePlan['standbyLinks'];
 }
 
 /**
  * Computes the node's network plan from the topology. Networks and peers with a malformed id or
  * address are skipped.
  */
-export function planKernelState({ nodeId, topology, bridged, links }: NodePlanInput): NodePlan {
+export function planKernelState(input: NodePlanInput): NodePlan {
+  const { nodeId, topology, bridged, links, standbyLinks = new Map<number, string>() } = input;
   const names = new Set(links.map(({ name }) => name));
   const networks = new Map<string, LocalNetwork>();
   for (const network of [...(topology?.networks ?? []), ...bridged]) {
@@ -100,7 +104,7 @@ export function planKernelState({ nodeId, topology, bridged, links }: NodePlanIn
   for (const { address } of topology?.floating ?? []) addresses.add(address);
   const canEncrypt = links.some(({ name, isUp }) => name === encryptedTunnelDevice && isUp);
   const { meshStage = MeshStage.meshClear, meshRound = 0 } = topology ?? {};
-  const encryption = { canEncrypt, meshStage, meshRound };
+  const encryption = { canEncrypt, meshStage, meshRound, standbyLinks };
   return { nodeId: plainId(nodeId), tunnel, peers, networks, unrouted, addresses, ...encryption };
 }
 
@@ -109,9 +113,10 @@ export function hasBridges({ networks, unrouted }: NodePlan): boolean {
   return networks.size + unrouted.size > 0;
 }
 
-/** True when the node needs its VXLAN device and nftables table: for its bridges, or so that paths can be tested before the first task. */
+/** True when the node needs its VXLAN device and nftables table: for its bridges and standbys, or so that paths can be tested before the first task. */
 export function needsKernelState(plan: NodePlan): boolean {
-  return hasBridges(plan) || hasMesh(plan) || plan.peers.values().some((peer) => peer.provesPaths);
+  if (hasBridges(plan) || hasMesh(plan) || plan.standbyLinks.size > 0) return true;
+  return plan.peers.values().some((peer) => peer.provesPaths);
 }
 
 /** True when the node keeps a WireGuard tunnel to every peer, whichever networks it has. */

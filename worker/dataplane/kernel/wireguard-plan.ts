@@ -6,7 +6,7 @@ import { hasMesh, isSwitching, plainId, vxlanOverheadBytes, type NodePlan } from
 export const wireGuardOverheadBytes = 60;
 
 /**
- * The node's WireGuard device and the VXLAN device on top of it. Both reuse the tunnel address: no route leads into WireGuard, and the VXLAN
+ * The node's WireGuard device and the VXLAN device on top of it. Both reuse the tunnel address: no main route leads into WireGuard, and the VXLAN
  * device is bound to it, so its packets can leave by no other device. Every text is validated, and safe in a command.
  */
 export interface WireGuardPlan {
@@ -21,6 +21,8 @@ export interface WireGuardPlan {
   readonly allowsRoaming: boolean;
   /** True while the echoes of `TunnelTest` need their route. */
   readonly isTested: boolean;
+  /** The tunnel addresses with which DRBD replicates; undefined without standby links. */
+  readonly standbyPeers: readonly string[] | undefined;
 }
 
 /**
@@ -30,6 +32,7 @@ export interface WireGuardPlan {
 export function planWireGuard(plan: NodePlan): WireGuardPlan | undefined {
   const { nodeId, tunnel, peers } = plan;
   if (tunnel === undefined) return undefined;
+  const linked = [...new Set(plan.standbyLinks.values())];
   return {
     device: wireGuardDevice(nodeId),
     address: tunnel.address,
@@ -39,6 +42,8 @@ export function planWireGuard(plan: NodePlan): WireGuardPlan | undefined {
     peers: [...peers.values()].filter(({ wireguardKey }) => isWireGuardKey(wireguardKey)),
     allowsRoaming: hasMesh(plan),
     isTested: isSwitching(plan),
+    standbyPeers:
+      linked.length === 0 ? undefined : linked.flatMap((id) => peers.get(id)?.tunnelAddress ?? []),
   };
 }
 

@@ -13,6 +13,8 @@ import { WireGuardDevices } from './wireguard-devices.ts';
 
 /** Interval at which a node with encrypted networks checks that its WireGuard device exists. */
 export const wireGuardPollMs = 2000;
+/** The same for a node that needs the device only for standbys, which no client waits for. */
+const standbyPollMs = 10_000;
 
 export interface EncryptionParts extends WireGuardKeyFileParts {
   readonly nodeId: string;
@@ -48,7 +50,7 @@ export interface EncryptionStatus {
 }
 
 /**
- * Runs WireGuard while the node has the bridge of an encrypted network, or the cluster encrypts all traffic. It has a loop of its own, so that a hanging `wireguard-go` does not
+ * Runs WireGuard while the node has the bridge of an encrypted network or a standby link, or the cluster encrypts all traffic. It has a loop of its own, so that a hanging `wireguard-go` does not
  * delay other networks.
  */
 export class Encryption {
@@ -61,6 +63,7 @@ export class Encryption {
   #publicKey = '';
   #error = 'the host has not been probed yet';
   #failure = '';
+  #isInKernel = false;
   /** The plan and port for which the WireGuard devices were last configured. */
   #running: { readonly plan: NodePlan; readonly port: number } | undefined;
   /** True while the devices are known not to exist. */
@@ -85,6 +88,17 @@ export class Encryption {
     };
   }
 
+  /** The plan for which WireGuard is set up; undefined while it does not run. */
+  get plan(): NodePlan | undefined {
+    return this.#running?.plan;
+  }
+
+  /** Why WireGuard cannot carry a standby's replication, or empty. A process in the path of disk writes could deadlock when memory is short. */
+  get standbyError(): string {
+    if (this.#error !== '' || this.#isInKernel) return this.#error;
+    return 'a standby needs WireGuard in the kernel, and this node uses wireguard-go: boot a kernel with the wireguard module';
+  }
+
   /** Warnings about encrypted networks, shown by `docker info`. */
   get warnings(): readonly string[] {
     if (this.#error !== '') return [`this node cannot run encrypted networks: ${this.#error}`];
@@ -105,7 +119,7 @@ export class Encryption {
   async probe(signal: AbortSignal): Promise<void> {
     if (this.#error === '' && this.#failure === '') return;
     try {
-      await this.#devices.probe(signal);
+      this.#isInKernel = await this.#devices.probe(signal);
       this.#publicKey = await this.#keyFile.publicKey(signal);
       this.#error = '';
     } catch (error) {
@@ -129,7 +143,8 @@ export class Encryption {
     for (;;) {
       if (this.#running === undefined && this.#failure === '') await this.#requested.wait(signal);
       else {
-        const deadline = { clock, durationMs: wireGuardPollMs, signal };
+        const isUrgent = this.plan === undefined || encryptsNetworks(this.plan);
+        const deadline = { clock, durationMs: isUrgent ? wireGuardPollMs : standbyPollMs, signal };
         await withDeadline(deadline, (inner) => this.#requested.wait(inner));
       }
       signal.throwIfAborted();
@@ -164,8 +179,7 @@ export class Encryption {
     const { countRepairs, changed, clock, log } = this.#parts;
     const plan = this.#parts.plan() ?? this.#running?.plan;
     if (plan === undefined) return;
-    if (!hasMesh(plan) && !plan.networks.values().some(({ isEncrypted }) => isEncrypted))
-      return await this.#remove(signal);
+    if (!encryptsNetworks(plan) && plan.standbyLinks.size === 0) return await this.#remove(signal);
     const wanted = planWireGuard(plan);
     if (wanted === undefined) return;
     this.requireCapable();
@@ -198,4 +212,8 @@ export class Encryption {
     this.#running = undefined;
     this.#failure = '';
   }
+}
+
+function encryptsNetworks(plan: NodePlan): boolean {
+  return hasMesh(plan) || plan.networks.values().some(({ isEncrypted }) => isEncrypted);
 }

@@ -2,6 +2,7 @@ import type { Commands } from '../../../common/ports/commands.ts';
 import { encryptedTunnelDevice, wireGuardPrefix } from '../../../common/pure/data-plane.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { readDeviceEntries, type Link } from '../../dataplane/kernel/ip-listing.ts';
+import { standbyRouteLines } from '../../dataplane/kernel/standby-path.ts';
 import {
   peerCalls,
   readWireGuard,
@@ -40,17 +41,24 @@ export class WireGuardDevices {
     this.#device = wireGuardDevice(nodeId);
   }
 
-  /** Checks that the host has `wg`, and WireGuard in the kernel or as `wireguard-go`. */
-  async probe(signal: AbortSignal): Promise<void> {
+  /**
+   * Checks that the host has `wg`, and WireGuard in the kernel or as `wireguard-go`.
+   * @returns false when the node's device is, or would be, one of `wireguard-go`
+   */
+  async probe(signal: AbortSignal): Promise<boolean> {
     await this.#checkInstalled(
       'wg',
       'the wg command is not installed: install wireguard-tools',
       signal,
     );
-    if (await this.#addToKernel(probeDevice, signal))
-      return await this.#delete(probeDevice, signal);
+    if (await this.#addToKernel(probeDevice, signal)) {
+      await this.#delete(probeDevice, signal);
+      const links = await this.#tools.links(signal);
+      return !links.some(({ name, kind }) => name === this.#device && kind === 'tun');
+    }
     const message = 'the kernel has no wireguard module and wireguard-go is not installed';
     await this.#checkInstalled('wireguard-go', message, signal);
+    return false;
   }
 
   /** A cheap check that the device still exists and has its port. */
@@ -88,13 +96,13 @@ export class WireGuardDevices {
     await this.#setTunnelPeers(plan, signal);
     for (const args of peerCalls(plan, { ...listing, publicKey: key.publicKey }, wallMs))
       await tools.output('wg', args, signal);
-    await this.#setTestRoute(plan.isTested, signal);
+    await this.#setRoutes(plan, signal);
     return wireGuardLines.length + tunnelLines.length > 0;
   }
 
   /** Removes both devices, and with them a `wireguard-go` process and its socket. */
   async remove(signal: AbortSignal): Promise<void> {
-    await this.#setTestRoute(false, signal);
+    await this.#setRoutes(undefined, signal);
     const links = await this.#tools.links(signal);
     if (links.some(({ name }) => name === this.#device))
       return await this.#delete(this.#device, signal);
@@ -163,9 +171,13 @@ export class WireGuardDevices {
     if (wrong.length > 0) await this.#tools.output('sysctl', ['-w', ...wrong], signal);
   }
 
-  async #setTestRoute(isWanted: boolean, signal: AbortSignal): Promise<void> {
+  async #setRoutes(plan: WireGuardPlan | undefined, signal: AbortSignal): Promise<void> {
     const rules = await this.#tools.output('ip', ['-j', '-4', 'rule', 'show'], signal);
-    await this.#tools.script('ip', testRouteLines(isWanted, rules), signal);
+    const lines = [
+      ...testRouteLines(plan?.isTested === true, rules),
+      ...standbyRouteLines(this.#device, plan?.standbyPeers, rules),
+    ];
+    await this.#tools.script('ip', lines, signal);
   }
 
   async #setTunnelPeers(plan: WireGuardPlan, signal: AbortSignal): Promise<void> {

@@ -310,3 +310,36 @@ test('peers with the same private address are told apart by their tunnel address
     peers.slice(1).map(({ tunnelAddress }) => `${tunnelAddress}/32`),
   );
 });
+
+test('a standby link keeps WireGuard through a restart and a switch of encryption', async () => {
+  const { kernel, run, startDaemon } = makeHost();
+  kernel.devices.hasWireGuardModule = true;
+  const lines = [];
+  kernel.intercept = ({ args, input }) => {
+    lines.push(input ?? args.join(' '));
+    // The model has no routes by port.
+    return input?.includes('table 4239998') ? '' : undefined;
+  };
+  const admitted = () => [...kernel.nftables.elements('standbys').keys()];
+  const clear = topology([front]);
+  const [address, peerAddress] = clear.peers.map((peer) => peer.tunnelAddress);
+  const first = await startDaemon(clear);
+  const open = (node, port) => first.networks.standbyLinks.open(node, port, signal);
+  expect(await run(open('node2', 256))).toEqual({ address, peerAddress });
+  expect(lines.join()).toContain(`route replace ${peerAddress} dev shwg-node1`);
+  await expect(open('node2', 7789)).rejects.toThrow('256 to 383');
+  await first.stop();
+
+  const { apply, networks } = await startDaemon(clear);
+  await apply({ topology: { ...clear, meshStage: MeshStage.meshEncrypted } });
+  await apply({ topology: clear });
+  expect(admitted()).toEqual([`${peerAddress} . 256`]);
+  expect(lines.join('\n')).not.toMatch(/link del dev shwg-node1|delete element.*standbys| remove/);
+  await run(networks.standbyLinks.retain([], signal));
+  expect(kernel.traces()).not.toContain('shwg-node1');
+});
+
+test('wireguard-go carries no standby link', async () => {
+  const { networks } = await makeHost().startDaemon();
+  await expect(networks.standbyLinks.open('node2', 256, signal)).rejects.toThrow('wireguard-go');
+});

@@ -62,6 +62,7 @@ describe('ufw', () => {
     '-A SHOAL-INPUT -i shvx -p udp -m udp --dport 4753 -j ACCEPT',
     '-A SHOAL-INPUT -i shvx+ -p udp -m udp --dport 4754 -j ACCEPT',
     '-A SHOAL-INPUT -i shwg-+ -p udp -m udp --dport 4789 -j ACCEPT',
+    '-A SHOAL-INPUT -i shwg-+ -p tcp -m tcp --dport 256:383 -j ACCEPT',
     http,
   ];
   const jump = '-A INPUT -j SHOAL-INPUT';
