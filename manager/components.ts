@@ -61,6 +61,8 @@ import { LocationGuard } from './volumes/backup/location-guard.ts';
 import type { LeaderWriterParts } from './leader/leader-writer.ts';
 import { OneOffDecider } from './releases/driver/one-off-decider.ts';
 import { PreviewExpiry } from './controlapi/previews/expiry-job.ts';
+import { standbysHandlers } from '../proto/rpc/standby.ts';
+import { PairServer } from './volumes/standby/pair-server.ts';
 
 /** What the components need of the running manager. */
 interface Lifecycle {
@@ -145,7 +147,7 @@ export class Components {
       ...trafficHandlers(this.#traffic),
       ...logBrokerHandlers(this.logs),
       ...this.#attachmentHandlers(),
-      ...volumeHandlers(this),
+      ...this.#volumeHandlers(),
       ...this.#clusterHandlers(),
     ];
     this.unlockKey = this.#newUnlockKeySync();
@@ -210,6 +212,10 @@ export class Components {
         endSeed: (request, call) => this.api.trees.endSeed(request, call),
       }),
     ];
+  }
+
+  #volumeHandlers(): readonly RpcHandler[] {
+    return [...volumeHandlers(this), ...standbysHandlers(new PairServer(this.#jobParts()))];
   }
 
   #clusterHandlers(): readonly RpcHandler[] {

@@ -22,6 +22,7 @@ import { requestDrainOf } from './request-drain.ts';
 import { isDeployed } from '../../specs/deployed.ts';
 import { readinessChecksOf } from './readiness.ts';
 import { withPreviewLabel } from './preview-label.ts';
+import { activeStandby } from '../../volumes/rules/standby/pairs.ts';
 
 /**
  * Builds a task's assignment: only what the agent needs to run it, including registry credentials.
@@ -69,12 +70,11 @@ export function assignmentOf(view: StoreView, task: TaskRow): Assignment {
 
 function volumesOf(view: StoreView, task: TaskRow): AssignedVolume[] {
   return boundUses(view, task).flatMap(({ name, bond }) => {
-    const home = volumeRow(view, name)?.home;
-    if (home?.nodeId !== task.nodeId) return [];
-    const { lineage, generation, hadData } = home;
-    return [
-      newAssignedVolume({ name, lineage, generation, hadData, exclusive: bond === 'exclusive' }),
-    ];
+    const row = volumeRow(view, name);
+    if (row?.home.nodeId !== task.nodeId) return [];
+    const { lineage, generation, hadData } = row.home;
+    const [exclusive, pairId] = [bond === 'exclusive', activeStandby(row)?.pairId ?? ''];
+    return [newAssignedVolume({ name, lineage, generation, hadData, exclusive, pairId })];
   });
 }
 

@@ -16,6 +16,7 @@ import { isWanted, type Slot } from '../slot/slot.ts';
 import { backoffDelayMs } from './backoff.ts';
 import { nodeLoss, type NodeLoss } from './node-health.ts';
 import { replacesLost, shouldRestart } from './policy.ts';
+import { isFenced, isLeftBehind } from '../../volumes/rules/standby/fenced.ts';
 
 /**
  * Minimum timeout for the old task to stop before its replacement starts anyway, counted from the
@@ -103,7 +104,7 @@ export function planRestart(input: RestartInput, now: DecideTime): RestartPlan {
 /** Returns the longest time to wait before acting on the task; 0 means act now. */
 function msUntilActed(view: StoreView, slot: Slot, task: TaskRow, now: DecideTime): number {
   if (task.desiredState !== TaskState.ready) return 0;
-  if (!isTerminal(task) && nodeLoss(view, task) !== undefined) return 0;
+  if (nodeLoss(view, task) !== undefined && (!isTerminal(task) || isFenced(view, task))) return 0;
   const restMs = restOfDelayMs(task, now);
   if (restMs > 0 || needsReplacement(view, task)) return restMs;
   const stopping = slot.tasks.filter((other) => other !== task && isStillStopping(view, other));
@@ -141,7 +142,8 @@ export function isStillStopping(view: StoreView, task: TaskRow): boolean {
 
 /** True when the task may still be running on a node that can report when it has stopped. */
 export function mustStop(view: StoreView, task: TaskRow): boolean {
-  return !isTerminal(task) && isPlaced(task) && !isDown(view.node(task.nodeId));
+  if (isTerminal(task) || !isPlaced(task)) return false;
+  return !isDown(view.node(task.nodeId)) && !isLeftBehind(view, task);
 }
 
 function stepsOf(input: RestartInput, task: TaskRow, now: DecideTime): RestartStep[] {
@@ -224,7 +226,7 @@ function replacementOf(input: RestartInput, task: TaskRow, now: DecideTime): Rep
   const isStale = revision === undefined && freshness.isStale(task);
   const isLost = nodeLoss(view, task) !== undefined;
   const ownDelayMs = isLost ? restOfDelayMs(task, now) : backoffDelayMs(task);
-  const delayMs = isStale ? 0 : ownDelayMs;
+  const delayMs = isStale || (isLost && isFenced(view, task)) ? 0 : ownDelayMs;
   const isStopping = slot.tasks.some((other) =>
     other === task ? mustStop(view, task) : isStillStopping(view, other),
   );

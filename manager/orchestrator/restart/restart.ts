@@ -43,6 +43,7 @@ import { isStopped } from '../../store/replicas.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { clearStoppedSlot } from './stopped.ts';
 import { mayRegroup, tasksOnClosedNodes } from '../../volumes/rules/group-node.ts';
+import { isFenced } from '../../volumes/rules/standby/fenced.ts';
 
 /**
  * Decider that applies the restart policy. It replaces tasks that ended, or whose node was lost or
@@ -139,7 +140,12 @@ function slotsOfVolume(
 ): readonly string[] {
   const services = new Set(slotsBoundTo(view, key).map(({ service }) => service.id));
   const bound = [...services].flatMap((id) => view.tasksOfService(id));
-  return leavingSlots(view, [...bound, ...tasksMounting(view, key, after?.home.nodeId ?? '')]);
+  const atHome = tasksMounting(view, key, after?.home.nodeId ?? '');
+  // A promotion also ends the wait for a task that was stopping on the former home.
+  const waiting = bound.filter(
+    (task) => after?.home.standby && task.desiredState === TaskState.ready,
+  );
+  return [...leavingSlots(view, [...bound, ...atHome]), ...slotKeysOf(waiting)];
 }
 
 /** A start concerns the tasks whose node was lost during the stop. */
@@ -200,7 +206,7 @@ function draftOf(input: DraftInput): Draft {
     move: newTaskMove({ sinceMs: input.now.clusterMs, returns: step.loss === 'reboot' }),
   };
   return {
-    reason: reasonOf(step),
+    reason: step.loss === 'volume' && isFenced(view, task) ? 'standby takes over' : reasonOf(step),
     reads: [
       readServiceSpec(service.id, service),
       ...readJob(service),

@@ -60,6 +60,7 @@ const predicates: ReadonlyMap<string, Predicates> = new Map(
     'node reboots': because('{node} was about to reboot'),
     'node no longer meets constraints': because('{node} no longer met the constraints'),
     'volume is moved, restored or backed up': because('of a move, restore or backup of its volume'),
+    'standby takes over': because('the standby of its volume took over'),
     'chosen node has no room': because('the chosen node lacked the resources'),
     'move cancelled': always('stayed in place because its move was cancelled', 'task-changed'),
     'no suitable node': always('found no suitable node'),

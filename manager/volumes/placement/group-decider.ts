@@ -31,6 +31,7 @@ import type { StoreView } from '../../store/view.ts';
 import { mayRegroup, placeOfGroup, type GroupPlace } from '../rules/group-node.ts';
 import { groupsAmong, membersWith, placedTasks } from '../rules/groups.ts';
 import { tieOf } from '../rules/tie.ts';
+import { isLeftBehind } from '../rules/standby/fenced.ts';
 
 const prefix = 'group/';
 /** How often a split group is checked for room, and the pause after a replacement that did not start. */
@@ -128,7 +129,7 @@ function draftOf(
   task: TaskRow,
   { clusterMs, id }: DecideTime & { readonly id: string },
 ): Draft {
-  const startsFirst = whyStopsFirst(view, task) === undefined;
+  const startsFirst = whyStopsFirst(view, task) === undefined && !isLeftBehind(view, task);
   const move = newTaskMove({ sinceMs: clusterMs, byRebalance: startsFirst });
   const slot = slotIn(view, service.id, slotIdOf(task));
   const desired = startsFirst

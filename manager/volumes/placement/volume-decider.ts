@@ -30,6 +30,7 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { planEviction } from './eviction.ts';
 import { planFailover } from './failover.ts';
 import { dataChange, hasVanished } from '../rules/vanished.ts';
+import { isPaired } from '../rules/standby/pairs.ts';
 
 const volumePrefix = 'volume/';
 const servicePrefix = serviceKey('');
@@ -131,6 +132,7 @@ function isUnused({ id, home, operation, placementVersion, rowVersion }: VolumeR
   return (
     isFirst &&
     !home.established &&
+    home.standby === undefined &&
     operation === undefined &&
     !isHostPath(id) &&
     !isAnonymousName(id)
@@ -163,7 +165,7 @@ function notePresence(view: StoreView, volume: VolumeRow): Draft | undefined {
   if (!isReporting(node) || isHostPath(name) || activeOperation(volume) !== undefined)
     return undefined;
   const established = copyOn(node, name) !== undefined;
-  const isKnown = established || lacksCopy(node, name);
+  const isKnown = established || (lacksCopy(node, name) && !isPaired(volume));
   if (!isKnown || established === home.established || hasVanished(view, volume)) return undefined;
   const action = established ? 'volume created' : 'volume is gone, so the next task starts empty';
   const draft = draftOf(view, { action, name, node }, [putHome(name, { ...home, established })]);

@@ -89,10 +89,11 @@ export function twinsOfLostHome(view: StoreView, volume: VolumeRow): readonly Re
   );
 }
 
+/** Only a promotion gives a volume with a standby another home, so no other node's copy counts for it. */
 function liveCopies(view: StoreView, { id, home }: VolumeRow): readonly ReportedCopy[] {
-  return copiesOf(view, id).filter(
-    ({ copy: { record } }) => record?.lineage === home.lineage && isLive(record),
-  );
+  return copiesOf(view, id)
+    .filter(({ node }) => home.standby === undefined || node.id === home.nodeId)
+    .filter(({ copy: { record } }) => record?.lineage === home.lineage && isLive(record));
 }
 
 function generationOf({ copy }: ReportedCopy): number {

@@ -1,5 +1,5 @@
 import { asId } from '../../../common/pure/ids.ts';
-import { CopyState, NodeState, type VolumeCopy } from '../../../proto/gen/objects.ts';
+import { CopyState, NodeState, Table, type VolumeCopy } from '../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -15,11 +15,15 @@ export function copyOn(node: NodeRow | undefined, name: string): VolumeCopy | un
   return node?.status.description?.volumes?.copies.find((copy) => copy.name === name);
 }
 
-/** The copies of a volume on all nodes, those that are down included. */
+/** The copies of a volume on all nodes, those that are down included. A standby's last report as the home names no further copy. */
 export function copiesOf(view: StoreView, name: string): readonly ReportedCopy[] {
+  const pair = view.row(Table.volumes, name)?.home.standby;
+  const wasHome = ({ id, status }: NodeRow): boolean =>
+    id === pair?.nodeId &&
+    status.description?.standby?.pairs.some((one) => one.name === name && one.isServing) === true;
   return view.nodes().flatMap((node) => {
     const copy = copyOn(node, name);
-    return copy === undefined ? [] : [{ node, copy }];
+    return copy === undefined || wasHome(node) ? [] : [{ node, copy }];
   });
 }
 

@@ -30,6 +30,8 @@ import {
 import { oneOffHold } from './one-offs.ts';
 import { describeVolume, isHostPath } from './policy.ts';
 import { tasksMounting, volumeRow } from './users.ts';
+import { isFenced } from './standby/fenced.ts';
+import { isPaired } from './standby/pairs.ts';
 
 /** What a task's volumes require of its placement. */
 export interface Gate {
@@ -76,7 +78,11 @@ export function volumeHoldOf(view: StoreView, task: TaskRow): VolumeHold | undef
   if (!isLive(task) || usesOfTask(view, task).length === 0) return undefined;
   if (isPlaced(task)) {
     const holdOf = isDown(view.node(task.nodeId)) ? lostHomeHold : vanishedHold;
-    return firstOf(homedRows(view, boundUses(view, task)), (row) => holdOf(view, row));
+    const rows = homedRows(view, boundUses(view, task));
+    const ofPair = firstOf(rows.filter(isPaired), (row) => lostHomeHold(view, row));
+    // A report that lags, as after a restart of the daemon, says nothing about a task that runs.
+    const isLag = ofPair?.kind === 'transient' && task.reportedState === TaskState.running;
+    return (isLag ? undefined : ofPair) ?? firstOf(rows, (row) => holdOf(view, row));
   }
   const { hold, anchor } = gateOf(view, task);
   return (
@@ -149,14 +155,15 @@ function splitHold(view: StoreView, rows: readonly VolumeRow[]): VolumeHold | un
 /**
  * An exclusive task waits for the other tasks of its slot, and for any writer at the home that was
  * told to stop, such as the task of a service that was removed and created again. A task on a lost
- * node is not waited for once an admin has given the volume another home.
+ * node is not waited for once an admin has given the volume another home, nor is a fenced one.
  */
 function predecessorHold(view: StoreView, task: TaskRow, use: VolumeUse): VolumeHold | undefined {
   if (use.bond !== 'exclusive') return undefined;
   const row = volumeRow(view, use.name);
   const isInSlot = view
     .tasksOfSlot(task.serviceId, task.slot)
-    .some((other) => isPlaced(other) && !isTerminal(other) && !isDown(view.node(other.nodeId)));
+    .filter((other) => isPlaced(other) && !isTerminal(other))
+    .some((other) => !isDown(view.node(other.nodeId)) && !isFenced(view, other));
   const isStopping = (other: TaskRow): boolean =>
     other.desiredState > TaskState.running &&
     usesOfTask(view, other).some(({ name, isReadOnly }) => name === use.name && !isReadOnly);
@@ -175,6 +182,7 @@ function hasDisplacedTask(view: StoreView, { id: name, home }: VolumeRow): boole
     .nodes()
     .filter((node) => node.id !== home.nodeId && !isDown(node) && mayHaveCopy(node))
     .flatMap(({ id }) => tasksMounting(view, name, id))
+    .filter((task) => !isFenced(view, task))
     .flatMap((task) => usesOfTask(view, task))
     .some((use) => use.name === name && use.bond === 'exclusive');
 }

@@ -2,6 +2,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { keepVolumesLabel } from '../../../common/pure/labels.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import {
+  Conversion,
   CopyState,
   NodeState,
   VolumeOperationKind,
@@ -34,6 +35,8 @@ import { backupRepository } from './backups.ts';
 import { dumpGap, pendingDumpOf } from './dumps.ts';
 import { awaitsRestore, restoreGap, successorOf, unrestored } from './unrestored.ts';
 import { lostBackupNote } from './lost-backup.ts';
+import { pairHold } from './standby/hold.ts';
+import { isPaired } from './standby/pairs.ts';
 
 /** Why a volume keeps a task from running. */
 export interface VolumeHold {
@@ -93,6 +96,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   const ofRestore = clusterRestoreHold(view, row);
   if (ofRestore !== undefined) return ofRestore;
   if (row.home.nodeId === '') return unrestoredHold(row);
+  if (isPaired(row)) return pairHold(view, row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
   if (node.status.state !== NodeState.nodeReady) {
     return hold(isDown(node) ? 'which is down' : 'which is not connected', `bring back ${name}`);
@@ -280,7 +284,9 @@ function recoverCommand({ id: volume, backups }: VolumeRow): string {
     : `shoal volume recover ${shellQuote(volume)} --to NODE --from backup|stale|empty`;
 }
 
-function participleOf(view: StoreView, { kind, toNodeId }: VolumeOperation): string {
+function participleOf(view: StoreView, { kind, toNodeId, conversion }: VolumeOperation): string {
+  if (conversion === Conversion.conversionToPair) return 'given a standby';
+  if (conversion === Conversion.conversionToPlain) return 'turned into a plain volume';
   if (kind === VolumeOperationKind.operationBackup) return 'backed up';
   const node = view.node(asId<'node'>(toNodeId));
   const verb = kind === VolumeOperationKind.operationMove ? 'moved to' : 'restored on';

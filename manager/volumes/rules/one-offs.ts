@@ -13,6 +13,7 @@ import { databaseAtPath } from '../../../common/pure/databases.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { isStoppedForReboot } from '../../specs/exits.ts';
 import { isEndedOneOff } from '../../specs/job.ts';
+import { isFenced } from './standby/fenced.ts';
 
 /** A writable mount that reaches the directory of another task's database. */
 export interface Clash {
@@ -86,7 +87,8 @@ function isBeforeStart(view: StoreView, { version }: SpecRevisionRow, server: Ta
 }
 
 function mayRun(view: StoreView, task: TaskRow): boolean {
-  return isPlaced(task) && !isTerminal(task) && !isDown(view.node(task.nodeId));
+  if (!isPlaced(task) || isTerminal(task)) return false;
+  return !isDown(view.node(task.nodeId)) && !isFenced(view, task);
 }
 
 /** SQLite has no server, and a stray dump among a project's files makes no database. */

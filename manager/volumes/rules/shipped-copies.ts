@@ -24,7 +24,7 @@ export function holdsOnlyShipped(view: StoreView, row: VolumeRow | undefined): b
 /** True when, by the home's last report, the next task would get the same files on any other node. */
 export function mayFailOver(view: StoreView, row: VolumeRow): boolean {
   const { id, home } = row;
-  if (!hasFeature(view, 'copyFailover') || home.hadData) return false;
+  if (!hasFeature(view, 'copyFailover') || home.hadData || home.standby) return false;
   // A finished job creates no copy on the node that it has failed over to.
   const isUnused = home.generation > 1 && !home.established && row.operation === undefined;
   if (!(copyOn(homeNode(view, row), id)?.isReplaceable ?? isUnused)) return false;

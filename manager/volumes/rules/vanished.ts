@@ -18,6 +18,7 @@ import { copyOn, homeName, homeNode, isReporting } from './copies.ts';
 import { describeVolume } from './policy.ts';
 import { isBound } from './mounts.ts';
 import { slotsBoundTo, slotsUsing } from './users.ts';
+import { isPaired, pairReportOf } from './standby/pairs.ts';
 
 /** Host paths that a reboot may clear. */
 export const temporaryPath: RegExp = /^\/(?:tmp|dev\/shm)(?:\/|$)/;
@@ -29,6 +30,7 @@ export function hasVanished(view: StoreView, row: VolumeRow): boolean {
   if (row.home.vanishedAtMs > 0) return true;
   const node = homeNode(view, row);
   const copy = copyOn(node, row.id);
+  if (isPaired(row) && !(copy && pairReportOf(node, row)?.isServing)) return false;
   const isKnown = copy !== undefined || listsAllRecords(node?.status.description?.volumes);
   return isReporting(node) && isKnown && lacksData(row.home, copy);
 }

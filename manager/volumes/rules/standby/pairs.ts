@@ -18,6 +18,11 @@ export function activeStandby(row: VolumeRow | undefined): VolumeStandby | undef
   return standby?.phase === StandbyPhase.standbyActive ? standby : undefined;
 }
 
+/** True once the plain volume has stopped counting. The inventory then lists the volume only while it is mounted. */
+export function isPaired(row: VolumeRow | undefined): boolean {
+  return (row?.home.standby?.phase ?? StandbyPhase.standbyFilling) !== StandbyPhase.standbyFilling;
+}
+
 /** The row of the standby's node; undefined if there is none, or it was removed. */
 export function standbyNode(view: StoreView, { home }: VolumeRow): NodeRow | undefined {
   return home.standby && view.node(asId<'node'>(home.standby.nodeId));

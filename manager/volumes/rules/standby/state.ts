@@ -115,7 +115,7 @@ function withoutHome(view: StoreView, { row, home, standby }: Sides): Fault {
 }
 
 /** True when the standby's copy is provably current. */
-export function mayTakeOver(view: StoreView, row: VolumeRow): boolean {
+function mayTakeOver(view: StoreView, row: VolumeRow): boolean {
   const pair = row.home.standby;
   const report = liveReports(view, row).standby;
   return pair?.isInSync === true && !pair.isDoubted && report?.disk === 'UpToDate';
@@ -124,11 +124,11 @@ export function mayTakeOver(view: StoreView, row: VolumeRow): boolean {
 /** Returns why a home that has a session takes no writes. */
 function whyUnserved({ row, home, standby }: Sides): Fault | undefined {
   const { report, name } = home;
-  if (report?.isServing === true && !report.holdsWrites) return undefined;
   const fault = faultOf(home);
   const pair = row.home.standby;
   if (pair?.isHandingOver === true)
     return fault ?? passing(`${name} is handing over to ${standby.name}`);
+  if (report?.isServing === true && !report.holdsWrites) return undefined;
   const isIntact = standby.report?.disk === 'UpToDate' && pair?.isInSync && !pair.isDoubted;
   if (isIntact && !standby.report.isConnected && report?.isServing !== true)
     return passing(`${standby.name} is taking over from ${name}`);
