@@ -1898,6 +1898,8 @@ export interface VolumeSettings {
   readonly labels: ReadonlyMap<string, string>;
   /** The user has chosen the policy. Set only where `shoal deploy` could have chosen the same one. */
   readonly isDeclared: boolean;
+  /** The `shoal.standby` labels that are in effect: bytes in decimal, by the volume's name. Needs the feature `standbys`. */
+  readonly standbys: ReadonlyMap<string, string>;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1909,6 +1911,7 @@ export function newVolumeSettings(fields: Partial<VolumeSettings> = {}): VolumeS
     firstSlot: fields.firstSlot ?? 0,
     labels: fields.labels ?? noEntries,
     isDeclared: fields.isDeclared ?? false,
+    standbys: fields.standbys ?? noEntries,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1930,10 +1933,11 @@ export function writeVolumeSettings(writer: Writer, value: VolumeSettings): void
   if (value.firstSlot !== 0) writer.uint64(16, value.firstSlot, 'VolumeSettings.firstSlot');
   writer.stringMap(26, value.labels);
   if (value.isDeclared) writer.bool(1040, value.isDeclared);
+  writer.stringMap(2602, value.standbys);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeSettingsFields: readonly number[] = [1, 2, 3, 130];
+const volumeSettingsFields: readonly number[] = [1, 2, 3, 130, 325];
 
 export function readVolumeSettings(reader: Reader): VolumeSettings {
   const value: Draft<VolumeSettings> = {
@@ -1941,6 +1945,7 @@ export function readVolumeSettings(reader: Reader): VolumeSettings {
     firstSlot: 0,
     labels: noEntries,
     isDeclared: false,
+    standbys: noEntries,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1957,6 +1962,9 @@ export function readVolumeSettings(reader: Reader): VolumeSettings {
         break;
       case 1040:
         value.isDeclared = reader.bool('isDeclared');
+        break;
+      case 2602:
+        value.standbys = reader.stringEntry('standbys', value.standbys);
         break;
       default:
         unknown = reader.skip(tag, volumeSettingsFields, unknown);

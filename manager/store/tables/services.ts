@@ -95,7 +95,8 @@ export const services: TableDescription<ServiceRow, Service> = {
       versionProperty: 'lifecycleVersion',
       levelOf: (value: ServiceLifecycle) =>
         levelNeeded({
-          trafficRollouts: value.traffic !== undefined,
+          standbys: (spec.volumes?.standbys.size ?? 0) > 0,
+    trafficRollouts: value.traffic !== undefined,
           statusCodes: value.isHeld || value.imageFault !== '' || value.failedTaskId !== '',
           clientVerdicts:
             value.traffic?.canary?.takesAll === true ||
