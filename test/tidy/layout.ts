@@ -111,6 +111,7 @@ const workerRow = [
   'worker/network',
   'worker/probes',
   'worker/proxy',
+  'worker/standby',
   'worker/usage',
   'worker/volumes',
 ];
@@ -120,6 +121,7 @@ const workerEdge = [
   'worker/network/kernel',
   'worker/probes/sockets',
   'worker/proxy/process',
+  'worker/standby/platform',
   'worker/volumes/platform',
 ];
 const nodeEdge = [

@@ -24,6 +24,7 @@ import type { Executor } from '../executor/contract.ts';
 import type { ImageCollector } from '../executor/pulled/image-collector.ts';
 import type { ImageKeeper } from '../executor/pushed/image-keeper.ts';
 import type { HeldImages } from '../executor/pushed/held-images.ts';
+import type { NodeStandbys } from '../standby/node-standbys.ts';
 import type { FloatingAddresses } from '../floating/floating-addresses.ts';
 import type { Journal } from '../journal/journal.ts';
 import type { TrialNetwork } from '../network/trial-network.ts';
@@ -88,6 +89,7 @@ export interface AgentParts extends ManagerWatchParts {
   /** Removes dead containers and the tasks of unresponsive nodes from load balancing. */
   readonly deadBackends?: DeadBackends;
   readonly portWatch?: Pick<PortWatch, 'warnings' | 'run'> | undefined;
+  readonly standbys?: NodeStandbys | undefined;
   readonly floating?: FloatingAddresses | undefined;
   readonly volumes?: NodeVolumes | undefined;
   readonly journal: Journal;
@@ -205,6 +207,7 @@ export class Agent implements AsyncDisposable {
     this.#group.spawn('data plane', async (signal) => await this.#parts.dataPlane?.run(signal));
     this.#group.spawn('ports', async (signal) => await this.#parts.ingressPorts?.run(signal));
     this.#group.spawn('floating', async (signal) => await this.#parts.floating?.run(signal));
+    this.#group.spawn('standbys', async (signal) => await this.#parts.standbys?.run(signal));
     this.#group.spawn('memory', async (signal) => await this.#parts.memoryWatch?.run(signal));
     this.#group.spawn('session', (signal) => this.#keepSession(signal));
     const { attachments, deadBackends, history, imageCollector, imageKeeper, portWatch } =
@@ -413,7 +416,12 @@ export class Agent implements AsyncDisposable {
       return described;
     });
     this.#parts.deadBackends?.noteEngine(description.engineAvailable);
-    return describe({ ...description, floating: this.#parts.floating?.reports ?? [] });
+    const { floating, standbys } = this.#parts;
+    return describe({
+      ...description,
+      floating: floating?.reports ?? [],
+      standby: standbys?.report,
+    });
   }
 
   async #keepSession(signal: AbortSignal): Promise<void> {

@@ -53,9 +53,14 @@ export class StreamServer implements StreamOpener {
 
   /** Returns the channel to the session's manager. @throws ShoalError `unavailable` */
   manager(): RpcChannel {
+    return this.session().channel;
+  }
+
+  /** Like `manager`, with a signal that aborts when the session ends. */
+  session(): { readonly channel: RpcChannel; readonly signal: AbortSignal } {
     if (this.#session === undefined || this.#session.group.signal.aborted)
       throw new ShoalError('unavailable', 'this node has no session with a manager');
-    return this.#session.channel;
+    return { channel: this.#session.channel, signal: this.#session.group.signal };
   }
 
   async openStream(target: StreamTarget, signal: AbortSignal): Promise<ByteStream> {

@@ -1,0 +1,56 @@
+// What the standby of a pair does next.
+import { StandbyPhase } from '../../../proto/gen/objects.ts';
+import { hasLasted, isInUse, isLinked, type Action, type Member, type Plan } from './situation.ts';
+import { connect, fence, hasOldLink, restart } from './steps.ts';
+
+/** The head start of a home that has only lost the link. If it wins, its tasks keep running. */
+const headStartMs = 2_000;
+/** The same while another link of the group still stands, which shows that the home's machine is alive. */
+const longHeadStartMs = 15_000;
+
+/** @param group the group's copies, or undefined unless all are up */
+export function planStandby(member: Member, group: readonly Member[] | undefined): Plan {
+  const { resource, memory, role } = member;
+  if (isInUse(member)) return { actions: fence(member) };
+  if (resource.disk === 'Changing') return { actions: [] };
+  if (memory.owesRejoin === true) return { actions: [{ kind: 'rejoin' }], wait: 'managers' };
+  if (resource.disk === 'Diskless') return { actions: restart(member) };
+  if (group?.every(isPromotable) === true && isHomeLost(group))
+    return { actions: takeOver(member, group), wait: 'managers' };
+  if (hasOldLink(member))
+    return { actions: [{ kind: role.row.isInSync ? 'rejoin' : 'disconnect' }] };
+  if (resource.connection !== 'StandAlone')
+    return { actions: [], wait: isLinked(resource) ? undefined : 'peer' };
+  if (group?.every(isPromotable) === true) return { actions: [], wait: 'peer' };
+  // The row must say `behind` during a resync: if the link fails at its very end, this
+  // copy is `UpToDate` while the home writes on, and DRBD calls no handler.
+  if (memory.mayConnect !== true) return { actions: [{ kind: 'rejoin' }], wait: 'managers' };
+  return { actions: connect(member, !role.row.isDoubted), wait: 'peer' };
+}
+
+function isPromotable(member: Member): boolean {
+  const { row } = member.role;
+  const isAllowed = row.phase === StandbyPhase.standbyActive && row.isInSync && !row.isDoubted;
+  const isCurrent = member.resource.disk === 'UpToDate' && member.memory.owesRejoin !== true;
+  return isAllowed && isCurrent && !isInUse(member);
+}
+
+function isHomeLost(group: readonly Member[]): boolean {
+  return (
+    group.every((each) => hasLasted(each, each.memory.unlinkedAtMs, headStartMs)) ||
+    group.some(
+      (each) =>
+        each.role.isHomeAbandoned ||
+        each.memory.isPrepared === true ||
+        hasLasted(each, each.memory.unlinkedAtMs, longHeadStartMs),
+    )
+  );
+}
+
+function takeOver({ resource, memory }: Member, group: readonly Member[]): readonly Action[] {
+  if (group.every((each) => each.resource.connection === 'StandAlone'))
+    return [{ kind: 'promote' }];
+  // Without a quorum the link must stay open, because only its return releases the home's writes.
+  if (memory.isPrepared !== true) return [{ kind: 'prepare' }];
+  return resource.connection === 'StandAlone' ? [] : [{ kind: 'disconnect' }];
+}
