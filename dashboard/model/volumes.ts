@@ -1,5 +1,10 @@
 import type { Problem } from '../../proto/http/problems.ts';
-import { operationName, type ClusterVolume } from '../../proto/http/volumes.ts';
+import {
+  operationName,
+  standbyStateText,
+  type ClusterVolume,
+  type VolumeStandbyInfo,
+} from '../../proto/http/volumes.ts';
 import type { Live } from '../api/use-live.ts';
 import { bytes, capitalize } from './format.ts';
 import { type Health, problemHealth } from './health.ts';
@@ -14,11 +19,17 @@ const homeNotes = {
 } as const;
 
 /** Where the volume lives, what is being done to it, and where its other copies are. */
-export function volumeFacts({ Home, Operation, Copies }: ClusterVolume): readonly string[] {
+export function volumeFacts({
+  Home,
+  Standby,
+  Operation,
+  Copies,
+}: ClusterVolume): readonly string[] {
   const isBusy = Operation?.State === 'preparing' || Operation?.State === 'stopping';
   const others = Copies.filter(({ State }) => State !== 'home');
   return [
     Home && `home on ${Home.Node}${homeNotes[Home.State]}`,
+    Standby && `standby on ${Standby.Node} (${standbyStateText(Standby)})`,
     isBusy && `${operationName(Operation)}${Operation.To && ` to ${Operation.To}`} in progress`,
     ...others.slice(0, namedCopies).map(({ State, Node }) => `${State} copy on ${Node}`),
     others.length > namedCopies && `${others.length - namedCopies} more`,
@@ -47,6 +58,20 @@ export function volumeHealth(volume: ClusterVolume, problem: Problem | undefined
   return volume.Services.length > 0
     ? { tone: 'good', label: 'In use' }
     : { tone: 'idle', label: 'Unused' };
+}
+
+const standbyTones = {
+  creating: 'busy',
+  'in-sync': 'good',
+  behind: 'warn',
+  resyncing: 'busy',
+  waiting: 'bad',
+  removing: 'busy',
+} as const;
+
+export function standbyHealth(standby: VolumeStandbyInfo): Health {
+  const label = capitalize(standbyStateText(standby).replace('-', ' '));
+  return { tone: standbyTones[standby.State], label };
 }
 
 /** Moves and backups emit no events, so pages poll: often while one is in progress. */

@@ -2,7 +2,7 @@ import { useSignal } from '@preact/signals';
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
-import type { ClusterVolume } from '../../proto/http/volumes.ts';
+import { standbyStateText, type ClusterVolume } from '../../proto/http/volumes.ts';
 import { useRoute } from '../api/use-live.ts';
 import { useLoaded } from '../api/use-loaded.ts';
 import { Badge } from '../components/badge.tsx';
@@ -36,8 +36,8 @@ export function VolumesPage({ cluster }: { readonly cluster: Cluster }): VNode {
       volume,
       health: volumeHealth(volume, problems.get(`volume ${volume.Name}`)?.[0]),
     }))
-    .filter(({ volume: { Name, Home, Services }, health }) =>
-      matches(search.value, Name, Home?.Node ?? '', health.label, ...Services),
+    .filter(({ volume: { Name, Home, Standby, Services }, health }) =>
+      matches(search.value, Name, Home?.Node ?? '', Standby?.Node ?? '', health.label, ...Services),
     )
     .sort((left, right) => compareNames(left.volume.Name, right.volume.Name));
   return (
@@ -84,19 +84,26 @@ interface RowProps {
 }
 
 function VolumeRow({ cluster, volume, health, size }: RowProps): VNode {
-  const { Name, Home, Copies, Services, LastBackup } = volume;
+  const { Name, Home, Standby, Copies, Services, LastBackup } = volume;
   const place = Home?.Node ?? `on ${count(Copies.length, 'node')}`;
+  const standby = Standby && `standby on ${Standby.Node} (${standbyStateText(Standby)})`;
   return (
     <tr>
       <td class="name">
         <a href={namedHref('volumes', Name)}>{Name}</a>
-        <div class="detail narrow">{place}</div>
+        <div class="detail narrow">
+          {place}
+          {standby && ` · ${standby}`}
+        </div>
       </td>
       <td>
         <Badge health={health} />
       </td>
       <td class="figure">{size}</td>
-      <td class={Home ? 'wide name' : 'wide name muted'}>{place}</td>
+      <td class={Home ? 'wide name' : 'wide name muted'}>
+        {place}
+        {standby && <div class="detail">{standby}</div>}
+      </td>
       <td class="wide name">
         <ServiceLinks services={servicesNamed(cluster, Services)} />
       </td>

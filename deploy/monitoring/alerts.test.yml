@@ -399,6 +399,12 @@ tests:
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-unprotected", volume="pg"}
         values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-writes-held", volume="pg"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="standby-behind", volume="pg"}
+        values: 1x70
+      - series: shoal_problem_since_timestamp_seconds{host="m1", kind="volume-nearly-full", volume="pg"}
+        values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="backup-failed", volume="pg"}
         values: 1x70
       - series: shoal_problem_since_timestamp_seconds{host="m1", kind="backup-damaged", volume="pg"}
@@ -528,6 +534,24 @@ tests:
           - exp_labels: { severity: warning, kind: volume-unprotected, volume: pg }
             exp_annotations:
               summary: Volume pg needs attention (volume-unprotected). Run shoal status.
+      - alertname: ShoalVolumeNotWritable
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: critical, kind: volume-writes-held, volume: pg }
+            exp_annotations:
+              summary: Volume pg takes no writes (volume-writes-held). Run shoal status.
+      - alertname: ShoalStandbyNotReady
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: standby-behind, volume: pg }
+            exp_annotations:
+              summary: Volume pg may not survive the loss of a node (standby-behind). Run shoal status.
+      - alertname: ShoalVolumeNearlyFull
+        eval_time: 5m
+        exp_alerts:
+          - exp_labels: { severity: warning, kind: volume-nearly-full, volume: pg }
+            exp_annotations:
+              summary: Volume pg is nearly full. Run shoal status.
       - alertname: ShoalBackupDamaged
         eval_time: 5m
         exp_alerts:

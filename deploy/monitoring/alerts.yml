@@ -310,6 +310,27 @@ groups:
         annotations:
           summary: Volume {{ $labels.volume }} needs attention ({{ $labels.kind }}). Run shoal status.
 
+      - alert: ShoalVolumeNotWritable
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"volume-writes-held|volume-read-only"}[45s]))
+        for: 1m
+        labels: { severity: critical }
+        annotations:
+          summary: Volume {{ $labels.volume }} takes no writes ({{ $labels.kind }}). Run shoal status.
+
+      - alert: ShoalStandbyNotReady
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind=~"standby-behind|standby-failing|standby-unfit|standby-missing"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Volume {{ $labels.volume }} may not survive the loss of a node ({{ $labels.kind }}). Run shoal status.
+
+      - alert: ShoalVolumeNearlyFull
+        expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="volume-nearly-full"}[45s]))
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: Volume {{ $labels.volume }} is nearly full. Run shoal status.
+
       - alert: ShoalDataNotKept
         expr: max without (instance, host) (last_over_time(shoal_problem_since_timestamp_seconds{kind="volume-anonymous"}[45s]))
         for: 15m

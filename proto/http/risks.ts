@@ -33,6 +33,10 @@ export const riskKinds = {
     when: 'A cluster has two managers, or one manager among three or more nodes.',
     until: 'the number of managers changes',
   },
+  'volume-no-standby': {
+    when: "A service's volume has data on one node only, and the cluster could give it a standby: it has three managers, and the home and another suitable node have DRBD.",
+    until: 'the volume is removed',
+  },
   'tied-replicas': {
     when: 'Several replicas must run on one node only because of a writable copy that holds nothing but shipped files.',
     until: 'the service is removed',

@@ -202,3 +202,9 @@ export function replacedBytes(contents: readonly ReplacedContentInfo[]): number 
   const sizes = contents.flatMap(({ Size }) => Size ?? []);
   return sizes.length < contents.length ? undefined : sizes.reduce((sum, size) => sum + size, 0);
 }
+
+/** Such as `in-sync`, `resyncing 40%` or `waiting, holds writes`. */
+export function standbyStateText({ State, ResyncPercent, HoldsWrites }: VolumeStandbyInfo): string {
+  const progress = State === 'resyncing' && ResyncPercent !== undefined ? ` ${ResyncPercent}%` : '';
+  return State + progress + (HoldsWrites === true ? ', holds writes' : '');
+}

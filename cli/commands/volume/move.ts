@@ -46,7 +46,7 @@ export async function runVolumeMove(
   if (flags.detach === true) return;
   const volume = await followVolumeOperation(context, { name, operationId }, signal);
   say(`Moved ${Volumes.join(', ')} to ${To}.${stopText(volume)}`);
-  if (volume.Copies.some(({ Node }) => Node === From))
+  if (volume.Copies.some(({ Node, Kept }) => Node === From && Kept === undefined))
     say(`The old data stays on ${From} until "shoal volume prune".`);
 }
 

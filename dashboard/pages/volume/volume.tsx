@@ -1,7 +1,13 @@
 import type { VNode } from 'preact';
 import { useState } from 'preact/hooks';
 
-import { operationName, replacedBytes, type ClusterVolume } from '../../../proto/http/volumes.ts';
+import {
+  operationName,
+  replacedBytes,
+  type ClusterVolume,
+  type VolumeCopyInfo,
+  type VolumeStandbyInfo,
+} from '../../../proto/http/volumes.ts';
 import { type Live, useRoute } from '../../api/use-live.ts';
 import { useLoaded } from '../../api/use-loaded.ts';
 import { Badge } from '../../components/badge.tsx';
@@ -14,11 +20,12 @@ import { ServiceLinks } from '../../components/service-links.tsx';
 import { TimeAgo } from '../../components/time-ago.tsx';
 import { useFirst } from '../../components/use-first.tsx';
 import { type Cluster, servicesNamed } from '../../model/cluster.ts';
-import { capitalize } from '../../model/format.ts';
+import { bytes, capitalize } from '../../model/format.ts';
 import { hrefOf } from '../../model/route.ts';
 import {
   isOperating,
   sizeText,
+  standbyHealth,
   volumeFacts,
   volumeHealth,
   volumePollMs,
@@ -106,9 +113,37 @@ function Cards({ cluster, volume }: Omit<VolumeProps, 'measured'>): VNode {
         {Home && <BackupsCard name={name} />}
       </div>
       <div>
+        {volume.Standby && <StandbyCard cluster={cluster} standby={volume.Standby} />}
         <DetailsCard cluster={cluster} volume={volume} measured={measured} />
       </div>
     </div>
+  );
+}
+
+function StandbyCard({
+  cluster,
+  standby,
+}: {
+  readonly cluster: Cluster;
+  readonly standby: VolumeStandbyInfo;
+}): VNode {
+  const { Size, UsedPercent, Reason } = standby;
+  return (
+    <Card title="Standby">
+      <Facts
+        rows={{
+          Node: <NodeLink cluster={cluster} node={standby} />,
+          State: (
+            <>
+              <Badge health={standbyHealth(standby)} />
+              <div class="detail">{Reason}</div>
+            </>
+          ),
+          Reserved: `${bytes(Size)} on each node`,
+          Used: UsedPercent === undefined ? undefined : `${UsedPercent}%`,
+        }}
+      />
+    </Card>
   );
 }
 
@@ -137,11 +172,11 @@ function DetailsCard({ cluster, volume, measured }: VolumeProps): VNode {
 
 function CopiesCard({ cluster, volume, measured }: VolumeProps): VNode {
   const [copies, more] = useFirst(volume.Copies, 10);
-  const sized = new Map(measured.data?.Copies.map((copy) => [copy.NodeID, copy]));
+  const sized = new Map(measured.data?.Copies.map((copy) => [keyOf(copy), copy]));
   return (
     <Card title="Copies">
       {copies.length === 0 ? (
-        <Empty>No node has a copy.</Empty>
+        <Empty>{volume.Standby ? 'No node has mounted its copy.' : 'No node has a copy.'}</Empty>
       ) : (
         <table class="list">
           <thead>
@@ -154,14 +189,15 @@ function CopiesCard({ cluster, volume, measured }: VolumeProps): VNode {
           </thead>
           <tbody>
             {copies.map((copy) => {
-              const { Size, ChangedAt, Replaced } = sized.get(copy.NodeID) ?? copy;
+              const { Size, ChangedAt, Replaced } = sized.get(keyOf(copy)) ?? copy;
               const { tone, note } = standings[copy.State];
               return (
-                <tr key={copy.NodeID}>
+                <tr key={keyOf(copy)}>
                   <td class="name">
                     <NodeLink cluster={cluster} node={copy} />
                     <div class="detail">
-                      {note}
+                      {copy.Kept && copy.State === 'stale' ? 'no longer used' : note}
+                      {copy.Kept && ` · ${copy.Kept.Path}`}
                       {copy.Unreachable && ` · as last reported: ${copy.Unreachable}`}
                       {copy.Container && ` · container ${copy.Container} mounts it`}
                       {copy.Replaced &&
@@ -182,6 +218,10 @@ function CopiesCard({ cluster, volume, measured }: VolumeProps): VNode {
       {more}
     </Card>
   );
+}
+
+function keyOf({ NodeID, Kept }: VolumeCopyInfo): string {
+  return `${NodeID} ${Kept?.ID ?? ''}`;
 }
 
 /** A node that was removed has no page. */

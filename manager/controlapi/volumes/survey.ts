@@ -37,6 +37,8 @@ interface CopyQuery extends VolumeQuery {
   /** Undefined for all volumes. */
   readonly names: readonly string[] | undefined;
   readonly digest?: boolean;
+  /** See `volumeViews`. */
+  readonly withKept?: boolean;
 }
 
 /** Describes the volumes that `names` selects, after asking the nodes that may have them. */
@@ -50,7 +52,7 @@ export async function surveyVolumes(
   const { view } = parts.proposer;
   const nodes = names?.flatMap((name) => holdersOf(view, name)) ?? view.nodes();
   const answers = await askNodes(parts, nodes, query, signal);
-  return volumeViews(parts.proposer.view, answers, names);
+  return volumeViews(parts.proposer.view, answers, names, query.withKept);
 }
 
 /**
@@ -63,14 +65,15 @@ export async function surveyVolume(
     name,
     measure,
     also,
-  }: VolumeQuery & { readonly name: string; readonly also?: NodeRow | undefined },
+    withKept,
+  }: Omit<CopyQuery, 'names'> & { readonly name: string; readonly also?: NodeRow | undefined },
   signal: AbortSignal,
 ): Promise<Survey> {
   const { view } = parts.proposer;
   const row = volumeRow(view, name);
   const nodes = [...holdersOf(view, name), ...(also === undefined ? [] : [also])];
   const answers = await askNodes(parts, nodes, { names: [name], measure }, signal);
-  const [volume] = volumeViews(parts.proposer.view, answers, [name]);
+  const [volume] = volumeViews(parts.proposer.view, answers, [name], withKept);
   if (volume !== undefined) return { volume, row, answers };
   throw new ShoalError('notFound', `${describeVolume(name)} not found`);
 }

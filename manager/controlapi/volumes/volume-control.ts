@@ -50,7 +50,11 @@ export class VolumeControl implements VolumeApi {
         ? undefined
         : slotUsesOf(view, findService(viewFor(view, context), service));
     const names = slots && [...new Set(slots.flatMap(({ uses }) => uses.map(({ name }) => name)))];
-    const all = await surveyVolumes(this.#parts, { names, measure }, context.signal);
+    const all = await surveyVolumes(
+      this.#parts,
+      { names, measure, withKept: true },
+      context.signal,
+    );
     return all
       .filter(({ Name }) => ownsVolume(view, context.scope, Name))
       .map((volume) => withOwnServices(view, context, volume));
@@ -58,7 +62,7 @@ export class VolumeControl implements VolumeApi {
 
   async inspect(context: RequestContext, name: string, query: VolumeQuery): Promise<ClusterVolume> {
     const view = await this.#freshView(context);
-    const wanted = { ...query, name: cleanPath(name) };
+    const wanted = { ...query, name: cleanPath(name), withKept: true };
     if (!ownsVolume(view, context.scope, wanted.name))
       throw new ShoalError('notFound', `${describeVolume(wanted.name)} not found`);
     const { volume } = await surveyVolume(this.#parts, wanted, context.signal);
@@ -74,7 +78,11 @@ export class VolumeControl implements VolumeApi {
     const problems = volumeProblemsFor(view, context, all);
     if (!measure) return problems;
     const names = problems.filter(isChoice).map(({ Volume }) => Volume);
-    const volumes = await surveyVolumes(this.#parts, { names, measure }, context.signal);
+    const volumes = await surveyVolumes(
+      this.#parts,
+      { names, measure, withKept: true },
+      context.signal,
+    );
     return problems.map((problem) =>
       isChoice(problem)
         ? { ...problem, Copies: volumes.find(({ Name }) => Name === problem.Volume)?.Copies }

@@ -32,6 +32,9 @@ export type NodeAnswer = readonly CopyDetails[] | string;
 import { backupStatus } from './backup-views.ts';
 import { lacksData } from '../../../common/pure/vanished-data.ts';
 import { lostBackup } from '../../volumes/rules/lost-backup.ts';
+import { leftCopies } from '../../volumes/rules/standby/figures.ts';
+import { isPaired, pairReportOf } from '../../volumes/rules/standby/pairs.ts';
+import { leftCopyView, standbyView } from './standby-views.ts';
 
 const kindNames: Readonly<Record<VolumeOperationKind, VolumeOperationInfo['Kind']>> = {
   [VolumeOperationKind.operationMove]: 'move',
@@ -64,21 +67,29 @@ interface FoundCopy extends Pick<CopyDetails, 'usage' | 'activity'> {
 /**
  * Describes the volumes that have a home or a copy, in order of name: all, or those in `only`.
  * A node without an entry in `answers` contributes its last report.
+ * @param withKept adds the data that pairs have left, so that a node may have several copies
  */
 export function volumeViews(
   view: StoreView,
   answers: ReadonlyMap<string, NodeAnswer>,
   only: readonly string[] | undefined,
+  withKept = false,
 ): readonly ClusterVolume[] {
   const copies = Map.groupBy(
     view.nodes().flatMap((node) => copiesAt(node, answers.get(node.id))),
     ({ copy }) => copy.name,
   );
   const users = usersByVolume(view);
-  return [...new Set([...view.rows(Table.volumes).map(({ id }) => id), ...copies.keys()])]
+  const kept = Map.groupBy(withKept ? leftCopies(view) : [], ({ copy }) => copy.name);
+  const homed = view.rows(Table.volumes).map(({ id }) => id);
+  return [...new Set([...homed, ...copies.keys(), ...kept.keys()])]
     .filter((name) => only?.includes(name) ?? true)
     .toSorted()
-    .map((name) => volumeView(view, name, copies.get(name) ?? [], users.get(name) ?? []));
+    .map((name) => volumeView(view, name, copies.get(name) ?? [], users.get(name) ?? []))
+    .map((volume) => ({
+      ...volume,
+      Copies: [...volume.Copies, ...(kept.get(volume.Name) ?? []).map(leftCopyView)],
+    }));
 }
 
 function copiesAt(node: NodeRow, answer: NodeAnswer | undefined): readonly FoundCopy[] {
@@ -120,6 +131,7 @@ function volumeView(
 ): ClusterVolume {
   const row = volumeRow(view, name);
   const Copies = found
+    .filter(({ node }) => !isFormerHome(row, node))
     .map((each) => copyView(each, standing(row, each, users)))
     .toSorted((left, right) => (sortKey(left) < sortKey(right) ? -1 : 1));
   const counted = Copies.filter(({ State }) => row === undefined || State === 'home');
@@ -129,6 +141,7 @@ function volumeView(
   return {
     Name: name,
     Home: row && homeView(view, row, found.find(({ node }) => node.id === row.home.nodeId)?.copy),
+    Standby: row && standbyView(view, row),
     Policy: policyName(row, users),
     Services: [...new Set(users.map(({ service }) => service))].toSorted(),
     Size: isMeasured ? sizes.reduce((sum, size) => sum + size) : undefined,
@@ -137,6 +150,11 @@ function volumeView(
     LastBackup: Last && { ...Last, Unavailable: lostBackup(view, row)?.place },
     Verification,
   };
+}
+
+/** True for a standby that last reported as the home. Its copy is the pair's. */
+function isFormerHome(row: VolumeRow | undefined, node: NodeRow): boolean {
+  return row?.home.standby?.nodeId === node.id && pairReportOf(node, row)?.isServing === true;
 }
 
 function sortKey({ State, Node }: VolumeCopyInfo): string {
@@ -217,6 +235,8 @@ function homeState(
 ): VolumeHomeInfo['State'] {
   if (node === undefined) return 'removed';
   if (node.status.state === NodeState.nodeDown) return 'down';
+  // A pair is in the inventory only while it is mounted.
+  if (isPaired(row)) return pairReportOf(node, row)?.wait === 'copy-missing' ? 'missing' : 'ready';
   const isStillGone = row.home.vanishedAtMs > 0 && copy?.empty === true;
   if (copy === undefined || isStillGone || lacksData(row.home, copy)) return 'missing';
   return isMovedAway(row, copy) ? 'outdated' : 'ready';

@@ -2,6 +2,7 @@ import type { CollectedSpec, Sample } from '../../../common/ports/metrics.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { backupRepository } from '../../volumes/rules/backups.ts';
 import type { StoreView } from '../../store/view.ts';
+import { standbySamples } from './standby-samples.ts';
 
 const lastVolumeBackup: CollectedSpec = {
   name: 'shoal_volume_last_backup_timestamp_seconds',
@@ -28,8 +29,9 @@ const clusterVerified: CollectedSpec = {
   labels: [],
 };
 
-/** The series of backups. */
+/** The series of standbys and backups. */
 export function* volumeSamples(view: StoreView): Generator<Sample> {
+  for (const row of view.rows(Table.volumes)) yield* standbySamples(view, row);
   for (const { id: volume, backups } of view.rows(Table.volumes)) {
     if (backups?.success === undefined) continue;
     yield { spec: lastVolumeBackup, labels: { volume }, value: backups.success.atMs / 1000 };

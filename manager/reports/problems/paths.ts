@@ -62,10 +62,12 @@ function unreachable(view: StoreView, node: NodeRow, paths: readonly BrokenPath[
 
 function withoutTunnels(view: StoreView): readonly Finding[] {
   const port = wireGuardPort(dataPathPortOf(view));
+  const usesOf = ({ status }: NodeRow): string =>
+    `${status.description?.standby?.pairs.length ? 'standbys or ' : ''}encrypted networks`;
   return [...Map.groupBy(brokenTunnels(view), ({ node }) => node)].map(([node, paths]) => ({
     kind: 'node-unreachable',
     subject: nodeSubject(node),
-    cause: `node ${nodeName(node)} exchanges no traffic of encrypted networks with ${nodeList(paths.map(({ peer }) => peer))}: ${port}/udp (WireGuard) does not pass`,
+    cause: `node ${nodeName(node)} exchanges no traffic of ${usesOf(node)} with ${nodeList(paths.map(({ peer }) => peer))}: ${port}/udp (WireGuard) does not pass`,
     remedy: `${portRemedy(port)}; if it is open, run "shoal doctor"`,
   }));
 }

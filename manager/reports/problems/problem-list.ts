@@ -19,6 +19,7 @@ import { refusalFindings } from './refusals.ts';
 import { releaseFindings } from './releases.ts';
 import { repeatsServiceDown, routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
+import { standbyFindings } from './standbys.ts';
 import { volumeFindings } from './volumes.ts';
 import { outputIn } from '../../../common/pure/private-text.ts';
 import { groupFindings } from './groups.ts';
@@ -42,6 +43,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   networkFindings,
   certificateFindings,
   volumeFindings,
+  standbyFindings,
   notifierFindings,
 ];
 

@@ -38,6 +38,7 @@ import {
   volumeRow,
   slotsBoundTo,
 } from '../../volumes/rules/users.ts';
+import { leftCopies, type LeftCopy } from '../../volumes/rules/standby/figures.ts';
 import { taskCode } from '../../specs/task-code.ts';
 import { isAsleep, replicasOf } from '../../store/replicas.ts';
 import type { ServiceRow, TaskRow } from '../../store/rows.ts';
@@ -59,6 +60,7 @@ export function volumeProblems(view: StoreView, nowMs: number): readonly VolumeP
   const findings = [
     ...view.rows(Table.volumes).flatMap((row) => findingsOfVolume(view, row, nowMs)),
     ...services.flatMap((service) => findingsOfService(view, service)),
+    ...leftCopies(view).flatMap(givenUp),
     ...writerFindings(view, services),
   ];
   const distinct = new Map(findings.map((finding) => [finding.Message, finding]));
@@ -140,8 +142,20 @@ function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
       Kind: 'diverged',
       Volume: id,
       Message: `${describeVolume(id)} has a diverged copy on ${nodeName(node)}, which may hold writes that its home ${homeName(view, row)} lacks`,
-      Remedy: `save what you need from it, then run "shoal volume rm ${shellQuote(id)} --node ${nodeName(node)}"; to use that copy instead, run "shoal volume adopt ${shellQuote(id)} ${nodeName(node)}"`,
+      Remedy: `save what you need from it, then run "shoal volume rm ${shellQuote(id)} --node ${nodeName(node)}"${home.standby ? '' : `; to use that copy instead, run "shoal volume adopt ${shellQuote(id)} ${nodeName(node)}"`}`,
     }));
+}
+
+/** A pair's former copy with writes of its own. */
+function givenUp({ node, copy, standing }: LeftCopy): readonly Finding[] {
+  if (standing !== 'diverged' || !isReporting(node)) return [];
+  const [name, path] = [shellQuote(copy.name), shellQuote(copy.path)];
+  const read = copy.isImage
+    ? ` after "mount -o loop,ro,noload ${path} /mnt" there, unmount it`
+    : '';
+  const Message = `volume ${copy.name} has a diverged copy on ${nodeName(node)}, in ${copy.path}, which may hold writes that no other copy has`;
+  const Remedy = `save what you need from it${read}, then run "shoal volume rm ${name} --node ${nodeName(node)}"`;
+  return [{ Kind: 'diverged', Volume: copy.name, Message, Remedy }];
 }
 
 /** The copies from which the volume has failed over, until their node can say whether its task wrote to them. */

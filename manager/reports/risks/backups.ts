@@ -82,7 +82,8 @@ export function databaseAt(view: StoreView, { volume }: Coverage): string {
   return copyOn(homeNode(view, volume), volume.id)?.database ?? '';
 }
 
-function needsBackup(view: StoreView, { volume, exclusion, services }: Coverage): boolean {
+/** True for a volume with data that its user would miss. */
+export function needsBackup(view: StoreView, { volume, exclusion, services }: Coverage): boolean {
   const { id, home } = volume;
   if (exclusion && ['system', 'disposable', 'repository', 'lost'].includes(exclusion)) return false;
   if (home.vanishedAtMs > 0 || (isHostPath(id) && services.length === 0)) return false;

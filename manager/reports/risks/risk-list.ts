@@ -12,6 +12,7 @@ import { databaseRisks } from './databases.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 import { homelessRisks } from './homeless.ts';
 import { managerRisks } from './managers.ts';
+import { oneNodeRisks } from './one-node.ts';
 import { pauseRisks } from './pauses.ts';
 import { repositoryRisks } from './repository.ts';
 import { tiedReplicaRisks } from './tied-replicas.ts';
@@ -25,6 +26,7 @@ const checks: readonly ((sources: RiskSources) => readonly RiskFinding[])[] = [
   repositoryRisks,
   clusterBackupRisks,
   managerRisks,
+  oneNodeRisks,
   tiedReplicaRisks,
   pauseRisks,
 ];

@@ -4,12 +4,13 @@ import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import {
   operationName,
   replacedBytes,
+  standbyStateText,
   type ClusterVolume,
   type ReplacedContentInfo,
   type VolumeCopyInfo,
 } from '../../../../proto/http/volumes.ts';
 import { humanAgo } from '../../../render/age.ts';
-import { renderList } from '../../../render/format.ts';
+import { isPlainTable, renderList } from '../../../render/format.ts';
 import { renderTable } from '../../../render/table.ts';
 import { printable } from '../../../render/text.ts';
 import { verifiedText } from './volume-backups.ts';
@@ -24,17 +25,29 @@ const operationVerbs = {
   backup: 'backing up',
 } as const;
 
-/** The table of `volume ls`. */
+/** The table of `volume ls`. It has the column of standbys only if there is one. */
 export function renderVolumes(
   volumes: readonly ClusterVolume[],
   nowMs: number,
   format?: string,
 ): string {
+  const hasColumn = !isPlainTable(format) || volumes.some(({ Standby }) => Standby);
   return renderList(
-    ['Name', 'Home', 'Policy', 'Size', 'Services', 'OtherCopies', 'LastBackup', 'Verified'],
+    [
+      'Name',
+      'Home',
+      ...(hasColumn ? ['Standby'] : []),
+      'Policy',
+      'Size',
+      'Services',
+      'OtherCopies',
+      'LastBackup',
+      'Verified',
+    ],
     volumes.map((volume) => [
       volume.Name,
       homeText(volume) + (isOperating(volume) ? ` (${operationText(volume)})` : ''),
+      ...(hasColumn ? [standbyText(volume)] : []),
       volume.Policy || '-',
       sizeText(volume.Size),
       volume.Services.join(', ') || '-',
@@ -52,6 +65,7 @@ export function renderVolume(volume: ClusterVolume, nowMs: number): string {
   const facts = [
     ['Name', volume.Name],
     ['Home', homeText(volume)],
+    ...standbyFacts(volume),
     ['Policy', volume.Policy || '-'],
     ['Services', volume.Services.join(', ') || '-'],
     ['Size', sizeText(volume.Size)],
@@ -119,6 +133,20 @@ function homeText({ Home }: ClusterVolume): string {
   return `${Home.Node} (${Home.State === 'missing' ? 'no copy' : Home.State})`;
 }
 
+function standbyText({ Standby }: ClusterVolume): string {
+  return Standby === undefined ? '-' : `${Standby.Node} (${standbyStateText(Standby)})`;
+}
+
+function standbyFacts(volume: ClusterVolume): readonly (readonly [string, string])[] {
+  if (volume.Standby === undefined) return [];
+  const { Size, UsedPercent, Reason } = volume.Standby;
+  const used = UsedPercent === undefined ? '' : `, ${UsedPercent}% used`;
+  return [
+    ['Standby', standbyText(volume) + (Reason === undefined ? '' : `: ${Reason}`)],
+    ['Reserved', `${humanBytes(Size)} on each node${used}`],
+  ];
+}
+
 function otherCopiesText(copies: readonly VolumeCopyInfo[]): string {
   const texts = copies
     .filter(({ State }) => State !== 'home')
@@ -144,7 +172,8 @@ export function undoHint(name: string): string {
   return `The replaced content stays until "shoal volume prune". "shoal volume restore ${shellQuote(printable(name))} --undo" brings it back.\n`;
 }
 
-function copyNote({ Unreachable, Container, Activity }: VolumeCopyInfo): string {
+function copyNote({ Unreachable, Container, Activity, Kept }: VolumeCopyInfo): string {
+  if (Kept !== undefined) return `${Kept.Image ? 'ext4 image' : 'directory'} ${Kept.Path}`;
   if (Unreachable !== undefined) return `as last reported: ${Unreachable}`;
   return Activity?.Text ?? (Container === undefined ? '' : `container ${Container} mounts it`);
 }

@@ -1,0 +1,35 @@
+import type { VolumeCopyInfo, VolumeStandbyInfo } from '../../../proto/http/volumes.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { isDown, nodeName } from '../../volumes/rules/copies.ts';
+import { pairFigures, type LeftCopy } from '../../volumes/rules/standby/figures.ts';
+import { standbyName } from '../../volumes/rules/standby/pairs.ts';
+import { standbyState } from '../../volumes/rules/standby/state.ts';
+
+export function standbyView(view: StoreView, row: VolumeRow): VolumeStandbyInfo | undefined {
+  const [pair, found] = [row.home.standby, standbyState(view, row)];
+  if (pair === undefined || found === undefined) return undefined;
+  const { usedPercent, resyncPercent, holdsWrites } = pairFigures(view, row);
+  return {
+    NodeID: pair.nodeId,
+    Node: standbyName(view, row),
+    State: found.state,
+    Size: pair.sizeBytes,
+    UsedPercent: usedPercent,
+    ResyncPercent: resyncPercent,
+    HoldsWrites: holdsWrites || undefined,
+    Reason: found.reason || undefined,
+  };
+}
+
+export function leftCopyView({ node, copy, standing }: LeftCopy): VolumeCopyInfo {
+  return {
+    NodeID: node.id,
+    Node: nodeName(node),
+    State: standing,
+    Unreachable: isDown(node) ? 'it is down' : undefined,
+    Kept: { ID: copy.copyId, Path: copy.path, Image: copy.isImage },
+    Empty: false,
+    Size: copy.sizeBytes || undefined,
+  };
+}

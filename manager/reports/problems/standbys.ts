@@ -1,0 +1,116 @@
+// The problems of volumes with a standby. A pair that waits for a person is among the holds of volume-problems.ts.
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { Table } from '../../../proto/gen/objects.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { homeName, homeNode } from '../../volumes/rules/copies.ts';
+import { pairFigures } from '../../volumes/rules/standby/figures.ts';
+import { activeStandby, liveReports, standbyName } from '../../volumes/rules/standby/pairs.ts';
+import { standbyState, type StandbyState } from '../../volumes/rules/standby/state.ts';
+import { volumeSubject } from '../risks/finding.ts';
+import type { Finding, ProblemSources } from './finding.ts';
+import { takeoverObstacles } from './takeover.ts';
+
+const nearlyFullPercent = 85;
+/** How long a takeover, a hand-over or a mount may take. */
+const patienceMs = 60_000;
+const mebibyte = 1024 * 1024;
+
+type PairFinding = Omit<Finding, 'subject'>;
+
+export function standbyFindings(sources: ProblemSources): readonly Finding[] {
+  const { view } = sources;
+  return view.rows(Table.volumes).flatMap((row) => {
+    const state = standbyState(view, row);
+    if (state === undefined) return [];
+    return [
+      ...ofState(sources, row, state),
+      ...ofReports(view, row, state),
+      ...nearlyFull(view, row),
+      ...takeoverObstacles(view, row, state),
+    ].map((finding) => ({ ...finding, subject: volumeSubject(row.id) }));
+  });
+}
+
+function ofState(sources: ProblemSources, row: VolumeRow, found: StandbyState): PairFinding[] {
+  const { view } = sources;
+  const { state, reason, remedy } = found;
+  const { id, home } = row;
+  if (state === 'in-sync') return [];
+  if (state === 'waiting' || state === 'removing')
+    return remedy === '' ? unfinished(sources, row, found) : [];
+  if (state === 'creating') {
+    const cause = `volume ${id} does not get its standby, because ${reason}`;
+    return remedy === '' ? [] : [{ kind: 'standby-failing', cause, remedy }];
+  }
+  const { resyncPercent } = pairFigures(view, row);
+  const progress = resyncPercent === undefined ? '' : ` (${resyncPercent}%)`;
+  return [
+    {
+      kind: 'standby-behind',
+      cause: `volume ${id} has only one current copy, because ${reason}${progress}`,
+      remedy: remedy || 'keep both nodes running until "shoal volume ls" shows in-sync',
+      sinceMs: home.standby?.isInSync === false ? home.standby.sinceMs : undefined,
+    },
+  ];
+}
+
+/** A state that should have ended by itself. */
+function unfinished(
+  { view, nowMs }: ProblemSources,
+  row: VolumeRow,
+  { reason }: StandbyState,
+): PairFinding[] {
+  const { id, home, operation } = row;
+  const sinceMs = Math.max(
+    home.sinceMs,
+    homeNode(view, row)?.updatedAtMs ?? 0,
+    operation?.stoppedAtMs ?? 0,
+    operation?.endedAtMs ?? 0,
+  );
+  if (nowMs - sinceMs < patienceMs || pairFigures(view, row).holdsWrites) return [];
+  const cause = `volume ${id} is still unavailable: ${reason || 'its standby is being removed'}`;
+  const remedy = `see "journalctl -u shoal" on ${homeName(view, row)} and ${standbyName(view, row)}`;
+  return [{ kind: 'volume-waiting', cause, remedy, sinceMs }];
+}
+
+/** What the nodes report, unless the state's reason has it. */
+function ofReports(view: StoreView, row: VolumeRow, { reason }: StandbyState): PairFinding[] {
+  const { home, standby } = liveReports(view, row);
+  const [here, there] = [homeName(view, row), standbyName(view, row)];
+  const findings: PairFinding[] = [];
+  if (home?.holdsWrites === true)
+    findings.push({
+      kind: 'volume-writes-held',
+      cause: `every write to volume ${row.id} waits, because ${here} has lost its standby on ${there} and may not write alone yet`,
+      remedy: `writes continue once ${here} reaches ${there} or a majority of the managers; see "shoal doctor"`,
+    });
+  for (const [name, report] of [
+    [here, home],
+    [there, standby],
+  ] as const) {
+    if (report === undefined || report.error === '' || reason.includes(report.error)) continue;
+    findings.push({
+      kind: 'standby-failing',
+      cause: `the copy of volume ${row.id} on ${name} has an error: ${report.error}`,
+      remedy: `see "journalctl -u shoal" and "dmesg" on ${name}; the node retries by itself`,
+    });
+  }
+  return findings;
+}
+
+function nearlyFull(view: StoreView, row: VolumeRow): PairFinding[] {
+  const pair = activeStandby(row);
+  const { usedPercent = 0 } = pairFigures(view, row);
+  if (pair === undefined || usedPercent < nearlyFullPercent) return [];
+  const bytes = liveReports(view, row).home?.sizeBytes || pair.sizeBytes;
+  const mebibytes = Math.ceil((1.5 * pair.sizeBytes) / mebibyte);
+  const size = mebibytes < 1024 ? `${mebibytes}M` : `${Math.ceil(mebibytes / 1024)}G`;
+  const cause = `volume ${row.id} has used ${usedPercent}% of its ${humanBytes(bytes)}`;
+  const remedy =
+    bytes < pair.sizeBytes
+      ? `it grows to ${humanBytes(pair.sizeBytes)} once both nodes are connected and have reserved the space`
+      : `run "shoal volume standby grow ${shellQuote(row.id)} ${size}"`;
+  return [{ kind: 'volume-nearly-full', cause, remedy }];
+}

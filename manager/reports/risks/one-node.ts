@@ -1,0 +1,35 @@
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { NodeRole } from '../../../proto/gen/specs.ts';
+import { hasFeature } from '../../store/levels.ts';
+import { whyNoCopy, whyNotStandby } from '../../volumes/placement/standby-node.ts';
+import { copyOn, homeNode, nodeName } from '../../volumes/rules/copies.ts';
+import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
+import { isHostPath } from '../../volumes/rules/policy.ts';
+import { needsBackup } from './backups.ts';
+import { aboutVolume, type RiskFinding, type RiskSources } from './finding.ts';
+import { managersMin } from './managers.ts';
+
+/** Volumes whose services stop with their home, in a cluster that could give them a standby. */
+export function oneNodeRisks({ view, volumes }: RiskSources): readonly RiskFinding[] {
+  const managers = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
+  if (!hasFeature(view, 'standbys') || managers.length < managersMin) return [];
+  const able = view.nodes().filter((node) => whyNoCopy(view, node, 0) === undefined);
+  return volumes.flatMap((one) => {
+    const { volume, services } = one;
+    const [home, service] = [homeNode(view, volume), services[0]];
+    if (home === undefined || service === undefined || !able.includes(home)) return [];
+    if (volume.home.standby !== undefined || !needsBackup(view, one)) return [];
+    // An unchanged copy of shipped files fails over without a standby.
+    if (copyOn(home, volume.id)?.isReplaceable === true) return [];
+    const tied = tiedVolumes(view, volume);
+    if (tied.some(({ id }) => isHostPath(id))) return [];
+    if (able.every((node) => whyNotStandby(view, tied, [], node) !== undefined)) return [];
+    const names = tied.filter((row) => !row.home.standby).map(({ id }) => shellQuote(id));
+    return {
+      kind: 'volume-no-standby',
+      ...aboutVolume(volume),
+      cause: `volume ${volume.id} is only on ${nodeName(home)}, so service ${service.current.spec.name} is down while that node is`,
+      remedy: `a standby on a second node takes over, but is experimental and slows writes: run "shoal volume standby add ${names.join(' ')} --size SIZE"`,
+    };
+  });
+}
