@@ -95,8 +95,7 @@ export const services: TableDescription<ServiceRow, Service> = {
       versionProperty: 'lifecycleVersion',
       levelOf: (value: ServiceLifecycle) =>
         levelNeeded({
-          standbys: (spec.volumes?.standbys.size ?? 0) > 0,
-    trafficRollouts: value.traffic !== undefined,
+          trafficRollouts: value.traffic !== undefined,
           statusCodes: value.isHeld || value.imageFault !== '' || value.failedTaskId !== '',
           clientVerdicts:
             value.traffic?.canary?.takesAll === true ||
@@ -261,6 +260,7 @@ function specLevel(spec: ServiceSpec): number {
     sharedContainers: spec.operatorShares || hasSharesOrHooks(spec.task),
     singleWriters: spec.volumes?.isDeclared === true,
     stackTokens: spec.barredProxies.length > 0,
+    standbys: (spec.volumes?.standbys.size ?? 0) > 0,
     trafficRollouts: spec.rollout !== undefined,
     volumes: spec.volumes !== undefined || spec.operatorVolumes.length > 0,
     wideIntegers: hasWideInteger(spec),
