@@ -1400,6 +1400,8 @@ export interface RestoreVolumeJob {
   readonly replacedId: string;
   /** Stages an empty directory instead of the snapshot, for `LoadDumpJob`. */
   readonly asEmpty: boolean;
+  /** If set, the node refuses unless it has mounted this pair. */
+  readonly pairId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1417,6 +1419,7 @@ export function newRestoreVolumeJob(fields: Partial<RestoreVolumeJob> = {}): Res
     onlyEmpty: fields.onlyEmpty ?? false,
     replacedId: fields.replacedId ?? '',
     asEmpty: fields.asEmpty ?? false,
+    pairId: fields.pairId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1444,10 +1447,11 @@ export function writeRestoreVolumeJob(writer: Writer, value: RestoreVolumeJob): 
   if (value.onlyEmpty) writer.bool(1280, value.onlyEmpty);
   if (value.replacedId !== '') writer.string(1522, value.replacedId);
   if (value.asEmpty) writer.bool(1760, value.asEmpty);
+  if (value.pairId !== '') writer.string(2642, value.pairId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220];
+const restoreVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 160, 190, 220, 330];
 
 export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
   const value: Draft<RestoreVolumeJob> = {
@@ -1461,6 +1465,7 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
     onlyEmpty: false,
     replacedId: '',
     asEmpty: false,
+    pairId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1496,6 +1501,9 @@ export function readRestoreVolumeJob(reader: Reader): RestoreVolumeJob {
       case 1760:
         value.asEmpty = reader.bool('asEmpty');
         break;
+      case 2642:
+        value.pairId = reader.string('pairId');
+        break;
       default:
         unknown = reader.skip(tag, restoreVolumeJobFields, unknown);
     }
@@ -1514,6 +1522,7 @@ export interface ImportVolumeJob {
   readonly sizeBytes: number;
   /** Keeps devices, extended attributes, and the setuid and setgid bits of files. */
   readonly keepsPrivileges: boolean;
+  readonly pairId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -1527,6 +1536,7 @@ export function newImportVolumeJob(fields: Partial<ImportVolumeJob> = {}): Impor
     onlyEmpty: fields.onlyEmpty ?? false,
     sizeBytes: fields.sizeBytes ?? 0,
     keepsPrivileges: fields.keepsPrivileges ?? false,
+    pairId: fields.pairId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -1550,10 +1560,11 @@ export function writeImportVolumeJob(writer: Writer, value: ImportVolumeJob): vo
   if (value.onlyEmpty) writer.bool(32, value.onlyEmpty);
   if (value.sizeBytes !== 0) writer.uint64(40, value.sizeBytes, 'ImportVolumeJob.sizeBytes');
   if (value.keepsPrivileges) writer.bool(48, value.keepsPrivileges);
+  if (value.pairId !== '') writer.string(2642, value.pairId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const importVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6];
+const importVolumeJobFields: readonly number[] = [1, 2, 3, 4, 5, 6, 330];
 
 export function readImportVolumeJob(reader: Reader): ImportVolumeJob {
   const value: Draft<ImportVolumeJob> = {
@@ -1563,6 +1574,7 @@ export function readImportVolumeJob(reader: Reader): ImportVolumeJob {
     onlyEmpty: false,
     sizeBytes: 0,
     keepsPrivileges: false,
+    pairId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -1585,6 +1597,9 @@ export function readImportVolumeJob(reader: Reader): ImportVolumeJob {
         break;
       case 48:
         value.keepsPrivileges = reader.bool('keepsPrivileges');
+        break;
+      case 2642:
+        value.pairId = reader.string('pairId');
         break;
       default:
         unknown = reader.skip(tag, importVolumeJobFields, unknown);

@@ -2520,6 +2520,8 @@ export interface VolumeCopy {
   readonly isOnlyShipped: boolean;
   /** Also, no shipped path is missing or differs in content, and not all files are empty. Such a copy fails over. */
   readonly isReplaceable: boolean;
+  /** The copy is the mounted file system of a pair. */
+  readonly isPair: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -2537,6 +2539,7 @@ export function newVolumeCopy(fields: Partial<VolumeCopy> = {}): VolumeCopy {
     hasOwnFiles: fields.hasOwnFiles ?? false,
     isOnlyShipped: fields.isOnlyShipped ?? false,
     isReplaceable: fields.isReplaceable ?? false,
+    isPair: fields.isPair ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -2568,10 +2571,11 @@ export function writeVolumeCopy(writer: Writer, value: VolumeCopy): void {
   if (value.hasOwnFiles) writer.bool(1064, value.hasOwnFiles);
   if (value.isOnlyShipped) writer.bool(1120, value.isOnlyShipped);
   if (value.isReplaceable) writer.bool(1128, value.isReplaceable);
+  if (value.isPair) writer.bool(2640, value.isPair);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeCopyFields: readonly number[] = [1, 2, 3, 4, 130, 131, 132, 133, 140, 141];
+const volumeCopyFields: readonly number[] = [1, 2, 3, 4, 130, 131, 132, 133, 140, 141, 330];
 
 export function readVolumeCopy(reader: Reader): VolumeCopy {
   const value: Draft<VolumeCopy> = {
@@ -2585,6 +2589,7 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
     hasOwnFiles: false,
     isOnlyShipped: false,
     isReplaceable: false,
+    isPair: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -2622,6 +2627,9 @@ export function readVolumeCopy(reader: Reader): VolumeCopy {
         break;
       case 1128:
         value.isReplaceable = reader.bool('isReplaceable');
+        break;
+      case 2640:
+        value.isPair = reader.bool('isPair');
         break;
       default:
         unknown = reader.skip(tag, volumeCopyFields, unknown);
@@ -6223,6 +6231,10 @@ export interface VolumeHome {
   readonly standby: VolumeStandby | undefined;
   /** The latest copies that left the pair without a write of their own. Any other `KeptCopy` is diverged. */
   readonly staleCopyIds: readonly string[];
+  /** Those of them that the leader deletes: of a failed conversion, or of a volume that is being removed. */
+  readonly discardedCopyIds: readonly string[];
+  /** The latest images without whose data an admin has let the volume continue. */
+  readonly givenUpCopyIds: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6241,6 +6253,8 @@ export function newVolumeHome(fields: Partial<VolumeHome> = {}): VolumeHome {
     vanishedUnused: fields.vanishedUnused ?? false,
     standby: fields.standby,
     staleCopyIds: fields.staleCopyIds ?? noItems,
+    discardedCopyIds: fields.discardedCopyIds ?? noItems,
+    givenUpCopyIds: fields.givenUpCopyIds ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6273,10 +6287,12 @@ export function writeVolumeHome(writer: Writer, value: VolumeHome): void {
     writer.finish(mark);
   }
   for (const item of value.staleCopyIds) writer.string(2410, item);
+  for (const item of value.discardedCopyIds) writer.string(2522, item);
+  for (const item of value.givenUpCopyIds) writer.string(2642, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301];
+const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301, 315, 330];
 
 export function readVolumeHome(reader: Reader): VolumeHome {
   const value: Draft<VolumeHome> = {
@@ -6291,6 +6307,8 @@ export function readVolumeHome(reader: Reader): VolumeHome {
     vanishedUnused: false,
     standby: undefined,
     staleCopyIds: noItems,
+    discardedCopyIds: noItems,
+    givenUpCopyIds: noItems,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6331,6 +6349,12 @@ export function readVolumeHome(reader: Reader): VolumeHome {
       }
       case 2410:
         value.staleCopyIds = reader.added('staleCopyIds', value.staleCopyIds, reader.string('staleCopyIds'));
+        break;
+      case 2522:
+        value.discardedCopyIds = reader.added('discardedCopyIds', value.discardedCopyIds, reader.string('discardedCopyIds'));
+        break;
+      case 2642:
+        value.givenUpCopyIds = reader.added('givenUpCopyIds', value.givenUpCopyIds, reader.string('givenUpCopyIds'));
         break;
       default:
         unknown = reader.skip(tag, volumeHomeFields, unknown);

@@ -13,6 +13,7 @@ import type { StoreView } from '../../store/view.ts';
 import type { OperationRunner } from '../operation.ts';
 import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
 import { snapshotsBefore, snapshotText } from './shrunk-snapshot.ts';
+import { restoredPair } from './pair-restore.ts';
 
 const stageRetryMs = 10_000;
 /** Long, because a swap whose response was lost may have happened, and only a repetition tells. */
@@ -36,7 +37,8 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
     // An import has staged its files before the operation began.
     const isImport = run.operation.importSource !== '';
     const onlyEmpty = isImport && !overwrite;
-    for (const { id: name, home } of run.volumes) {
+    for (const row of run.volumes) {
+ const { id: name, home } = row;
       const { view } = parts.proposer;
       const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
       const jobs =
@@ -57,6 +59,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
         onlyEmpty,
         replacedId,
         asEmpty: false,
+        pairId: restoredPair(row, nodeId)?.pairId ?? '',
         ...dumpTarget(view, name, operationId),
       };
       try {
