@@ -17,6 +17,7 @@ import { Scheduler } from './scheduler/scheduler.ts';
 import type { Decider } from './store/decider.ts';
 import { GroupDecider } from './volumes/placement/group-decider.ts';
 import { MeshDecider } from './mesh/mesh-decider.ts';
+import { StandbyLabelDecider } from './volumes/placement/standby-label-decider.ts';
 
 /**
  * Creates the deciders for one leader term, in the order in which they receive each store event.
@@ -31,6 +32,7 @@ export function standardDeciders(
     new GlobalDecider(),
     new JobDecider(),
     new VolumeDecider(),
+    new StandbyLabelDecider(),
     new UpdateDecider(hasRoom, traffic, images),
     new Allocator(),
     scheduler,

@@ -20,7 +20,7 @@ interface LabelGroup<Feature> extends Pick<LabelDescription, 'replacesTasks' | '
   /** The key in `featureLevel` of the cluster level that the labels need. */
   readonly feature: Feature;
   /** What carries the labels; a service by default. */
-  readonly on?: 'service or container' | 'container' | 'node' | 'cluster';
+  readonly on?: 'service or container' | 'container' | 'node' | 'cluster' | 'volume';
   /** True if the feature's parser checks the values. Otherwise admission checks the allowed words. */
   readonly hasParser?: true;
   readonly labels: Readonly<Record<string, LabelDescription>>;
@@ -154,6 +154,12 @@ const groups = {
       policy: { name: 'shoal.volumes', values: ['exclusive', 'shared', 'per-node'] },
       paths: { name: 'shoal.volumes.paths', values: 'bind-mounted paths, separated by commas' },
     },
+  },
+  standbys: {
+    page: 'standby.md',
+    feature: 'standbys',
+    on: 'volume',
+    labels: { size: { name: 'shoal.standby', values: 'a size from 64M to 1T, such as 20G' } },
   },
   imageVolumes: {
     page: 'deploy.md#what-a-container-keeps',
@@ -404,6 +410,7 @@ export const HookLabel: Names<'hooks'> = namesOf('hooks');
 export const ComposeLabel: Names<'compose'> = namesOf('compose');
 export const VerbLabel: Names<'verbs'> = namesOf('verbs');
 export const disposableLabel: string = groups.imageVolumes.labels.disposable.name;
+export const standbyLabel: string = groups.standbys.labels.size.name;
 export const groupLabel: string = groups.placementGroups.labels.group.name;
 export const filesLabel: string = groups.files.labels.files.name;
 export const ownersLabel: string = groups.owners.labels.owners.name;
@@ -420,7 +427,9 @@ export const knownLabels: readonly KnownLabel[] = Object.values<Group>(groups).f
 
 /** The labels that a service may carry, by name. */
 export const serviceLabels: ReadonlyMap<string, KnownLabel> = new Map(
-  knownLabels.filter(({ on }) => on !== 'node' && on !== 'cluster').map((one) => [one.name, one]),
+  knownLabels
+    .filter(({ on }) => on !== 'node' && on !== 'cluster' && on !== 'volume')
+    .map((one) => [one.name, one]),
 );
 
 function namesOf<Key extends keyof Groups>(key: Key): Names<Key> {

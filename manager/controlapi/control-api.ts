@@ -106,6 +106,9 @@ import { unreportedLosses, withEmptyStarts } from './volumes/empty-start.ts';
 import { ClusterRestoreControl } from './volumes/cluster-restore-control.ts';
 import { viewFor } from './scope/scoped-view.ts';
 import { submitInScope } from './limits/service-request.ts';
+import { newSizes } from './services/standbys.ts';
+import { StandbyControl } from './volumes/standby-control.ts';
+import { checkDataFits } from './volumes/standby-fit.ts';
 
 export interface ControlApiParts
   extends ManagersSeen, DaemonFacts, TrafficParts, Pick<StackParts, 'pendingView'> {
@@ -164,6 +167,7 @@ export class ControlApi implements ClusterApi {
   readonly history: HistoryControl;
   readonly volumes: VolumeControl;
   readonly volumeMoves: VolumeMoveControl;
+  readonly standbys: StandbyControl;
   readonly clusterRestore: ClusterRestoreControl;
   readonly volumeBackups: BackupControl;
   readonly volumeArchives: ArchiveControl;
@@ -190,6 +194,7 @@ export class ControlApi implements ClusterApi {
     this.history = new HistoryControl(parts, this);
     this.usage = new UsageControl(parts, (nodeId) => this.channelTo(nodeId));
     this.volumes = new VolumeControl({ ...parts, channelTo: (nodeId) => this.channelTo(nodeId) });
+    this.standbys = new StandbyControl({ ...parts, channelTo: (id) => this.channelTo(id) });
     this.volumeMoves = new VolumeMoveControl(parts, parts.newServiceId, parts.wallMs);
     this.clusterRestore = new ClusterRestoreControl(parts);
     this.volumeBackups = new BackupControl(parts, this);
@@ -313,6 +318,8 @@ export class ControlApi implements ClusterApi {
     const hasMounts = 'spec' in request && (request.spec.task?.container?.mounts.length ?? 0) > 0;
     const tried = hasMounts && attempt(() => admitService(seen, request, parts));
     const channelTo: ClusterApi['channelTo'] = (id) => this.channelTo(id);
+    if (tried && 'spec' in tried)
+      await checkDataFits({ ...context, channelTo, view: seen }, newSizes(seen, tried.spec));
     const losses =
       tried && 'spec' in tried
         ? await unreportedLosses({ channelTo }, seen, [tried.spec], context.signal)

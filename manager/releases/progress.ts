@@ -15,6 +15,7 @@ import type { StoreView } from '../store/view.ts';
 import { conditionOf, done, failed, ready, type Condition } from './condition.ts';
 import { isFailedOneShot, patienceIn, type Patience } from './patience.ts';
 import { isMember, partsOf, serviceOfPart } from './stack.ts';
+import { standbyCondition } from './standby-progress.ts';
 
 /** Bounds what a verdict adds to the stack's row. */
 const causeLengthMax = 1000;
@@ -62,10 +63,12 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
     const judgement = hasSpec
       ? judge(view, { part, service, runsJobs, isRequired, needsEngine, patience, nowMs })
       : undefined;
+    const ofStandbys =
+      service && judgement && standbyCondition(view, service, judgement, { ...release, nowMs });
     const condition =
       isWritten && isUndone(part, service)
         ? failed('release-step', 'someone rolled it back during the release')
-        : judgement;
+        : (ofStandbys ?? judgement);
     // A release that changes nothing else exists to judge this service.
     const isExcused =
       release.hasFallback &&
@@ -73,7 +76,9 @@ export function progressOf(view: StoreView, release: Release, nowMs: number): Pa
       !isRequired &&
       (condition?.state === 'failed' || (isUnchanged && condition?.state === 'starting')) &&
       isFailedOneShot(view, part, release.startedAtMs);
-    const isNeeded = !isExcused && isNeededBy(demands.get(name) ?? [], service, condition);
+    const isNeeded =
+      ofStandbys !== undefined ||
+      (!isExcused && isNeededBy(demands.get(name) ?? [], service, condition));
     judged.set(name, { part, service, condition, awaits, isNeeded, isExcused });
   }
   return [...judged.values()];

@@ -12,12 +12,14 @@ import { isMember, partsOf, serviceOfPart } from './stack.ts';
 import { trySchedule } from './trial.ts';
 import { groupNodeOf } from '../volumes/rules/group-node.ts';
 import { asId } from '../../common/pure/ids.ts';
+import { sizesIn } from '../volumes/rules/standby/wanted.ts';
 
 /**
  * Gives the new volumes that several services share one home, before the release writes its first
  * spec. The scheduler sees one task at a time: it could put two volumes on two nodes although a
  * later service mounts both, or choose a node on which that service does not fit. A host path whose
- * node is known gets its home here too, because no node reports it.
+ * node is known gets its home here too, because no node reports it. So does a volume that is to get
+ * a standby, whose home the plan has named.
  */
 export function nextSharedHomes(
   view: StoreView,
@@ -35,13 +37,15 @@ export function nextSharedHomes(
   });
   const changed = partsOf(view, release).filter(({ before }) => before !== undefined);
   const replacedIds = new Set(changed.flatMap((part) => serviceOfPart(view, part)?.id ?? []));
+  const labelled = sizesIn(services.map(({ spec }) => spec));
   for (const { sharesNodeWith, volumes, home, node } of trySchedule(
     view,
     services,
     replacedIds,
   ).values()) {
     const isKnownPath = node !== undefined && volumes.some(isHostPath);
-    if (home === undefined || (sharesNodeWith.length === 0 && !isKnownPath)) continue;
+    const isPlanned = isKnownPath || volumes.some((name) => labelled.has(name));
+    if (home === undefined || (sharesNodeWith.length === 0 && !isPlanned)) continue;
     const homeless = volumes.filter((name) => volumeRow(view, name) === undefined);
     const kinds = homeless.map((name) => adoptionOf(view, name).kind);
     // A volume that has data somewhere is left to adoption, and so is a group whose node a person must choose.

@@ -27,6 +27,8 @@ import { homesAround, writingNodes } from './host-paths.ts';
 import { nodesForPaths, nodesWithData, splitText, type PathSurvey } from './path-survey.ts';
 import { withDemand } from '../scheduler/fit-together.ts';
 import { optOutText } from '../volumes/rules/group-splits.ts';
+import { whyNoCopy } from '../volumes/placement/standby-node.ts';
+import { sizesIn } from '../volumes/rules/standby/wanted.ts';
 
 /** Replicas of one service that the trial places. */
 const replicasMax = 1000;
@@ -102,7 +104,8 @@ export function trySchedule(
     const { members, volumes, node, warnings, paths, found } = group;
     const moves = node !== undefined && mustMove(node, group);
     const anchor = moves ? undefined : node;
-    const { choices, error = group.error } = choicesOf(group, { anchor, loads, replaced, survey });
+    const open = choicesOf(group, { anchor, loads, replaced, survey });
+    const [choices, error] = [withDrbd(view, group, open.choices), open.error ?? group.error];
     const best = bestAttempt(view, { members, choices: withinGroup(view, group, choices), loads });
     loads = best.loads;
     const home = best.errors.size === 0 ? best.home : undefined;
@@ -144,6 +147,17 @@ type Choices = readonly (NodeRow | undefined)[];
 function eligibleAmong(choices: Choices, { members, volumes }: Group): TrialOutcome['eligible'] {
   if (volumes.length === 0) return undefined;
   return choices.flatMap((node) => (node && suits(node, members) ? node.id : []));
+}
+
+/** Narrows the choices to the nodes that can hold the group's standbys. If none can, the plan says why. */
+function withDrbd(view: StoreView, { members }: Group, choices: Choices): Choices {
+  const sizes = [...sizesIn(members.map(({ spec }) => spec)).values()];
+  if (sizes.length === 0) return choices;
+  const bytes = sizes.reduce((sum, size) => sum + size, 0);
+  const able = choices.filter(
+    (node) => node && suits(node, members) && whyNoCopy(view, node, bytes) === undefined,
+  );
+  return able.length > 0 ? able : choices;
 }
 
 /** Narrows the choices to the node of the placement group, unless the data is on another. */

@@ -4,10 +4,12 @@ import {
   encodeTaskSpec,
   newEndpointSpec,
   type FileReference,
+  type Mount,
   type ServiceSpec,
   type TaskSpec,
 } from '../../proto/gen/specs.ts';
 import { compareText } from '../store/order.ts';
+import { standbyLabel } from '../../common/pure/labels.ts';
 
 /** True when two task specs define the same container, so that a running task serves for both. */
 export function isSameContainer(one: TaskSpec | undefined, other: TaskSpec | undefined): boolean {
@@ -31,17 +33,26 @@ function endpointBytes(spec: ServiceSpec): Uint8Array {
 }
 
 /**
- * Encodes the parts of a task spec that define its container: everything except placement and
- * registry credentials.
+ * Encodes the parts of a task spec that define its container: everything except placement,
+ * registry credentials and the sizes of standbys.
  */
 function workBytes(task: TaskSpec): Uint8Array {
   const container = task.container && {
     ...task.container,
     registryAuth: '',
+    mounts: withoutStandbyLabels(task.container.mounts),
     secrets: byTarget(task.container.secrets),
     configs: byTarget(task.container.configs),
   };
   return encodeTaskSpec({ ...task, container, placement: undefined });
+}
+
+export function withoutStandbyLabels(mounts: readonly Mount[]): readonly Mount[] {
+  return mounts.map((mount) => {
+    if (!mount.volumeLabels.has(standbyLabel)) return mount;
+    const others = [...mount.volumeLabels].filter(([name]) => name !== standbyLabel);
+    return { ...mount, volumeLabels: new Map(others) };
+  });
 }
 
 /**

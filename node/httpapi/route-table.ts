@@ -45,6 +45,7 @@ import { volumeBackupRoutes } from './routes/volume-backups.ts';
 import { volumeRoutes } from './routes/volumes.ts';
 import { treeRoutes } from './routes/trees.ts';
 import { volumeRemovalRoute } from './routes/volume-removal.ts';
+import { standbyRoutes } from './routes/standbys.ts';
 
 /** Every route that Shoal serves itself, each with the role that it needs. */
 export function allRoutes(
@@ -93,6 +94,7 @@ export function allRoutes(
     ...imageRoutes(parts),
     ...buildRoutes(parts),
     ...volumeRoutes(parts),
+    ...standbyRoutes(parts),
     ...volumeArchiveRoutes(parts),
     volumeRemovalRoute(parts, engine),
     ...volumeBackupRoutes(parts),

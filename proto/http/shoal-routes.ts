@@ -44,6 +44,7 @@ import type { VolumeProblem } from './volume-problem.ts';
 import type * as volumes from './volumes.ts';
 import type { CancelledRestore, UndoRequest, UndoResponse } from './volume-restores.ts';
 import type { ServiceCondition } from './conditions.ts';
+import type { StandbyChange, StandbyRequest } from './standbys.ts';
 
 /**
  * `Response` is JSON, except that `void` is no content, `Uint8Array` is raw bytes, and `AsyncIterable` is one JSON value per line.
@@ -332,6 +333,14 @@ export const shoalRoutes = {
   >,
   /** Begins or cancels a move. The volume's `Operation` shows its progress. */
   'POST /shoal/volumes/move': operator as Post<VolumeMoveRequest, VolumeMove>,
+  /** Gives volumes a standby of `Size` bytes. Their `Operation` shows the progress. */
+  'POST /shoal/volumes/standby/add': admin as Post<StandbyRequest, StandbyChange>,
+  /** Enlarges volumes that have a standby to `Size` bytes. */
+  'POST /shoal/volumes/standby/grow': admin as Post<StandbyRequest, StandbyChange>,
+  /** Makes volumes with a standby plain volumes again. */
+  'POST /shoal/volumes/standby/remove': admin as Post<StandbyRequest, StandbyChange>,
+  /** Makes the copy on `Node` count although it may lack acknowledged writes. */
+  'POST /shoal/volumes/standby/promote': admin as Post<StandbyRequest, StandbyChange>,
   /** Deletes a volume, or only its copy on `Node`. */
   'POST /shoal/volumes/remove': admin as Post<volumes.VolumeChange, volumes.VolumeRemoval>,
   /** Deletes the stale and partial copies and the replaced contents of all volumes, or of those in `Names`. */

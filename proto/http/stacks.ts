@@ -1,6 +1,7 @@
 import type { OneOffOptions } from './one-offs.ts';
 import type { PlannedPreview, StackPreview } from './previews.ts';
 import type { ReleaseRequest } from './release-request.ts';
+import type { PlannedStandby } from './standbys.ts';
 
 /** The options of everything that starts a release. */
 export interface ReleaseOptions {
@@ -87,6 +88,8 @@ export interface StackPlan {
   readonly EmptyVolumes?: readonly EmptyVolume[] | undefined;
   /** True if the caller's role allows restoring them. */
   readonly MayRestore?: boolean | undefined;
+  /** The volumes that have or get a standby. Absent from a daemon that ignores the label `shoal.standby`. */
+  readonly Standbys?: readonly PlannedStandby[] | undefined;
   /** The daemon knows the labels `shoal.share.*` and `shoal.hooks.*`. */
   readonly SupportsSharing?: boolean | undefined;
   /** The daemon knows a service's `RegistryAuth`. */

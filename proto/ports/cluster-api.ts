@@ -38,6 +38,7 @@ import type { ImageApi, LoginApi } from './image-api.ts';
 import type { TokenApi } from './token-api.ts';
 import type { HistoryApi, UsageApi } from './usage-api.ts';
 import type { VolumeApi } from './volume-api.ts';
+import type { StandbyApi } from './standby-api.ts';
 import type { VolumeMoveApi } from './volume-move-api.ts';
 import type { VolumeArchiveApi } from './volume-archive-api.ts';
 import type { VolumeBackupApi } from './volume-backup-api.ts';
@@ -265,6 +266,7 @@ export interface ClusterApi {
   readonly history: HistoryApi;
   readonly volumes: VolumeApi;
   readonly volumeMoves: VolumeMoveApi;
+  readonly standbys: StandbyApi;
   readonly volumeBackups: VolumeBackupApi;
   readonly clusterRestore: ClusterRestoreApi;
   readonly volumeArchives: VolumeArchiveApi;

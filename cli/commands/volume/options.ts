@@ -15,6 +15,7 @@ import {
   yesOption,
 } from '../../verbs.ts';
 import { addVolumeBackupVerbs } from './backup-options.ts';
+import { addStandbyVerbs } from './standby-options.ts';
 
 /** Adds `volume`. */
 export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void {
@@ -24,6 +25,7 @@ export function addVolumeVerbs(program: Command, { run, lazy }: VerbPorts): void
   lazy.add(program, group, () => {
     addListVerbs(group, run);
     addMoveVerb(group, run);
+    addStandbyVerbs(group, run);
     addArchiveVerbs(group, run);
     addRemovalVerbs(group, run);
     addHomeVerbs(group, run);

@@ -85,6 +85,10 @@ export function maskedPlan(limit: Limit, { plan, services }: Planned): StackPlan
     EmptyVolumes: plan.EmptyVolumes?.filter(({ Name }) =>
       ownsVolume(limit.view, limit.scope, Name),
     ),
+    Standbys: plan.Standbys?.filter(({ Volume }) => isOwn(`volume ${Volume}`)).map((one) => ({
+      ...one,
+      Stops: one.Stops.map(mask),
+    })),
     Questions: plan.Questions.map((one) => ({ ...one, Text: sentence(one.Text) })),
     Errors: plan.Errors.map(note),
     Warnings: plan.Warnings.map(note),

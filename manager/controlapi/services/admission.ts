@@ -49,6 +49,8 @@ import { withShareLink } from './share-link.ts';
 import type { StackScope } from '../../../common/pure/stack-scope.ts';
 import { checkVolumesApart } from '../limits/volumes.ts';
 import { withBarredProxies } from './barred-proxies.ts';
+import { withStandbys } from './standby-labels.ts';
+import { admitStandbys } from './standbys.ts';
 
 /** `version` is the spec version that the client read; only a spec change since then is a conflict. */
 export type ServiceRequest =
@@ -114,6 +116,7 @@ export function admitService(
       ...portAddressWarnings(view, spec),
       ...volumeWarnings(spec, pendingReplicaWarning(view, spec)),
       ...(request.kind === 'update' ? scalingWarnings(request.spec, spec, row) : []),
+      ...(request.kind === 'restore' ? [] : admitStandbys(view, spec, before, parts)),
       ...cronWarnings(spec, parts.calendar),
     ],
     needsFreshView:
@@ -182,5 +185,6 @@ function completeSpec(
     withVolumeSettings(view, withShareLink(withShares(view, routed, current)), row),
     current,
   );
-  return withRollout(view, withDeclaredPolicy(view, scaled, current, declaresPolicy), row);
+  const declared = withDeclaredPolicy(view, scaled, current, declaresPolicy);
+  return withRollout(view, withStandbys(view, declared, current), row);
 }

@@ -44,6 +44,12 @@ import { warnOfSleepers } from './plan-sleep.ts';
 import { emptyVolumes } from './plan-empty-volumes.ts';
 import { withLinks } from './plan-links.ts';
 import { planGroups, type GroupPlan } from './plan-groups.ts';
+import {
+  isSettledStandby,
+  planStandbys,
+  withConversionStop,
+  withOwnStandbys,
+} from './plan-standbys.ts';
 
 /** The change set of a release's verdict also prunes. */
 const removalsMax = 200;
@@ -103,7 +109,10 @@ export function goalOfProject(
         Message: doubt.message,
         MissingImage: doubt.missingImage,
       });
-    const stored = withRouteSecret(withStored(spec, files, unusable), files);
+    const stored = withRouteSecret(
+      withStored(withOwnStandbys(draft, project, spec), files, unusable),
+      files,
+    );
     return { ...service, spec: withLinks(draft, stored, service), pendingImage: pending };
   });
   return { services, spared: [], prune: project.prune && project.errors.length === 0 };
@@ -159,20 +168,26 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   const placed = [...members.map(complete), ...others];
   const HostPaths = context.survey && planPaths(draft, context.survey, members, outcomes);
   const isWorking = checkUnchanged(context, members);
+  const EmptyVolumes = emptyVolumes(context, members, outcomes, HostPaths);
+  const Standbys = planStandbys(draft, members, outcomes);
   const plan = {
     Stack: draft.stack,
     Basis: basisOf(stored, draft.stack, context),
     Unchanged:
       isWorking &&
+      Standbys.every(isSettledStandby) &&
       draft.errors.length + draft.creates.length === 0 &&
       currentRelease(stored.row(Table.stacks, draft.stack)) !== undefined &&
       services.every(({ action }) => action === 'unchanged' || action === 'orphan'),
-    Services: placed.map((service) => shown(service, outcomes.get(service.name))),
+    Services: placed.map((service) =>
+      shown(withConversionStop(service, Standbys), outcomes.get(service.name)),
+    ),
     ...(groups.length > 0 && { Groups: groups }),
     VolumeNodes: volumeNodes([...outcomes.values()]),
     Creates: draft.creates,
     HostPaths,
-    EmptyVolumes: emptyVolumes(context, members, outcomes, HostPaths),
+    EmptyVolumes,
+    Standbys,
     MayRestore: context.admission.role === 'admin',
     SupportsSharing: true,
     SupportsRegistryAuth: true,

@@ -59,6 +59,8 @@ import { withOwnPreferences, type LookedUpProject } from '../limits/project.ts';
 import { requireStack } from '../limits/refusal.ts';
 import { checkedPlan, refusedProject, withErrors } from './checked-plan.ts';
 import { keepChange, planWithPreview, renewChange } from '../previews/plan-preview.ts';
+import { oversizedVolumes } from '../volumes/standby-fit.ts';
+import { convertedSizes } from './plan-standbys.ts';
 
 const timeoutSecondsDefault = 600;
 const keyBytes = 32;
@@ -369,7 +371,13 @@ export class StackControl implements StackApi {
       const deploy = { ...planned, lifetimeMs: project?.lifetimeMs };
       planned = { ...deploy, plan: planWithPreview(proposer.view, deploy, this.#nowMs()) };
     }
-    return await checkedPlan(this.#nodes(caller.context), caller, planned, project);
+    const nodes = this.#nodes(caller.context);
+    const oversized = await oversizedVolumes(nodes, convertedSizes(planned.plan));
+    const plan = withErrors(
+      planned.plan,
+      oversized.map((Message) => ({ Message })),
+    );
+    return await checkedPlan(nodes, caller, { ...planned, plan }, project);
   }
 
   #busyText(stack: string): string | undefined {

@@ -54,6 +54,7 @@ import { attempt, errorText } from '../../controlapi/stacks/draft.ts';
 import type { TrafficView } from '../../traffic/traffic-view.ts';
 import { RouteWatch } from './route-watch.ts';
 import { forwardStep, givingUpStep, restoringStep, undoingStep, type Scope } from './steps.ts';
+import { conversionDeadlineMs } from '../standby-progress.ts';
 
 /** A new service that has failed stays this long, so that the client can read its logs. */
 const logGraceMs = 3000;
@@ -168,6 +169,7 @@ function advance(scope: Scope, judgeRoutes: JudgeRoutes): Next {
   const [first] = open;
   const deadlineMs = Math.max(
     releaseDeadlineMs(release, all, nowMs),
+    conversionDeadlineMs(view, release, all, nowMs),
     restoredAtMs(view) + release.timeoutMs,
   );
   if (first === undefined) {

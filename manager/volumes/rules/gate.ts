@@ -32,6 +32,7 @@ import { describeVolume, isHostPath } from './policy.ts';
 import { tasksMounting, volumeRow } from './users.ts';
 import { isFenced } from './standby/fenced.ts';
 import { isPaired } from './standby/pairs.ts';
+import { firstPairHold } from './standby/wanted.ts';
 
 /** What a task's volumes require of its placement. */
 export interface Gate {
@@ -63,6 +64,7 @@ export function gateOf(view: StoreView, task: TaskRow): Gate {
     firstOf(rows, (row) => lostHomeHold(view, row) ?? vanishedHold(view, row)) ??
     splitHold(view, rows) ??
     firstOf(rows, (row) => closedHomeHold(view, row)) ??
+    firstOf(uses, (use) => firstPairHold(view, use)) ??
     replicaHold(view, task) ??
     oneOffHold(view, task) ??
     firstOf(uses, (use) => predecessorHold(view, task, use));

@@ -73,6 +73,7 @@ export class FakeCluster implements ClusterApi {
   readonly history: ClusterApi['history'] = new ControlRig().api.history;
   readonly usage: ClusterApi['usage'] = new ControlRig().api.usage;
   readonly volumes: ClusterApi['volumes'] = new ControlRig().api.volumes;
+  readonly standbys: ClusterApi['standbys'] = new ControlRig().api.standbys;
   readonly volumeMoves: ClusterApi['volumeMoves'] = new ControlRig().api.volumeMoves;
   readonly volumeBackups: ClusterApi['volumeBackups'] = new ControlRig().api.volumeBackups;
   readonly volumeArchives: ClusterApi['volumeArchives'] = new ControlRig().api.volumeArchives;

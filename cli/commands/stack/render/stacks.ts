@@ -13,6 +13,7 @@ import { humanAgo } from '../../../render/age.ts';
 import { renderList } from '../../../render/format.ts';
 import { compareNatural, printable } from '../../../render/text.ts';
 import { expiryText, previewLines } from './previews.ts';
+import { standbyLine } from '../../volume/render/standby-plans.ts';
 
 interface ListOptions {
   /** Wall time. */
@@ -45,6 +46,7 @@ export function renderPlan({
   Groups = [],
   Creates,
   HostPaths = [],
+  Standbys = [],
   Warnings,
 }: StackPlan): string {
   const width = Math.max(0, ...Services.map(({ Name }) => Name.length));
@@ -52,6 +54,7 @@ export function renderPlan({
     ...Services.map((one) => `${signs[one.Action]} ${one.Name.padEnd(width)}  ${serviceText(one)}`),
     ...Creates.map(({ Kind, Name }) => `+ ${Kind} ${Name}`),
     ...HostPaths.map(hostPathText),
+    ...Standbys.map(standbyLine),
     ...Groups.flatMap(groupLines),
     ...folded(Warnings).map((warning) => `! ${noteText(warning)}`),
     ...previewLines(Stack, Preview),

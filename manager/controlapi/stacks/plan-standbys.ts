@@ -1,0 +1,119 @@
+// What a plan says about standbys.
+import { humanBytes } from '../../../common/pure/byte-size.ts';
+import { standbyLabel } from '../../../common/pure/labels.ts';
+import type { ServiceSpec } from '../../../proto/gen/specs.ts';
+import type { StackPlan } from '../../../proto/http/stacks.ts';
+import type { PlannedStandby } from '../../../proto/http/standbys.ts';
+import type { Project } from '../../../proto/ports/stack-api.ts';
+import type { TrialOutcome } from '../../releases/trial.ts';
+import { withoutStandbyLabels } from '../../specs/same-container.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { offerPairs, openGroups } from '../../volumes/placement/pair-offer.ts';
+import { beginPairs } from '../../volumes/rules/standby/begin.ts';
+import { standbyState } from '../../volumes/rules/standby/state.ts';
+import {
+  gapText,
+  mainUses,
+  sizesIn,
+  standbyGaps,
+  wantedSizes,
+  type Sizes,
+} from '../../volumes/rules/standby/wanted.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
+import { isPreview } from '../services/standbys.ts';
+import { describeOffer, describePair, groupWarnings } from '../volumes/standby-plans.ts';
+import type { PlanDraft } from './draft.ts';
+import type { ServicePlan } from './plan-service.ts';
+
+/** A preview and a one-off come from the same file as the real stack, but reserve no disk. */
+export function withOwnStandbys(
+  draft: PlanDraft,
+  project: Project,
+  spec: ServiceSpec,
+): ServiceSpec {
+  const { task } = spec;
+  const labelled = task?.container?.mounts.filter((one) => one.volumeLabels.has(standbyLabel));
+  if (task?.container === undefined || !labelled?.length) return spec;
+  if (project.oneOff === undefined) {
+    if (project.lifetimeMs === undefined && !isPreview(draft.view, draft.stack)) return spec;
+    for (const { source } of labelled)
+      draft.warnings.push({ Message: `volume ${source} gets no standby in a preview` });
+  }
+  const mounts = withoutStandbyLabels(task.container.mounts);
+  return { ...spec, task: { ...task, container: { ...task.container, mounts } } };
+}
+
+/** Tries the new pairs on the plan's view, so that each sees the disk that the others take. Call it last. */
+export function planStandbys(
+  draft: PlanDraft,
+  members: readonly ServicePlan[],
+  outcomes: ReadonlyMap<string, TrialOutcome>,
+): readonly PlannedStandby[] {
+  const { view } = draft;
+  const [own, sizes] = [sizesIn(members.map(({ spec }) => spec)), wantedSizes(view)];
+  const mounted = new Set(members.flatMap(({ spec }) => mainUses(view, spec).map((u) => u.name)));
+  const kept = [...mounted]
+    .flatMap((name) => volumeRow(view, name) ?? [])
+    .filter(({ id, home }) => home.standby && home.standby.sizeBytes >= (own.get(id) ?? 0));
+  const had = sizesIn(members.map(({ before }) => before?.current.spec));
+  const notes = kept.flatMap((row) => notesOn(view, row, own, had));
+  draft.warnings.push(...notes.map((Message) => ({ Message })));
+  const planned = kept.map((row) => describePair(view, row, 'keep'));
+  const gaps = members.flatMap(({ name: Service, spec }) =>
+    spec.oneOff
+      ? []
+      : standbyGaps(view, spec, sizes).map((gap) => ({ Service, Message: gapText(gap) })),
+  );
+  draft.errors.push(...gaps);
+  for (const names of gaps.length > 0 ? [] : openGroups(view, own)) {
+    const trial = [...outcomes.values()].find((one) => one.volumes.some((v) => names.includes(v)));
+    const offer = offerPairs(view, { names, sizes, home: trial?.home });
+    if (typeof offer === 'string') {
+      // For a new volume, the reasons of all nodes say more than that of the trial's node.
+      const anywhere = trial?.node === undefined ? offerPairs(view, { names, sizes }) : offer;
+      draft.errors.push({ Message: typeof anywhere === 'string' ? anywhere : offer });
+      continue;
+    }
+    planned.push(...describeOffer(view, offer));
+    const change = beginPairs(view, offer, { id: 'plan', startedAtMs: view.clusterMs });
+    draft.apply({ ...change, reason: '', claims: [], result: undefined });
+  }
+  const names = planned.map(({ Volume }) => Volume);
+  draft.warnings.push(...groupWarnings(view, names).map((Message) => ({ Message })));
+  return planned;
+}
+
+function notesOn(view: StoreView, row: VolumeRow, own: Sizes, had: Sizes): readonly string[] {
+  const [{ id }, size] = [row, row.home.standby?.sizeBytes ?? 0];
+  const { state, reason } = standbyState(view, row) ?? {};
+  const notes = [];
+  if (had.has(id) && !own.has(id))
+    notes.push(
+      `volume ${id} keeps its standby without the label: "shoal volume standby rm ${id}" removes it`,
+    );
+  if ((own.get(id) ?? size) < size)
+    notes.push(`volume ${id} keeps its ${humanBytes(size)}, because a standby never shrinks`);
+  if (state !== 'in-sync' && reason)
+    notes.push(`the standby of volume ${id} is not in sync: ${reason}`);
+  return notes;
+}
+
+export function withConversionStop(
+  service: ServicePlan,
+  standbys: readonly PlannedStandby[],
+): ServicePlan {
+  const stops = standbys.some(({ Stops }) => Stops.includes(service.spec.name));
+  return stops ? { ...service, downtime: 'brief', isReadinessUnknown: false } : service;
+}
+
+/** True if a release would have nothing to wait for. */
+export function isSettledStandby({ Action, State }: PlannedStandby): boolean {
+  return Action === 'keep' && State !== 'creating' && State !== 'removing';
+}
+
+/** The sizes of the volumes whose data the plan copies into a pair. */
+export function convertedSizes({ Standbys = [] }: StackPlan): Sizes {
+  const converted = Standbys.filter(({ Action }) => Action === 'convert');
+  return new Map(converted.map(({ Volume, Size }) => [Volume, Size]));
+}

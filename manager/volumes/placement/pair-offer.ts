@@ -1,0 +1,186 @@
+// Decides whether volumes can get a standby or grow, and on which two nodes. Plans, admission, the API and the label's decider share it.
+import { NodeAvailability, NodeRole, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { reasonWith } from '../../reports/timeline/reasons.ts';
+import { roomFacts, whyNotTogether } from '../../scheduler/fit-together.ts';
+import { nodeMatcher } from '../../specs/constraint.ts';
+import type { NodeRow } from '../../store/rows.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
+import type { StoreView } from '../../store/view.ts';
+import { adoptionOf } from '../rules/adoption.ts';
+import { homeName, homeNode, nodeName } from '../rules/copies.ts';
+import { groupNodeOf } from '../rules/group-node.ts';
+import { usersOf } from '../rules/group-volumes.ts';
+import { isBound } from '../rules/mounts.ts';
+import {
+  failedPairing,
+  freeMinors,
+  pairsMax,
+  rowAt,
+  type PairOffer,
+} from '../rules/standby/begin.ts';
+import { standbyName, standbyNode } from '../rules/standby/pairs.ts';
+import {
+  gapText,
+  perNodeGap,
+  volumeGap,
+  reservedBytes,
+  tiedNames,
+  type Sizes,
+} from '../rules/standby/wanted.ts';
+import { slotsBoundTo, slotsUsing, volumeRow } from '../rules/users.ts';
+import { loadOf } from './destination.ts';
+import { whyImmovable } from './eviction.ts';
+import { pickStandby, whyNoCopy, whyNotStandby } from './standby-node.ts';
+
+const managersMin = 3;
+const nodesShownMax = 5;
+
+export interface PairRequest {
+  /** Volumes that fail over together. */
+  readonly names: readonly string[];
+  readonly sizes: Sizes;
+  /** Specs that are not stored yet, whose constraints both nodes must meet. */
+  readonly specs?: readonly ServiceSpec[];
+  /** The node on which a plan expects volumes that have no pair yet. */
+  readonly home?: NodeRow | undefined;
+  readonly standby?: NodeRow | undefined;
+}
+
+type Demand = PairRequest & Pick<PairOffer, 'added' | 'grown'>;
+
+/** Divides the volumes of `sizes` that lack their standby or their size into those that fail over together. */
+export function openGroups(view: StoreView, sizes: Sizes): readonly (readonly string[])[] {
+  const groups: (readonly string[])[] = [];
+  for (const [name, bytes] of sizes)
+    if (bytes > reservedBytes(view, name) && !groups.some((group) => group.includes(name)))
+      groups.push(tiedNames(view, [name]));
+  return groups;
+}
+
+/** Returns the offer, or a sentence that names the volumes and the obstacle. */
+export function offerPairs(view: StoreView, request: PairRequest): PairOffer | string {
+  const open = [...request.sizes].filter(
+    ([name, bytes]) => request.names.includes(name) && bytes > reservedBytes(view, name),
+  );
+  const added = new Map(open.filter(([name]) => reservedBytes(view, name) === 0));
+  const grown = new Map(open.filter(([name]) => !added.has(name)));
+  const demand = { ...request, added, grown };
+  const nodes = (added.size > 0 ? whyNoPair(view, demand) : undefined) ?? nodesFor(view, demand);
+  if (typeof nodes !== 'string') return { ...nodes, added, grown };
+  const subject = `volume${open.length > 1 ? 's' : ''} ${open.map(([name]) => name).join(', ')}`;
+  return `${subject} cannot ${added.size > 0 ? 'get a standby' : 'grow'}: ${nodes}`;
+}
+
+function whyNoPair(view: StoreView, { names, added, specs = [] }: Demand): string | undefined {
+  const { length } = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
+  if (length < managersMin)
+    return `a failover needs ${managersMin} managers, and the cluster has ${length}: add managers with "shoal node promote"`;
+  for (const name of names.filter((one) => reservedBytes(view, one) === 0)) {
+    const [user] = added.has(name) ? [] : slotsBoundTo(view, name);
+    if (user !== undefined) return gapText(volumeGap(view, user.service.current.spec, name));
+    const apart = slotsUsing(view, name)
+      .filter(({ uses }) => uses.some((use) => use.name === name && !isBound(use)))
+      .map(({ service }) => service.current.spec)
+      .find((spec) => !specs.some((next) => next.name === spec.name));
+    if (apart !== undefined) return gapText(perNodeGap(apart, name));
+  }
+  return freeMinors(view).length < added.size
+    ? `a cluster has at most ${pairsMax} standbys`
+    : undefined;
+}
+
+type Nodes = Pick<PairOffer, 'home' | 'standby'>;
+
+function nodesFor(view: StoreView, demand: Demand): Nodes | string {
+  const rows = demand.names.flatMap((name) => volumeRow(view, name) ?? []);
+  const [first] = rows;
+  const other = rows.find(({ home }) => home.nodeId !== first?.home.nodeId);
+  if (first !== undefined && other !== undefined)
+    return `${first.id} is on ${homeName(view, first)}, but ${other.id} is on ${homeName(view, other)}: join them with "shoal volume move"`;
+  const paired = rows.find(({ home }) => home.standby !== undefined);
+  const stored = first && homeNode(view, first);
+  if (first !== undefined && stored === undefined)
+    return `the home, ${homeName(view, first)}, was removed`;
+  const home = (paired ? stored : (demand.home ?? stored)) ?? firstHome(view, demand);
+  if (typeof home === 'string') return home;
+  const why = whyNotHome(view, demand, home);
+  if (why !== undefined) return `on the home, ${nodeName(home)}: ${why}`;
+  const standby = paired ? presentStandby(view, demand, paired) : newStandby(view, demand, home);
+  return typeof standby === 'string' ? standby : { home, standby };
+}
+
+function bytesOf(view: StoreView, { added, grown }: Demand): number {
+  return [...added, ...grown].reduce((sum, [id, size]) => sum + size - reservedBytes(view, id), 0);
+}
+
+function whyNotHome(view: StoreView, demand: Demand, node: NodeRow): string | undefined {
+  const why = whyNoCopy(view, node, bytesOf(view, demand));
+  if (why !== undefined || demand.added.size === 0) return why;
+  if (node.spec.availability !== NodeAvailability.active) return 'it is drained or paused';
+  const volumes = demand.names.map((name) => volumeRow(view, name) ?? rowAt(view, name, node));
+  return whyImmovable({ view, volumes, node });
+}
+
+/** The node that has the data or the placement group, or else the least busy one that fits. */
+function firstHome(view: StoreView, demand: Demand): NodeRow | string {
+  for (const name of demand.names) {
+    const adoption = adoptionOf(view, name);
+    if ('node' in adoption) return adoption.node;
+    if (adoption.kind === 'choose')
+      return `${name} ${adoption.why}: choose a copy with "shoal volume adopt"`;
+  }
+  const judged = view.nodes().map((node) => {
+    const users = usersOf(view, rowsAt(view, demand, node));
+    const why =
+      whyNotHome(view, demand, node) ??
+      whyExcluded(demand.specs, node) ??
+      whyNotTogether(view, users, node);
+    const hasGroup = users.some((one) => groupNodeOf(view, one, roomFacts(view))?.id === node.id);
+    return { node, why, rank: hasGroup ? -1 : loadOf(view, node) };
+  });
+  const fitting = judged.filter(({ why }) => why === undefined);
+  const [best] = fitting.toSorted((left, right) => left.rank - right.rank);
+  const reasons = judged.map(({ node, why }) => `${nodeName(node)}: ${why}`).toSorted();
+  return best?.node ?? `no node fits; ${reasons.slice(0, nodesShownMax).join('; ')}`;
+}
+
+function rowsAt(view: StoreView, { names }: Demand, node: NodeRow): readonly VolumeRow[] {
+  return names.map((name) => rowAt(view, name, node));
+}
+
+function presentStandby(view: StoreView, demand: Demand, paired: VolumeRow): NodeRow | string {
+  const [node, name] = [standbyNode(view, paired), standbyName(view, paired)];
+  if (node === undefined) return `the standby's node, ${name}, was removed`;
+  if ((demand.standby ?? node).id !== node.id)
+    return `a service also uses ${paired.id}, whose standby is on ${name}`;
+  const why = whyNoCopy(view, node, bytesOf(view, demand));
+  return why === undefined ? node : `on the standby, ${name}: ${why}`;
+}
+
+function newStandby(view: StoreView, demand: Demand, home: NodeRow): NodeRow | string {
+  const { standby, specs } = demand;
+  const [volumes, sizes] = [rowsAt(view, demand, home), [...demand.added.values()]];
+  if (standby !== undefined) {
+    const why = whyNotStandby(view, volumes, sizes, standby);
+    return why === undefined ? standby : `on ${nodeName(standby)}: ${why}`;
+  }
+  const pick = (without: readonly string[]): NodeRow | string =>
+    pickStandby(view, volumes, sizes, (node) =>
+      without.includes(node.id) ? 'an attempt has failed there' : whyExcluded(specs, node),
+    );
+  const avoided = volumes.flatMap((row) => failedPairing(row)?.failedNodeIds ?? []);
+  const fresh = pick(avoided);
+  return typeof fresh === 'string' && avoided.length > 0 ? pick([]) : fresh;
+}
+
+export function whyExcluded(specs: PairRequest['specs'], node: NodeRow): string | undefined {
+  const spec = specs?.find(({ task }) => !nodeMatcher(task?.placement?.constraints ?? [])(node));
+  return spec && `the constraints of ${spec.name} exclude it`;
+}
+
+/** The timeline's reason for carrying out an offer. */
+export function offerReason({ added, grown, standby }: PairOffer): string {
+  return added.size > 0
+    ? reasonWith('standby add', `${[...added.keys()].join(', ')} on ${nodeName(standby)}`)
+    : reasonWith('standby grow', [...grown.keys()].join(', '));
+}
