@@ -13,6 +13,7 @@ import { FirewallTools } from '../../worker/network/firewall/firewall-tools.ts';
 import { removeKernelState } from '../../worker/network/kernel-removal.ts';
 import { KernelTools } from '../../worker/network/kernel-tools.ts';
 import { probeOverlay } from '../../worker/network/probe.ts';
+import { releaseCopies } from '../../worker/standby/platform/release.ts';
 import { mayLeaveVolumes } from '../../worker/task/image-volumes.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
@@ -43,6 +44,8 @@ export async function sweepNode(
     signal,
   );
   await Promise.all(containers.map((container) => removeContainer(engine, container, log, signal)));
+  // Before the tunnels go, through which the unmount writes.
+  await releaseCopies(signal);
   await removeCachedTrees(parts, signal);
   await new Bridges(engine, nodeId).removeAll(signal);
   try {

@@ -1,0 +1,137 @@
+import { copyDeviceName, pairMountPoint } from '../../../common/pure/standby-paths.ts';
+import { mountFunctions } from './mount-script.ts';
+import { drbdMajor } from './proc-files.ts';
+import { registeredConfig, runFiles } from './run-files.ts';
+
+const files = runFiles('$copy');
+
+/**
+ * `sh SCRIPT VERB [COPY_ID]`: what must also work without the daemon, for the kernel, systemd and
+ * the package's removal, and what may block on a device that holds writes.
+ */
+export const hostScript: string = `
+export PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" LC_ALL=C
+cd /
+${mountFunctions}
+select_copy() {
+  copy=$1
+  read -r minor pair <"${files.ids}" || exit 1
+  resource=${copyDeviceName('$copy')} device=${drbdMajor}:$minor mountpoint=${pairMountPoint('$pair')}
+  ext4=/sys/fs/ext4/drbd$minor
+}
+
+adm() { drbdadm -c "${files.config}" "$@" "$resource"; }
+is_up() { [ -e "/sys/block/drbd$minor" ] && [ "${registeredConfig('$minor')}" -ef "${files.config}" ]; }
+is_shutting_down() { [ "$(systemctl is-system-running 2>/dev/null)" = stopping ]; }
+
+holds_writes() {
+  while read -r line; do
+    case $line in "$minor: cs:"*" s"?????) return 0 ;; esac
+  done </proc/drbd
+  return 1
+}
+
+# No writer may live to see the result of a held write, which can be a success.
+abandon_writes() {
+  rm -f "${files.permit}"
+  kill_users && adm disconnect --force && adm detach --force && adm resume-io
+}
+
+# Succeeds once the home may write alone. It waits only while writes are held and no later handler runs.
+await_permit() {
+  echo $$ >"${files.handler}"
+  polls=0
+  until [ -e "${files.permit}" ]; do
+    holds_writes || return 1
+    if read -r latest <"${files.handler}" && [ "$latest" != $$ ]; then return 1; fi
+    # No daemon is left to ask the managers, and held writes would keep the host from stopping.
+    if [ -e "${files.releasing}" ] || { [ $((polls += 1)) -ge 20 ] && polls=0 && is_shutting_down; }; then
+      abandon_writes
+      return 1
+    fi
+    sleep 0.25
+  done
+}
+
+# Discards, and the zeroing of inode tables and extents, would punch holes into both reserved files.
+mount_copy() {
+  echo 0 >"/sys/block/drbd$minor/queue/discard_max_bytes"
+  mkdir -p "$mountpoint" &&
+    mount -t ext4 -o noatime,nodiscard,noinit_itable,errors=remount-ro "/dev/drbd$minor" "$mountpoint" || exit 1
+  echo 0 >"$ext4/extent_max_zeroout_kb"
+  read -r errors <"$ext4/errors_count"
+  echo "$errors" >"${files.errors}"
+  # The superblock's count of blocks.
+  od -An -tu4 --endian=little -j1028 -N4 "/dev/drbd$minor" >"${files.blocks}"
+}
+
+grow() {
+  read -r sectors <"/sys/block/drbd$minor/size"
+  resize2fs "/dev/drbd$minor" && echo $((sectors / 8)) >"${files.blocks}"
+}
+
+unmount() {
+  [ -e "$ext4" ] || return 0
+  unmount_all
+  for _ in 1 2 3 4 5; do
+    [ -e "$ext4" ] || { rm -f "${files.errors}" "${files.blocks}"; return 0; }
+    sleep 0.5
+  done
+  fail "a process or a mount namespace still holds /dev/drbd$minor"
+}
+
+down() {
+  # A polite disconnect would mark one of the two copies as outdated.
+  if is_up; then unmount && adm secondary && adm disconnect --force && adm down || exit 1; fi
+  rm -f "${files.permit}"
+  for entry in "/dev/mapper/$resource"-*; do
+    [ ! -e "$entry" ] || dmsetup remove --force --deferred "\${entry##*/}"
+  done
+  for entry in /sys/block/dm-*/dm/name; do
+    read -r name 2>/dev/null <"$entry" && [ "$name" = "$resource" ] || continue
+    dmsetup remove --retry "$resource" || exit 1
+  done
+  for entry in /sys/block/loop*/loop/backing_file; do
+    read -r name 2>/dev/null <"$entry" || continue
+    entry=\${entry#/sys/block/}
+    case $name in */"$copy"/*) losetup -d "/dev/\${entry%%/*}" || exit 1 ;; esac
+  done
+  rm -rf "${files.directory}"
+}
+
+release() {
+  trap 'rm -f "${files.releasing}"' EXIT
+  : >"${files.releasing}"
+  if is_up && [ -e "$ext4" ]; then
+    if holds_writes; then abandon_writes; fi
+    survey
+    [ -z "$contained" ] || { kill -TERM $contained 2>/dev/null; await_containers 10; }
+    kill_users
+  fi
+  (down) || { sleep 3; down; }
+}
+
+release_all() {
+  jobs= code=0
+  for entry in ${runFiles('*').ids}; do
+    [ -e "$entry" ] || continue
+    entry=\${entry%/*}
+    (select_copy "\${entry##*/}" && release) &
+    jobs="$jobs $!"
+  done
+  for job in $jobs; do wait "$job" || code=1; done
+  return $code
+}
+
+case $1 in
+  # The exit codes 3, 5 and 7 would release writes too.
+  fence-peer) if (select_copy "$2" && await_permit); then exit 4; else exit 1; fi ;;
+  mount) select_copy "$2" && mount_copy ;;
+  kill-users) select_copy "$2" && kill_users ;;
+  secondary) select_copy "$2" && unmount && adm secondary ;;
+  grow | unmount | down) select_copy "$2" && "$1" ;;
+  release) release_all ;;
+  shutdown) if is_shutting_down; then release_all; fi ;;
+  *) fail "unknown verb: $1" ;;
+esac
+`;
