@@ -29,6 +29,7 @@ import { NodeHostFiles } from '../../worker/network/kernel/node-host-files.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { bindUdp } from '../../worker/network/kernel/node-datagrams.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
+import { DrbdHost } from '../../worker/standby/platform/drbd-host.ts';
 import type { VolumePorts } from '../../worker/volumes/node-volumes.ts';
 import { hostBackupPorts } from '../../worker/volumes/platform/backup/backup-ports.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
@@ -189,8 +190,9 @@ export async function startHostWorker(
   return agent;
 }
 
-function hostVolumePorts({ engine, paths, clock }: HostWorkerParts): VolumePorts {
+function hostVolumePorts({ engine, paths, clock, log }: HostWorkerParts): VolumePorts {
   return {
+    ...(engine.volumes && { standbyHost: new DrbdHost({ volumes: engine.volumes, clock, log }) }),
     backupPorts: engine.connection && hostBackupPorts(engine.connection, `${paths.worker}/backup`),
     volumeHost: engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock }),
     treeHost:

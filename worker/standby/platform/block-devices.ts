@@ -9,9 +9,15 @@ export async function deviceBytes(device: string): Promise<number> {
   return Number(await readText(`/sys/block/${device}/size`)) * 512;
 }
 
-async function findDevice(prefix: string, attribute: string, matches: (value: string) => boolean): Promise<string | undefined> {
+async function findDevice(
+  prefix: string,
+  attribute: string,
+  matches: (value: string) => boolean,
+): Promise<string | undefined> {
   const devices = (await readdir('/sys/block')).filter((name) => name.startsWith(prefix));
-  const values = await Promise.all(devices.map((name) => readText(`/sys/block/${name}/${attribute}`)));
+  const values = await Promise.all(
+    devices.map((name) => readText(`/sys/block/${name}/${attribute}`)),
+  );
   return devices[values.findIndex(matches)];
 }
 
@@ -27,11 +33,15 @@ function findLoop(file: string): Promise<string | undefined> {
  */
 export async function attachLoop(file: string, signal: AbortSignal): Promise<string> {
   const args = ['--find', '--show', '--sector-size=4096', '--direct-io=on', file];
-  const loop = (await findLoop(file)) ?? (await runTool('losetup', args, signal)).slice('/dev/'.length);
+  const loop =
+    (await findLoop(file)) ?? (await runTool('losetup', args, signal)).slice('/dev/'.length);
   // The kernel falls back to the page cache silently, where DRBD can deadlock under memory pressure.
   if ((await readText(`/sys/block/${loop}/loop/dio`)) === '1') return `/dev/${loop}`;
   await runTool('losetup', ['--detach', `/dev/${loop}`], signal);
-  throw new ShoalError('failedPrecondition', `the file system of ${file} offers no direct I/O: use ext4 or XFS, without data=journal or file encryption`);
+  throw new ShoalError(
+    'failedPrecondition',
+    `the file system of ${file} offers no direct I/O: use ext4 or XFS, without data=journal or file encryption`,
+  );
 }
 
 /** Creates the linear device `name` over the whole image. An existing device keeps its table. */
@@ -52,6 +62,7 @@ export async function remapImage(name: string, image: string, signal: AbortSigna
 async function linearTable(image: string, signal: AbortSignal): Promise<string> {
   const { size } = await stat(image);
   const loop = await attachLoop(image, signal);
-  if ((await deviceBytes(loop.slice('/dev/'.length))) < size) await runTool('losetup', ['--set-capacity', loop], signal);
+  if ((await deviceBytes(loop.slice('/dev/'.length))) < size)
+    await runTool('losetup', ['--set-capacity', loop], signal);
   return `0 ${size / 512} linear ${loop} 0`;
 }

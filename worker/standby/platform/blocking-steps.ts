@@ -5,7 +5,16 @@ import type { CopySpec, CopyStep } from '../../../proto/ports/standby-host.ts';
 type Kind = CopyStep['kind'];
 
 const pollMs = 500;
-const blocking: ReadonlySet<Kind> = new Set(['up', 'format', 'mount', 'unmount', 'secondary', 'resize', 'grow', 'down']);
+const blocking: ReadonlySet<Kind> = new Set([
+  'up',
+  'format',
+  'mount',
+  'unmount',
+  'secondary',
+  'resize',
+  'grow',
+  'down',
+]);
 
 /**
  * Stops waiting for a step while its device holds writes, because only a later step releases them.
@@ -21,14 +30,22 @@ export class BlockingSteps {
     this.#holdsWrites = holdsWrites;
   }
 
-  async run(copy: CopySpec, kind: Kind, work: () => Promise<void>, signal: AbortSignal): Promise<void> {
+  async run(
+    copy: CopySpec,
+    kind: Kind,
+    work: () => Promise<void>,
+    signal: AbortSignal,
+  ): Promise<void> {
     if (!blocking.has(kind)) return await work();
     const key = `${copy.copyId} ${kind}`;
     const running = this.#running.get(key) ?? work().finally(() => this.#running.delete(key));
     this.#running.set(key, running);
     const done = new AbortController();
     try {
-      await Promise.race([running, this.#failWhenHeld(copy, AbortSignal.any([signal, done.signal]))]);
+      await Promise.race([
+        running,
+        this.#failWhenHeld(copy, AbortSignal.any([signal, done.signal])),
+      ]);
     } finally {
       done.abort();
     }
@@ -37,6 +54,9 @@ export class BlockingSteps {
   async #failWhenHeld(copy: CopySpec, signal: AbortSignal): Promise<never> {
     do await this.#clock.sleep(pollMs, signal);
     while (!(await this.#holdsWrites(copy)));
-    throw new ShoalError('unavailable', 'DRBD holds all writes, because the other copy is unreachable');
+    throw new ShoalError(
+      'unavailable',
+      'DRBD holds all writes, because the other copy is unreachable',
+    );
   }
 }

@@ -23,7 +23,8 @@ export interface CopyRecord extends CopySpec {
 
 /** Ids become parts of paths, commands and DRBD's configuration. */
 function checkId(id: string): void {
-  if (!idPattern.test(id)) throw new ShoalError('invalidArgument', `${JSON.stringify(id)} is no valid id`);
+  if (!idPattern.test(id))
+    throw new ShoalError('invalidArgument', `${JSON.stringify(id)} is no valid id`);
 }
 
 /** The copies' files. It keeps the records in memory, so that a failed disk hides no running copy. */
@@ -38,7 +39,8 @@ export class CopyFiles {
   static async load(directory: string): Promise<CopyFiles> {
     const files = new CopyFiles(directory);
     for (const name of (await unlessAbsent(readdir(directory))) ?? []) {
-      if (name.endsWith(unfinished)) await rm(`${directory}/${name}`, { recursive: true, force: true });
+      if (name.endsWith(unfinished))
+        await rm(`${directory}/${name}`, { recursive: true, force: true });
       if (!idPattern.test(name)) continue;
       const record = parseRecord(await readText(`${directory}/${name}/copy.json`));
       if (record?.copyId === name) files.#records.set(name, record);
@@ -57,7 +59,9 @@ export class CopyFiles {
 
   /** False only if the image is known to be gone. */
   async mayExist(copyId: string): Promise<boolean> {
-    return (await unlessAbsent(stat(this.path(copyId, 'image'))).catch(() => 'unreadable')) !== undefined;
+    return (
+      (await unlessAbsent(stat(this.path(copyId, 'image'))).catch(() => 'unreadable')) !== undefined
+    );
   }
 
   async create(copy: CopySpec, signal: AbortSignal): Promise<void> {
@@ -66,7 +70,10 @@ export class CopyFiles {
     const final = dirname(this.path(copyId, 'image'));
     if (await this.mayExist(copyId)) {
       if (this.#records.has(copyId)) return;
-      throw new ShoalError('corrupt', `${final} holds an image without a valid copy.json: move that directory away`);
+      throw new ShoalError(
+        'corrupt',
+        `${final} holds an image without a valid copy.json: move that directory away`,
+      );
     }
     const partial = final + unfinished;
     const record = { name, pairId, copyId, sizeBytes, minor, port, isFormatted: false };
@@ -128,16 +135,26 @@ function metaBytes(sizeBytes: number): number {
   return (Math.ceil(sizeBytes / 32_768 / mebibyte) + 1) * mebibyte;
 }
 
-async function reserveFiles(directory: string, sizeBytes: number, signal: AbortSignal): Promise<void> {
+async function reserveFiles(
+  directory: string,
+  sizeBytes: number,
+  signal: AbortSignal,
+): Promise<void> {
   if (sizeBytes <= 0 || sizeBytes > maxCopyBytes || sizeBytes % mebibyte !== 0)
-    throw new ShoalError('invalidArgument', 'its size must be a multiple of 1 MiB, and below 16 TiB');
+    throw new ShoalError(
+      'invalidArgument',
+      'its size must be a multiple of 1 MiB, and below 16 TiB',
+    );
   await using image = await open(`${directory}/image`, 'a', 0o600);
   await using meta = await open(`${directory}/meta`, 'a', 0o600);
   const { size } = await image.stat();
   const { bavail, bsize } = await statfs(directory);
   const needed = sizeBytes - size + metaBytes(sizeBytes);
   if (needed > bavail * bsize)
-    throw new ShoalError('diskFull', `it needs ${humanBytes(needed)} in ${dirname(directory)}, where ${humanBytes(bavail * bsize)} are free`);
+    throw new ShoalError(
+      'diskFull',
+      `it needs ${humanBytes(needed)} in ${dirname(directory)}, where ${humanBytes(bavail * bsize)} are free`,
+    );
   // The metadata records the length of its device, so the file has its largest length from the start, as a sparse file.
   await meta.truncate(metaBytes(maxCopyBytes));
   await allocate(`${directory}/meta`, metaBytes(sizeBytes), signal);
@@ -157,7 +174,9 @@ async function allocate(path: string, bytes: number, signal: AbortSignal): Promi
 }
 
 function writeRecord(directory: string, record: CopyRecord): Promise<void> {
-  return replaceFile(hostFiles, { path: `${directory}/copy.json` }, (file) => file.writeFile(`${JSON.stringify(record)}\n`));
+  return replaceFile(hostFiles, { path: `${directory}/copy.json` }, (file) =>
+    file.writeFile(`${JSON.stringify(record)}\n`),
+  );
 }
 
 function parseRecord(text: string): CopyRecord | undefined {

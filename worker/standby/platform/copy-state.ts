@@ -19,7 +19,9 @@ export async function configOf(minor: number): Promise<string> {
 
 /** Undefined while the copy is down, also if another resource has its minor. */
 export async function readState({ copyId, minor }: CopySpec): Promise<MinorState | undefined> {
-  return (await configOf(minor)) === runFiles(copyId).config ? (await readMinors()).get(minor) : undefined;
+  return (await configOf(minor)) === runFiles(copyId).config
+    ? (await readMinors()).get(minor)
+    : undefined;
 }
 
 export async function readCopy(record: CopyRecord): Promise<LocalCopy> {
@@ -27,13 +29,19 @@ export async function readCopy(record: CopyRecord): Promise<LocalCopy> {
   // The permit comes first, so that a reading without one shows DRBD after the permit's removal.
   const mayWriteAlone = (await readText(permit)) !== '';
   const state = await readState(record);
-  if (state === undefined) return { ...record, mayWriteAlone, resource: undefined, mount: undefined };
+  if (state === undefined)
+    return { ...record, mayWriteAlone, resource: undefined, mount: undefined };
   const [bytes, text, mount] = await Promise.all([
     deviceBytes(`drbd${record.minor}`),
     readText(config),
     state.isPrimary ? readMount(record) : undefined,
   ]);
-  return { ...record, mayWriteAlone, mount, resource: { ...state, deviceBytes: bytes, link: configuredLink(text) } };
+  return {
+    ...record,
+    mayWriteAlone,
+    mount,
+    resource: { ...state, deviceBytes: bytes, link: configuredLink(text) },
+  };
 }
 
 async function readMount({ copyId, pairId, minor }: CopySpec): Promise<LocalCopy['mount']> {
@@ -51,6 +59,7 @@ async function readMount({ copyId, pairId, minor }: CopySpec): Promise<LocalCopy
     sizeBytes: Number(blocks) * 4096,
     usedPercent: Math.floor((100 * used) / Math.max(1, used + (usage?.bavail ?? 0))),
     // Some kernels still list a file system as `rw` after an error has stopped its writes.
-    isReadOnly: mount.isReadOnly || (errorsAtMount !== '' && Number(errors) > Number(errorsAtMount)),
+    isReadOnly:
+      mount.isReadOnly || (errorsAtMount !== '' && Number(errors) > Number(errorsAtMount)),
   };
 }

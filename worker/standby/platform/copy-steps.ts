@@ -14,7 +14,14 @@ const ext4Features =
   'none,has_journal,ext_attr,resize_inode,dir_index,filetype,extent,64bit,flex_bg,sparse_super,large_file,huge_file,dir_nlink,extra_isize,metadata_csum';
 
 /** These have nothing to do on a copy that is down. */
-const endingSteps: ReadonlySet<CopyStep['kind']> = new Set(['disconnect', 'kill-users', 'detach', 'resume-io', 'unmount', 'secondary']);
+const endingSteps: ReadonlySet<CopyStep['kind']> = new Set([
+  'disconnect',
+  'kill-users',
+  'detach',
+  'resume-io',
+  'unmount',
+  'secondary',
+]);
 
 export interface StepContext {
   readonly files: CopyFiles;
@@ -25,7 +32,11 @@ export interface StepContext {
 }
 
 /** Runs a step on an existing copy. @param sizeBytes the size for `reserve` */
-export async function runStep(context: StepContext, step: CopyStep, sizeBytes: number): Promise<unknown> {
+export async function runStep(
+  context: StepContext,
+  step: CopyStep,
+  sizeBytes: number,
+): Promise<unknown> {
   const { permit, ids } = runFiles(context.record.copyId);
   const { resource, mount } = context.now;
   if (step.kind === 'create') return undefined;
@@ -34,7 +45,9 @@ export async function runStep(context: StepContext, step: CopyStep, sizeBytes: n
   if (step.kind === 'up') return await up(context);
   if (step.kind === 'reserve') return await reserve(context, sizeBytes);
   if (step.kind === 'down')
-    return (await readText(ids)) === '' ? await rm(permit, { force: true }) : await script(context, 'down');
+    return (await readText(ids)) === ''
+      ? await rm(permit, { force: true })
+      : await script(context, 'down');
   // drbdadm addresses a device by its minor, which another resource may have.
   if (resource === undefined) {
     if (endingSteps.has(step.kind)) return undefined;
@@ -68,15 +81,25 @@ export async function runStep(context: StepContext, step: CopyStep, sizeBytes: n
   }
 }
 
-export function drbdadm({ record: { copyId }, signal }: StepContext, ...args: string[]): Promise<string> {
-  return runTool('drbdadm', ['-c', runFiles(copyId).config, ...args, copyDeviceName(copyId)], signal);
+export function drbdadm(
+  { record: { copyId }, signal }: StepContext,
+  ...args: string[]
+): Promise<string> {
+  return runTool(
+    'drbdadm',
+    ['-c', runFiles(copyId).config, ...args, copyDeviceName(copyId)],
+    signal,
+  );
 }
 
 function script({ record, signal }: StepContext, verb: string): Promise<string> {
   return runTool('sh', [scriptPath, verb, record.copyId], signal);
 }
 
-async function configure({ files, record, signal }: StepContext, link: PairLink | undefined): Promise<void> {
+async function configure(
+  { files, record, signal }: StepContext,
+  link: PairLink | undefined,
+): Promise<void> {
   const meta = await attachLoop(files.path(record.copyId, 'meta'), signal);
   await writeRunFile(runFiles(record.copyId).config, drbdConfig(record, meta, link));
 }
@@ -88,7 +111,10 @@ async function up(context: StepContext): Promise<void> {
   if (resource !== undefined && resource.disk !== 'Diskless') return;
   if (resource === undefined && (await readMinors()).has(minor)) {
     const config = await configOf(minor);
-    throw new ShoalError('failedPrecondition', `another DRBD resource uses /dev/drbd${minor}${config === '' ? '' : ` (see ${config})`}`);
+    throw new ShoalError(
+      'failedPrecondition',
+      `another DRBD resource uses /dev/drbd${minor}${config === '' ? '' : ` (see ${config})`}`,
+    );
   }
   await writeRunFile(runFiles(copyId).ids, `${minor} ${pairId}\n`);
   await mapImage(copyDeviceName(copyId), files.path(copyId, 'image'), signal);
@@ -103,7 +129,8 @@ async function up(context: StepContext): Promise<void> {
 async function connect(context: StepContext, link: PairLink, discardsData: boolean): Promise<void> {
   const { resource } = context.now;
   if (resource?.connection !== 'StandAlone') {
-    if (resource?.link?.address === link.address && resource.link.peerAddress === link.peerAddress) return;
+    if (resource?.link?.address === link.address && resource.link.peerAddress === link.peerAddress)
+      return;
     // DRBD finds a connection by its addresses, so this needs the old configuration.
     await drbdadm(context, 'disconnect', '--force');
   }
@@ -128,7 +155,11 @@ async function format({ files, record, signal }: StepContext): Promise<void> {
   const layout = ['-b', '4096', '-I', '256', '-i', '16384', '-m', '0', '-O', ext4Features];
   // A new image reads as zeros already.
   const lazy = ['-E', 'nodiscard,lazy_itable_init=1,lazy_journal_init=1'];
-  await runTool('mkfs.ext4', ['-q', ...layout, ...lazy, '-d', content, `/dev/drbd${record.minor}`], signal);
+  await runTool(
+    'mkfs.ext4',
+    ['-q', ...layout, ...lazy, '-d', content, `/dev/drbd${record.minor}`],
+    signal,
+  );
   await files.update({ ...(files.records.get(record.copyId) ?? record), isFormatted: true });
   await files.fillHoles(record.copyId, signal);
 }

@@ -12,6 +12,8 @@ const noLink: PairLink = { address: '127.0.0.1', peerAddress: '127.0.0.2' };
  *
  * - `_this_host` still matches after the host has lost its name or the tunnel's address.
  * - The shared secret is no secret. It keeps a copy from connecting to another pair that had the port.
+ * - DRBD does not fence a primary without a disk. Only `suspend-io` keeps it from acknowledging a
+ *   write that reached its failed disk alone.
  * - With a timeout, drbdadm would stop waiting for the handler.
  */
 export function drbdConfig(copy: CopySpec, metaDevice: string, link: PairLink = noLink): string {
@@ -22,6 +24,7 @@ export function drbdConfig(copy: CopySpec, metaDevice: string, link: PairLink = 
 }
 resource ${name} {
   device minor ${copy.minor}; disk /dev/mapper/${name}; meta-disk ${metaDevice};
+  options { on-no-data-accessible suspend-io; }
   net {
     protocol C; ping-int 3; ping-timeout 20; timeout 25; connect-int 3; ko-count 8;
     verify-alg crc32c; cram-hmac-alg sha256; shared-secret "${copy.pairId}";
@@ -38,25 +41,33 @@ resource ${name} {
 }
 
 function endpoint(address: string): string {
-  if (isIP(address) === 0) throw new ShoalError('invalidArgument', `${JSON.stringify(address)} is no IP address`);
+  if (isIP(address) === 0)
+    throw new ShoalError('invalidArgument', `${JSON.stringify(address)} is no IP address`);
   return isIP(address) === 6 ? `ipv6 [${address}]` : `ipv4 ${address}`;
 }
 
 /** The link in a text of `drbdConfig`. */
 export function configuredLink(config: string): PairLink | undefined {
-  const [address, peerAddress] = [...config.matchAll(/address ipv\d \[?([^\s\]]+)\]?:\d+;/g)].map((match) => match[1]);
-  if (address === undefined || peerAddress === undefined || address === noLink.address) return undefined;
+  const [address, peerAddress] = [...config.matchAll(/address ipv\d \[?([^\s\]]+)\]?:\d+;/g)].map(
+    (match) => match[1],
+  );
+  if (address === undefined || peerAddress === undefined || address === noLink.address)
+    return undefined;
   return { address, peerAddress };
 }
 
 /** What the resources of others use, in configuration files or in the output of `drbdsetup show`. */
-export function foreignClaims(text: string): { readonly minors: number[]; readonly ports: number[] } {
+export function foreignClaims(text: string): {
+  readonly minors: number[];
+  readonly ports: number[];
+} {
   const foreign = text
     .replaceAll(/#.*/g, '')
     .split(/^\s*resource\s+"?/m)
     .filter((resource) => !resource.startsWith(copyDeviceName('')))
     .join('\n');
-  const numbers = (pattern: RegExp): number[] => [...foreign.matchAll(pattern)].map((match) => Number(match[1]));
+  const numbers = (pattern: RegExp): number[] =>
+    [...foreign.matchAll(pattern)].map((match) => Number(match[1]));
   return {
     minors: numbers(/(?:\bminor\s+|\/dev\/drbd)(\d+)/g),
     ports: numbers(/\b(?:address|floating)\s[^;{]*:(\d+)\s*[;{]/g),

@@ -5,7 +5,13 @@ import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { copiesDirectory, pairDataDirectory } from '../../../common/pure/standby-paths.ts';
 import { SingleFlight } from '../../../common/run/single-flight.ts';
-import type { CopySpec, CopyStep, LocalCopy, StandbyHost, StandbySupport } from '../../../proto/ports/standby-host.ts';
+import type {
+  CopySpec,
+  CopyStep,
+  LocalCopy,
+  StandbyHost,
+  StandbySupport,
+} from '../../../proto/ports/standby-host.ts';
 import { BlockingSteps } from './blocking-steps.ts';
 import { CopyFiles, type CopyRecord } from './copy-files.ts';
 import { readCopy, readState } from './copy-state.ts';
@@ -61,7 +67,10 @@ export class DrbdHost implements StandbyHost {
   constructor(parts: DrbdHostParts) {
     this.#parts = parts;
     this.#probe = new HostProbe(parts.clock);
-    this.#blocking = new BlockingSteps(parts.clock, async (copy) => (await readState(copy))?.isSuspended === true);
+    this.#blocking = new BlockingSteps(
+      parts.clock,
+      async (copy) => (await readState(copy))?.isSuspended === true,
+    );
   }
 
   async support(signal: AbortSignal): Promise<StandbySupport> {
@@ -87,14 +96,19 @@ export class DrbdHost implements StandbyHost {
 
   async generationIds({ copyId }: CopySpec, signal: AbortSignal): Promise<string> {
     const reading = this.#context(copyId, signal).then((context) =>
-      (context.now.resource?.disk ?? 'Diskless') === 'Diskless' ? context.files.generationIds(copyId, signal) : drbdadm(context, 'get-gi'),
+      (context.now.resource?.disk ?? 'Diskless') === 'Diskless'
+        ? context.files.generationIds(copyId, signal)
+        : drbdadm(context, 'get-gi'),
     );
     return await attempt("read the copy's generation ids", reading);
   }
 
   async paths(copyId: string, signal: AbortSignal): ReturnType<StandbyHost['paths']> {
     const files = await this.#files(signal);
-    return { image: files.path(copyId, 'image'), directory: pairDataDirectory(recordOf(files, copyId).pairId) };
+    return {
+      image: files.path(copyId, 'image'),
+      directory: pairDataDirectory(recordOf(files, copyId).pairId),
+    };
   }
 
   async remove(copyId: string, signal: AbortSignal): Promise<void> {
@@ -118,7 +132,10 @@ export class DrbdHost implements StandbyHost {
   async #run(copy: CopySpec, step: CopyStep, signal: AbortSignal): Promise<void> {
     const files = await this.#files(signal);
     if (step.kind === 'create' || step.kind === 'up') {
-      const error = step.kind === 'up' ? await this.#probe.driverError(signal) : (await this.support(signal)).error;
+      const error =
+        step.kind === 'up'
+          ? await this.#probe.driverError(signal)
+          : (await this.support(signal)).error;
       if (error !== '') throw new ShoalError('failedPrecondition', error);
       await (step.kind === 'up' ? this.#install(files, signal) : files.create(copy, signal));
     }
@@ -134,7 +151,8 @@ export class DrbdHost implements StandbyHost {
   async #files(signal: AbortSignal): Promise<CopyFiles> {
     const load = async (shared: AbortSignal): Promise<CopyFiles> => {
       const known = await readText(locationPath);
-      const directory = known === '' ? copiesDirectory((await this.#parts.volumes.storage(shared)).root) : known;
+      const directory =
+        known === '' ? copiesDirectory((await this.#parts.volumes.storage(shared)).root) : known;
       const files = await CopyFiles.load(directory);
       return (this.#loaded ??= files);
     };
@@ -144,7 +162,8 @@ export class DrbdHost implements StandbyHost {
   /** Sets up what a running copy needs without the daemon. */
   #install({ directory }: CopyFiles, signal: AbortSignal): Promise<void> {
     const install = async (shared: AbortSignal): Promise<void> => {
-      if ((await readText(scriptPath)) !== hostScript.trim()) await writeRunFile(scriptPath, hostScript);
+      if ((await readText(scriptPath)) !== hostScript.trim())
+        await writeRunFile(scriptPath, hostScript);
       if ((await readText(locationPath)) !== directory) await writeRunFile(locationPath, directory);
       await releaseAtShutdown(directory, shared);
     };
@@ -173,7 +192,8 @@ export class DrbdHost implements StandbyHost {
 
 function recordOf(files: CopyFiles, copyId: string): CopyRecord {
   const record = files.records.get(copyId);
-  if (record === undefined) throw new ShoalError('notFound', `${files.directory} holds no copy ${copyId}`);
+  if (record === undefined)
+    throw new ShoalError('notFound', `${files.directory} holds no copy ${copyId}`);
   return record;
 }
 

@@ -21,7 +21,9 @@ const reloadMs = 60_000;
 export class HostProbe {
   readonly #clock: Clock;
   readonly #toolPaths = new Map<string, string>();
-  #failedLoad: { readonly indexMs: number | undefined; readonly untilMs: number; readonly error: string } | undefined;
+  #failedLoad:
+    | { readonly indexMs: number | undefined; readonly untilMs: number; readonly error: string }
+    | undefined;
   #shown = { minors: '', text: '' };
 
   constructor(clock: Clock) {
@@ -48,12 +50,21 @@ export class HostProbe {
   async support(directory: string, signal: AbortSignal): Promise<StandbySupport> {
     const { type, bavail, bsize } = await fileSystemOf(directory);
     const error = unfitFileSystem(type, directory);
-    const { minors, ports } = foreignClaims(`${await hostConfiguration()}\n${await this.#foreignResources(signal)}`);
-    return { error, foreignMinors: sorted(minors), foreignPorts: sorted(ports), freeBytes: error === '' ? bavail * bsize : 0 };
+    const { minors, ports } = foreignClaims(
+      `${await hostConfiguration()}\n${await this.#foreignResources(signal)}`,
+    );
+    return {
+      error,
+      foreignMinors: sorted(minors),
+      foreignPorts: sorted(ports),
+      freeBytes: error === '' ? bavail * bsize : 0,
+    };
   }
 
   async #hasTool(tool: string): Promise<boolean> {
-    const paths = toolEnvironment().PATH.split(':').map((directory) => `${directory}/${tool}`);
+    const paths = toolEnvironment()
+      .PATH.split(':')
+      .map((directory) => `${directory}/${tool}`);
     for (const path of new Set([this.#toolPaths.get(tool) ?? `/usr/sbin/${tool}`, ...paths])) {
       if ((await unlessAbsent(stat(path))) === undefined) continue;
       this.#toolPaths.set(tool, path);
@@ -66,16 +77,25 @@ export class HostProbe {
     // Installing a module rewrites this index.
     const indexMs = (await unlessAbsent(stat(`/lib/modules/${release()}/modules.dep`)))?.mtimeMs;
     const failed = this.#failedLoad;
-    if (failed !== undefined && failed.indexMs === indexMs && this.#clock.nowMs() < failed.untilMs) return failed.error;
+    if (failed !== undefined && failed.indexMs === indexMs && this.#clock.nowMs() < failed.untilMs)
+      return failed.error;
     try {
       await runTool('modprobe', ['drbd'], signal);
       const isLoaded = (await readText('/proc/drbd')) !== '';
-      return isLoaded ? '' : 'modprobe does not load the drbd module: remove its line from /etc/modprobe.d';
+      return isLoaded
+        ? ''
+        : 'modprobe does not load the drbd module: remove its line from /etc/modprobe.d';
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;
       const isMissing = cause.message.includes('not found');
-      const error = isMissing ? missingModule(release(), await readText('/etc/os-release')) : `the drbd module does not load: ${cause.message}`;
-      this.#failedLoad = { indexMs, untilMs: isMissing ? Infinity : this.#clock.nowMs() + reloadMs, error };
+      const error = isMissing
+        ? missingModule(release(), await readText('/etc/os-release'))
+        : `the drbd module does not load: ${cause.message}`;
+      this.#failedLoad = {
+        indexMs,
+        untilMs: isMissing ? Infinity : this.#clock.nowMs() + reloadMs,
+        error,
+      };
       return error;
     }
   }
@@ -84,9 +104,13 @@ export class HostProbe {
   async #foreignResources(signal: AbortSignal): Promise<string> {
     let minors = '';
     for (const [minor, { connection }] of await readMinors())
-      if (!(await configOf(minor)).startsWith(`${standbyRunDirectory}/`)) minors += `${minor} ${connection} `;
+      if (!(await configOf(minor)).startsWith(`${standbyRunDirectory}/`))
+        minors += `${minor} ${connection} `;
     if (minors !== this.#shown.minors)
-      this.#shown = { minors, text: minors === '' ? '' : await runTool('drbdsetup', ['show'], signal) };
+      this.#shown = {
+        minors,
+        text: minors === '' ? '' : await runTool('drbdsetup', ['show'], signal),
+      };
     return this.#shown.text;
   }
 }

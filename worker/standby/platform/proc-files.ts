@@ -6,13 +6,23 @@ export type MinorState = Omit<ResourceState, 'deviceBytes' | 'link'>;
 
 const connections: readonly (readonly [MinorState['connection'], RegExp])[] = [
   ['StandAlone', /^(?:StandAlone|Unconfigured)$/],
-  ['Connecting', /^(?:Unconnected|Timeout|BrokenPipe|NetworkFailure|ProtocolError|TearDown|WFConnection|WFReportParams)$/],
+  [
+    'Connecting',
+    /^(?:Unconnected|Timeout|BrokenPipe|NetworkFailure|ProtocolError|TearDown|WFConnection|WFReportParams)$/,
+  ],
   ['Connected', /^(?:Connected|Verify[ST])$/],
   ['SyncSource', /^(?:SyncSource|StartingSyncS|WFBitMapS|PausedSyncS)$/],
   ['SyncTarget', /^(?:SyncTarget|StartingSyncT|WFBitMapT|WFSyncUUID|PausedSyncT)$/],
 ];
 
-const disks: readonly DiskState[] = ['UpToDate', 'Consistent', 'Outdated', 'Inconsistent', 'Diskless', 'DUnknown'];
+const disks: readonly DiskState[] = [
+  'UpToDate',
+  'Consistent',
+  'Outdated',
+  'Inconsistent',
+  'Diskless',
+  'DUnknown',
+];
 
 /** The devices in the /proc/drbd of DRBD 8.4, by minor. */
 export function parseMinors(text: string): ReadonlyMap<number, MinorState> {
@@ -20,7 +30,8 @@ export function parseMinors(text: string): ReadonlyMap<number, MinorState> {
   for (const entry of text.split(/^ *(?=\d+: cs:)/m)) {
     const match = /^(\d+): cs:(\w+)(?: ro:(\w+)\/(\w+) ds:(\w+)\/(\w+) . ([rs]))?/.exec(entry);
     if (match === null) continue;
-    const [, minor, connection = '', role, peerRole, disk = 'Diskless', peer = 'DUnknown', io] = match;
+    const [, minor, connection = '', role, peerRole, disk = 'Diskless', peer = 'DUnknown', io] =
+      match;
     minors.set(Number(minor), {
       isPrimary: role === 'Primary',
       isPeerPrimary: peerRole === 'Primary',
@@ -48,8 +59,14 @@ export function unsupportedDriver(text: string): string | undefined {
 }
 
 /** Finds a DRBD device's mount at `path` in /proc/self/mountinfo. */
-export function findMount(mountinfo: string, minor: number, path: string): { readonly isReadOnly: boolean } | undefined {
-  const line = mountinfo.split('\n').find((each) => each.includes(` ${drbdMajor}:${minor} / ${path} `));
+export function findMount(
+  mountinfo: string,
+  minor: number,
+  path: string,
+): { readonly isReadOnly: boolean } | undefined {
+  const line = mountinfo
+    .split('\n')
+    .find((each) => each.includes(` ${drbdMajor}:${minor} / ${path} `));
   if (line === undefined) return undefined;
   return { isReadOnly: /[ ,](?:ro|emergency_ro|shutdown)(?:[ ,]|$)/.test(line) };
 }

@@ -15,7 +15,8 @@ async function exists(path: string): Promise<boolean> {
  * transient, so it needs no installation. Stopping it at any other time does nothing.
  */
 export async function releaseAtShutdown(directory: string, signal: AbortSignal): Promise<void> {
-  if (!(await exists('/run/systemd/system')) || (await exists(`/run/systemd/transient/${unit}`))) return;
+  if (!(await exists('/run/systemd/system')) || (await exists(`/run/systemd/transient/${unit}`)))
+    return;
   const properties = [
     'Description=Shoal standby volumes',
     'RemainAfterExit=yes',
@@ -24,10 +25,15 @@ export async function releaseAtShutdown(directory: string, signal: AbortSignal):
     `RequiresMountsFor=${JSON.stringify(directory)}`,
     `ExecStop=/bin/sh ${scriptPath} shutdown`,
   ].map((property) => `--property=${property}`);
-  await runTool('systemd-run', ['--quiet', '--collect', '--no-block', `--unit=${unit}`, ...properties, '/bin/true'], signal);
+  await runTool(
+    'systemd-run',
+    ['--quiet', '--collect', '--no-block', `--unit=${unit}`, ...properties, '/bin/true'],
+    signal,
+  );
 }
 
 /** For a node that leaves its cluster. It ends every process that still uses a copy. */
 export async function releaseCopies(signal: AbortSignal): Promise<void> {
-  if (await exists(scriptPath)) await attempt('take down the standby volumes', runTool('sh', [scriptPath, 'release'], signal));
+  if (await exists(scriptPath))
+    await attempt('take down the standby volumes', runTool('sh', [scriptPath, 'release'], signal));
 }

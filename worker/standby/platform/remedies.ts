@@ -15,7 +15,8 @@ const packages: ReadonlyMap<string, string> = new Map([
 export const requiredTools: readonly string[] = [...packages.keys()];
 
 const install = 'apt-get install --no-install-recommends';
-const redHat = "this distribution's kernel has no DRBD 8.4: use Debian or Ubuntu for the nodes of a standby";
+const redHat =
+  "this distribution's kernel has no DRBD 8.4: use Debian or Ubuntu for the nodes of a standby";
 
 function isLike(osRelease: string, id: string): boolean {
   return new RegExp(String.raw`^ID(?:_LIKE)?=.*\b${id}\b`, 'm').test(osRelease);
@@ -25,7 +26,9 @@ function isLike(osRelease: string, id: string): boolean {
 export function missingTools(tools: readonly string[], osRelease: string): string {
   if (isLike(osRelease, 'rhel') && tools.includes('drbdadm')) return redHat;
   const names = [...new Set(tools.map((tool) => packages.get(tool)))].join(' ');
-  const remedy = isLike(osRelease, 'debian') ? `run \`${install} ${names}\`` : `install what Debian calls ${names}`;
+  const remedy = isLike(osRelease, 'debian')
+    ? `run \`${install} ${names}\``
+    : `install what Debian calls ${names}`;
   return `${tools.join(', ')} ${tools.length === 1 ? 'is' : 'are'} not installed: ${remedy}`;
 }
 

@@ -13,9 +13,17 @@ export function toolEnvironment(): { readonly PATH: string; readonly LC_ALL: str
  * without keeping the daemon alive: it may wait for a held write, or be halfway through a change.
  * @throws ShoalError `storageFailed` with the end of the program's error output
  */
-export async function runTool(program: string, args: readonly string[], signal: AbortSignal): Promise<string> {
+export async function runTool(
+  program: string,
+  args: readonly string[],
+  signal: AbortSignal,
+): Promise<string> {
   signal.throwIfAborted();
-  const child = startProgram(program, args, { env: toolEnvironment(), cwd: '/', stdio: ['ignore', 'pipe', 'pipe'] });
+  const child = startProgram(program, args, {
+    env: toolEnvironment(),
+    cwd: '/',
+    stdio: ['ignore', 'pipe', 'pipe'],
+  });
   const output = { stdout: '', stderr: '' };
   for (const stream of ['stdout', 'stderr'] as const)
     child[stream].setEncoding('utf8').on('data', (text: string) => {
@@ -24,8 +32,14 @@ export async function runTool(program: string, args: readonly string[], signal: 
   try {
     const end = await awaitSignal(child.ended, signal);
     if (end === 0) return output.stdout.trim();
-    const said = output.stderr.trim().replaceAll(/\s*\n\s*/g, '; ').slice(-400);
-    throw new ShoalError('storageFailed', said === '' ? `${program} failed: ${String(end ?? 'killed')}` : said);
+    const said = output.stderr
+      .trim()
+      .replaceAll(/\s*\n\s*/g, '; ')
+      .slice(-400);
+    throw new ShoalError(
+      'storageFailed',
+      said === '' ? `${program} failed: ${String(end ?? 'killed')}` : said,
+    );
   } finally {
     child.stdout.destroy();
     child.stderr.destroy();
@@ -38,7 +52,8 @@ export async function attempt<T>(action: string, work: Promise<T>): Promise<T> {
   try {
     return await work;
   } catch (cause) {
-    const isExpected = cause instanceof ShoalError || (cause instanceof Error && 'syscall' in cause);
+    const isExpected =
+      cause instanceof ShoalError || (cause instanceof Error && 'syscall' in cause);
     if (!isExpected) throw cause;
     const code = cause instanceof ShoalError ? cause.code : 'storageFailed';
     throw new ShoalError(code, `cannot ${action}: ${cause.message}`, { cause });
