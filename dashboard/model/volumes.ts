@@ -38,6 +38,7 @@ export function volumeFacts({
 
 const operationVerbs = {
   move: 'Moving',
+  conversion: 'Converting',
   restore: 'Restoring',
   import: 'Importing',
   backup: 'Backing up',

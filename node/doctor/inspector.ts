@@ -27,6 +27,7 @@ import { hasUserChain, jumpsToEngine } from '../../worker/dataplane/kernel/accep
 import { nftTable } from '../../worker/dataplane/kernel/nft-table.ts';
 import { attempt } from './attempt.ts';
 import type { Attempt } from './judge/observation.ts';
+import { kernelWithoutDrbd } from './next-kernel.ts';
 import type { UdpHost } from './port.ts';
 
 /** How long each part of an inspection may take, milliseconds. The parts run concurrently. */
@@ -42,7 +43,7 @@ const optionalPrograms: readonly Program[] = ['conntrack', 'nsenter'];
 export interface InspectorParts {
   readonly commands: Commands;
   readonly engine: Pick<EngineApi, 'info'> & { readonly imageStore: Pick<ImageStore, 'disk'> };
-  readonly disk: Pick<Disk, 'freeBytes'>;
+  readonly disk: Pick<Disk, 'freeBytes' | 'list'>;
   readonly net: Pick<Net, 'dial'>;
   readonly udp: UdpHost;
   readonly memory?: Pick<HostMemory, 'units'>;
@@ -143,6 +144,7 @@ export class Inspector {
       overlayProgram: String(obstacle?.fields['program'] ?? ''),
       overlayModule: String(obstacle?.fields['module'] ?? ''),
       missingPrograms,
+      kernelWithoutDrbd: await kernelWithoutDrbd(this.#parts, signal),
     };
   }
 

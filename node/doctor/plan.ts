@@ -36,7 +36,7 @@ export interface ClusterState {
 export function planCluster({ cluster, nodes, networks }: ClusterState): Plan {
   const named = nodes
     .map((node) => ({ node, name: nameOf(node, nodes) }))
-    .toSorted((left, right) => (sortKey(left.name) < sortKey(right.name) ? -1 : 1));
+    .toSorted((left, right) => (naturalKey(left.name) < naturalKey(right.name) ? -1 : 1));
   const managerPorts = named.flatMap(({ node, name }) => portsOf(name, node.manager?.address));
   const manager = nodes.find((node) => node.manager !== undefined);
   const overlays = networks.filter(({ spec }) => isOverlay(spec));
@@ -51,7 +51,8 @@ export function planCluster({ cluster, nodes, networks }: ClusterState): Plan {
     scope: {
       kind: 'cluster',
       vxlanPort,
-      wireGuardPort: hasEncrypted ? wireGuardPort(vxlanPort) : undefined,
+      wireGuardPort: hasEncrypted || nodes.some(hasPairs) ? wireGuardPort(vxlanPort) : undefined,
+      encryptsOnlyPairs: !hasEncrypted,
       isEncrypted: stage >= MeshStage.meshSending,
     },
     nodes: named.map(({ node, name }) => ({
@@ -90,9 +91,15 @@ function planNode(node: NodeView, name: string, ports: readonly ManagerPort[]): 
     pathFaults: description?.paths?.faults,
     dataPathAddress: parseIpv4(address) === undefined ? '' : address,
     encryptionError: description?.encryptionError ?? '',
+    hasPairs: hasPairs(node),
+    standbyError: description?.standby?.error,
     certificateEndMs: description?.certificate?.notAfterMs,
     dial: dialsOf(ports, name, node.manager !== undefined),
   };
+}
+
+function hasPairs({ status }: NodeView): boolean {
+  return (status.description?.standby?.pairs.length ?? 0) > 0;
 }
 
 function dialsOf(ports: readonly ManagerPort[], name: string, isManager: boolean): string[] {
@@ -118,6 +125,6 @@ function nameOf(node: NodeView, all: readonly NodeView[]): string {
 }
 
 /** Sorts `n2` before `n10`. */
-function sortKey(name: string): string {
+export function naturalKey(name: string): string {
   return name.replaceAll(/\d+/g, (digits) => digits.padStart(10, '0'));
 }

@@ -137,6 +137,8 @@ export interface HostFacts {
   /** The program or the kernel module whose absence `overlay_error` reports. */
   readonly overlayProgram: string;
   readonly overlayModule: string;
+  /** The newest installed kernel, if it lacks the drbd module. */
+  readonly kernelWithoutDrbd: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -168,6 +170,7 @@ export function newHostFacts(fields: Partial<HostFacts> = {}): HostFacts {
     unitMemory: fields.unitMemory ?? noItems,
     overlayProgram: fields.overlayProgram ?? '',
     overlayModule: fields.overlayModule ?? '',
+    kernelWithoutDrbd: fields.kernelWithoutDrbd ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -241,10 +244,11 @@ export function writeHostFacts(writer: Writer, value: HostFacts): void {
   }
   if (value.overlayProgram !== '') writer.string(2242, value.overlayProgram);
   if (value.overlayModule !== '') writer.string(2250, value.overlayModule);
+  if (value.kernelWithoutDrbd !== '') writer.string(2682, value.kernelWithoutDrbd);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45, 46, 140, 280, 281];
+const hostFactsFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16, 17, 18, 44, 45, 46, 140, 280, 281, 335];
 
 export function readHostFacts(reader: Reader): HostFacts {
   const value: Draft<HostFacts> = {
@@ -272,6 +276,7 @@ export function readHostFacts(reader: Reader): HostFacts {
     unitMemory: noItems,
     overlayProgram: '',
     overlayModule: '',
+    kernelWithoutDrbd: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -372,6 +377,9 @@ export function readHostFacts(reader: Reader): HostFacts {
         break;
       case 2250:
         value.overlayModule = reader.string('overlayModule');
+        break;
+      case 2682:
+        value.kernelWithoutDrbd = reader.string('kernelWithoutDrbd');
         break;
       default:
         unknown = reader.skip(tag, hostFactsFields, unknown);

@@ -110,6 +110,8 @@ export interface VolumeOperationInfo {
   readonly Kind: 'move' | 'restore' | 'backup';
   /** True for a restore whose files come from `shoal volume import`. */
   readonly Import?: boolean | undefined;
+  /** Present for a move within the home, which adds or removes a standby. `To` is then empty. */
+  readonly Conversion?: 'to-standby' | 'to-plain' | undefined;
   /** The tasks run while it is `preparing`, and are stopped while it is `stopping`. */
   readonly State: 'preparing' | 'stopping' | 'done' | 'failed';
   /** The name of the node that becomes the home, or empty. */
@@ -193,7 +195,9 @@ export type PruneRequest = { readonly Names?: readonly string[]; readonly DryRun
 export function operationName({
   Kind,
   Import,
-}: VolumeOperationInfo): VolumeOperationInfo['Kind'] | 'import' {
+  Conversion,
+}: VolumeOperationInfo): VolumeOperationInfo['Kind'] | 'import' | 'conversion' {
+  if (Conversion !== undefined) return 'conversion';
   return Import === true ? 'import' : Kind;
 }
 

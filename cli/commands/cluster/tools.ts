@@ -7,6 +7,8 @@ interface Tool {
 }
 
 const encryption = 'encryption';
+/** A host without modules, such as a container, cannot have DRBD. */
+const noModules = '[ ! -d "/lib/modules/$(uname -r)" ]';
 
 const tools: Readonly<Record<string, Tool>> = {
   'wireguard-tools': { unless: 'command -v wg', feature: encryption },
@@ -21,6 +23,9 @@ const tools: Readonly<Record<string, Tool>> = {
   },
   'iputils-arping': { unless: 'command -v arping', feature: 'a floating address' },
   lego: { unless: 'command -v lego', feature: 'DNS challenges' },
+  // The package leaves its unit disabled.
+  'drbd-utils': { unless: `command -v drbdadm || ${noModules}`, feature: 'standbys' },
+  dmsetup: { unless: `command -v dmsetup || ${noModules}`, feature: 'standbys' },
 };
 
 /** Defines the shell functions `lacking`, which lists the tools that the host needs, and `installable`, which lists those of its arguments that apt offers. */

@@ -2,6 +2,7 @@ import { asId } from '../../../common/pure/ids.ts';
 import { replacedAtMs } from '../../../common/pure/replaced-content.ts';
 import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import {
+  Conversion,
   NodeState,
   Table,
   VolumeOperationKind,
@@ -40,6 +41,12 @@ const kindNames: Readonly<Record<VolumeOperationKind, VolumeOperationInfo['Kind'
   [VolumeOperationKind.operationMove]: 'move',
   [VolumeOperationKind.operationRestore]: 'restore',
   [VolumeOperationKind.operationBackup]: 'backup',
+};
+
+const conversionNames: Readonly<Record<Conversion, VolumeOperationInfo['Conversion']>> = {
+  [Conversion.conversionNone]: undefined,
+  [Conversion.conversionToPair]: 'to-standby',
+  [Conversion.conversionToPlain]: 'to-plain',
 };
 
 const stateNames: Readonly<Record<VolumeOperationState, VolumeOperationInfo['State']>> = {
@@ -243,13 +250,15 @@ function homeState(
 }
 
 function operationView(view: StoreView, operation: VolumeOperation): VolumeOperationInfo {
-  const to = view.node(asId<'node'>(operation.toNodeId));
+  const toNodeId = operation.conversion === Conversion.conversionNone ? operation.toNodeId : '';
+  const to = view.node(asId<'node'>(toNodeId));
   return {
     ID: operation.id,
     Kind: kindNames[operation.kind],
     Import: operation.importSource === '' ? undefined : true,
+    Conversion: conversionNames[operation.conversion],
     State: stateNames[operation.state],
-    To: to === undefined ? operation.toNodeId : nodeName(to),
+    To: to === undefined ? toNodeId : nodeName(to),
     Automatic: operation.automatic,
     StartedAt: formatRfc3339(operation.startedAtMs),
     StoppedAt: timeText(operation.stoppedAtMs),

@@ -1,5 +1,10 @@
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
-import { Table, VolumeOperationKind, VolumeOperationState } from '../../../proto/gen/objects.ts';
+import {
+  Conversion,
+  Table,
+  VolumeOperationKind,
+  VolumeOperationState,
+} from '../../../proto/gen/objects.ts';
 import { VolumePolicy } from '../../../proto/gen/specs.ts';
 import type { VolumeProblem } from '../../../proto/http/volume-problem.ts';
 import { adoptionOf } from '../../volumes/rules/adoption.ts';
@@ -117,6 +122,12 @@ function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly 
   if (kind === VolumeOperationKind.operationBackup || nowMs - endedAtMs > failureShownMs) return [];
   // A person who has cancelled the operation knows of it.
   if (failureCode(operation) === 'cancelled') return [];
+  if (operation.conversion !== Conversion.conversionNone) {
+    const isAdd = operation.conversion === Conversion.conversionToPair;
+    const Message = `the standby of volume ${id} could not be ${isAdd ? 'added' : 'removed'}: ${error}`;
+    const Remedy = `the data is unchanged; remove the cause, and repeat "shoal volume standby ${isAdd ? 'add' : 'rm'}"`;
+    return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
+  }
   const refill = operation.importSource === '' ? 'restore' : 'import';
   const verb = kind === VolumeOperationKind.operationMove ? 'move' : refill;
   const Message = `the ${verb} of ${describeVolume(id)} failed: ${error}`;

@@ -25,6 +25,10 @@ export interface NodeInfo {
   readonly dataPathAddress: string;
   /** Why the node cannot run encrypted networks, or empty. */
   readonly encryptionError: string;
+  /** The node has a copy of a volume with a standby. */
+  readonly hasPairs?: boolean;
+  /** See `StandbyReport.error`. Undefined if the node has no such report. */
+  readonly standbyError?: string | undefined;
   /** Expiry time of the certificate that the node last reported. */
   readonly certificateEndMs?: number | undefined;
   readonly isUnreachableManager: boolean;
@@ -74,8 +78,10 @@ export type Scope =
   | {
       readonly kind: 'cluster';
       readonly vxlanPort: number;
-      /** The WireGuard port; undefined while no network is encrypted. */
+      /** The WireGuard port; undefined while no network is encrypted, and no volume has a standby. */
       readonly wireGuardPort: number | undefined;
+      /** True when only the nodes with `hasPairs` need WireGuard. */
+      readonly encryptsOnlyPairs?: boolean;
       /** True when WireGuard carries all traffic, so that the VXLAN port does not matter. */
       readonly isEncrypted?: boolean;
     }

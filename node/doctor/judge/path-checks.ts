@@ -76,8 +76,11 @@ export function judgeDataPorts({ scope, nodes }: Observation): Finding[] {
   const ports = [vxlanPort, ...(wireGuardPort === undefined ? [] : [wireGuardPort])];
   return nodes.flatMap((node) => {
     const blocked = ports.flatMap((port) => {
+      const needs = ({ hasPairs }: NodeObservation): boolean =>
+        port === vxlanPort || scope.encryptsOnlyPairs !== true || hasPairs === true;
+      if (!needs(node)) return [];
       const paths = pathsTo(node, nodes, port);
-      const lost = paths.filter(({ arrival }) => arrival === undefined);
+      const lost = paths.filter(({ sender, arrival }) => arrival === undefined && needs(sender));
       const from = lost.filter(({ sender }) => natVerdict(sender, node, nodes) === undefined);
       if (from.length === 0) return [];
       const use = port === vxlanPort ? 'VXLAN' : 'WireGuard';

@@ -13,6 +13,7 @@ import { describeImageStores, judgeImageStores } from './image-stores.ts';
 import { judgeMemory } from './memory-checks.ts';
 import type { Finding, Observation } from './observation.ts';
 import { judgeDataPorts, judgeManagerPorts, judgeMtu } from './path-checks.ts';
+import { describeKernels, judgeDrbd } from './standby-checks.ts';
 import { judgeDns, judgeOverlay } from './traffic-checks.ts';
 
 type Check = readonly [
@@ -29,7 +30,7 @@ const checks: readonly Check[] = [
   ['overlay', "containers' packets reach task addresses on other nodes", judgeOverlay],
   ['dns', "containers' queries pass the firewall, and running tasks resolve a name", judgeDns],
   ['clock', 'the clocks agree', judgeClocks],
-  ['kernel', 'kernel modules and programs are present', judgeKernels],
+  ['kernel', describeKernels, (seen) => [...judgeKernels(seen), ...judgeDrbd(seen)]],
   ['conntrack', 'the connection tracking table has room', judgeConntrack],
   ['subnets', 'no overlay subnet overlaps a host network', judgeSubnets],
   ['rules', 'routes and firewall rules are as they should be', judgeRules],

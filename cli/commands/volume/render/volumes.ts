@@ -20,6 +20,7 @@ const namedCopies = 4;
 
 const operationVerbs = {
   move: 'moving',
+  conversion: 'converting',
   restore: 'restoring',
   import: 'importing',
   backup: 'backing up',

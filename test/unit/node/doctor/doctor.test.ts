@@ -46,7 +46,7 @@ async function run(
     ...host,
     engine,
     net: { dial: hang },
-    disk: { freeBytes: () => clock.sleep(2000, signal).then(() => 2 ** 20) },
+    disk: { list: async () => [], freeBytes: () => clock.sleep(2000, signal).then(() => 2 ** 20) },
     dataRoot: '/data',
     status: () => newHostFacts(),
     auditDataPlane: hang,

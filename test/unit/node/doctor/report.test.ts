@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { renderDoctor } from '../../../../cli/commands/swarm/render/doctor.ts';
 import type { NodeObservation, Observation } from '../../../../node/doctor/judge/observation.ts';
 import { reportOf } from '../../../../node/doctor/judge/report.ts';
+import { kernelWithoutDrbd } from '../../../../node/doctor/next-kernel.ts';
 import {
   newDataPlaneFacts,
   newDialResult,
@@ -133,6 +134,26 @@ const disk = (mebibytes: number) => ({
 
 test('a healthy cluster passes every check', () => {
   expect(reportOf(clusterOf(3))).toMatchObject({ Status: 'ok', Scope: 'cluster' });
+});
+
+test('only the nodes of pairs need DRBD, also in their next kernel, and the port of WireGuard', async () => {
+  const names = ['vmlinuz-6.8.0-100', 'vmlinuz-6.8.0-99', 'vmlinuz.old'];
+  const boot = { list: async () => names.map((name) => ({ name })) };
+  const commands = { run: async () => ({ stderr: 'FATAL: Module drbd not found' }) };
+  const facts = { kernelWithoutDrbd: await kernelWithoutDrbd({ disk: boot, commands }) };
+  const standbyError = 'no module';
+  const seen = clusterOf(3, {
+    facts: { 1: facts, 3: facts },
+    nodes: { 1: { hasPairs: true }, 2: { hasPairs: true, standbyError }, 3: { standbyError } },
+    wireGuardPort: 4790,
+    path: (_, to, port) => (port === 4790 && to > 1 ? null : {}),
+  });
+  const { Checks } = reportOf({ ...seen, scope: { ...seen.scope, encryptsOnlyPairs: true } });
+  expect(Checks.flatMap(({ Findings }) => Findings)).toMatchObject([
+    { Nodes: ['n2'], Message: '4790/udp (WireGuard) is blocked from n1' },
+    { Nodes: ['n1'], Message: expect.stringContaining('6.8.0-100') },
+    { Nodes: ['n2'], Message: expect.stringContaining('no module') },
+  ]);
 });
 
 test.for<[Partial<HostFacts>, string]>([

@@ -1,0 +1,22 @@
+// The part of the check `kernel` that concerns standbys. A node without a pair needs no DRBD.
+import { fail, on, type Finding, type Observation } from './observation.ts';
+
+export function judgeDrbd({ nodes }: Observation): Finding[] {
+  return nodes.flatMap(({ name, hasPairs, standbyError, inspection: { value } }) => {
+    if (hasPairs !== true || value === undefined) return [];
+    if (standbyError)
+      return on(name, fail(`the node cannot keep its volumes with a standby: ${standbyError}`, ''));
+    const kernel = value.facts.kernelWithoutDrbd;
+    if (kernel === '') return [];
+    const message = `the newest kernel, ${kernel}, has no drbd module, so the node cannot use its volumes with a standby after a reboot`;
+    const fix = `install that kernel's modules first; on Ubuntu, run "apt-get install linux-modules-extra-${kernel}"`;
+    return on(name, fail(message, fix));
+  });
+}
+
+export function describeKernels({ nodes }: Observation): string {
+  const text = 'kernel modules and programs are present';
+  if (nodes.length < 2 || nodes.every(({ standbyError }) => standbyError === undefined)) return text;
+  const able = nodes.filter(({ standbyError }) => standbyError === '');
+  return `${text}; ${able.length} of ${nodes.length} nodes can hold a standby`;
+}
