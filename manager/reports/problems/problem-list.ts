@@ -19,7 +19,7 @@ import { refusalFindings } from './refusals.ts';
 import { releaseFindings } from './releases.ts';
 import { repeatsServiceDown, routeFindings } from './routes.ts';
 import { serviceFindings } from './services.ts';
-import { standbyFindings } from './standbys.ts';
+import { missingStandbyFindings, repeatsMissingStandby, standbyFindings } from './standbys.ts';
 import { volumeFindings } from './volumes.ts';
 import { outputIn } from '../../../common/pure/private-text.ts';
 import { groupFindings } from './groups.ts';
@@ -44,6 +44,7 @@ const checks: readonly ((sources: ProblemSources) => readonly Finding[])[] = [
   certificateFindings,
   volumeFindings,
   standbyFindings,
+  missingStandbyFindings,
   notifierFindings,
 ];
 
@@ -76,6 +77,7 @@ export class ProblemList {
     const findings = found
       .flat()
       .filter((one, _, all) => !isLeftToRestore(sources, one) && !repeatsServiceDown(one, all))
+      .filter((one, _, all) => !repeatsMissingStandby(sources, one, all))
       .toSorted(compareFindings);
     yield;
     const suggested = new Set(

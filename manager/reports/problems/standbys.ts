@@ -4,10 +4,13 @@ import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
+import { unmetStandbys } from '../../volumes/placement/unmet-standbys.ts';
 import { homeName, homeNode } from '../../volumes/rules/copies.ts';
+import { failedPairing } from '../../volumes/rules/standby/begin.ts';
 import { pairFigures } from '../../volumes/rules/standby/figures.ts';
 import { activeStandby, liveReports, standbyName } from '../../volumes/rules/standby/pairs.ts';
 import { standbyState, type StandbyState } from '../../volumes/rules/standby/state.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import { volumeSubject } from '../risks/finding.ts';
 import type { Finding, ProblemSources } from './finding.ts';
 import { takeoverObstacles } from './takeover.ts';
@@ -31,6 +34,26 @@ export function standbyFindings(sources: ProblemSources): readonly Finding[] {
       ...takeoverObstacles(view, row, state),
     ].map((finding) => ({ ...finding, subject: volumeSubject(row.id) }));
   });
+}
+
+export function missingStandbyFindings({ view }: ProblemSources): readonly Finding[] {
+  return unmetStandbys(view).map(({ volume, reason, remedy }) => ({
+    kind: 'standby-missing',
+    subject: volumeSubject(volume),
+    cause: reason,
+    remedy,
+  }));
+}
+
+/** True for a failed conversion whose label has the problem too. */
+export function repeatsMissingStandby(
+  { view }: ProblemSources,
+  one: Finding,
+  all: readonly Finding[],
+): boolean {
+  const { ID } = one.subject;
+  if (one.kind !== 'volume-operation-failed' || !failedPairing(volumeRow(view, ID))) return false;
+  return all.some(({ kind, subject }) => kind === 'standby-missing' && subject.ID === ID);
 }
 
 function ofState(sources: ProblemSources, row: VolumeRow, found: StandbyState): PairFinding[] {

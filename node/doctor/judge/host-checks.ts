@@ -47,7 +47,10 @@ const noEngine = skip("the engine's part, because the engine does not answer");
 const restartEngine = 'restart the Docker Engine, for example "systemctl restart docker"';
 
 export function judgeKernels(seen: Observation): Finding[] {
-  const hasEncrypted = seen.scope.kind === 'cluster' && seen.scope.wireGuardPort !== undefined && seen.scope.encryptsOnlyPairs !== true;
+  const hasEncrypted =
+    seen.scope.kind === 'cluster' &&
+    seen.scope.wireGuardPort !== undefined &&
+    seen.scope.encryptsOnlyPairs !== true;
   return eachNode(seen, (facts, node) => {
     const { encryptionError } = node;
     const { kernelError, overlayError, missingPrograms } = facts;

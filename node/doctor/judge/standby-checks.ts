@@ -16,7 +16,8 @@ export function judgeDrbd({ nodes }: Observation): Finding[] {
 
 export function describeKernels({ nodes }: Observation): string {
   const text = 'kernel modules and programs are present';
-  if (nodes.length < 2 || nodes.every(({ standbyError }) => standbyError === undefined)) return text;
+  if (nodes.length < 2 || nodes.every(({ standbyError }) => standbyError === undefined))
+    return text;
   const able = nodes.filter(({ standbyError }) => standbyError === '');
   return `${text}; ${able.length} of ${nodes.length} nodes can hold a standby`;
 }
