@@ -6233,6 +6233,8 @@ export interface VolumeHome {
   readonly staleCopyIds: readonly string[];
   /** Those of them that the leader deletes: of a failed conversion, or of a volume that is being removed. */
   readonly discardedCopyIds: readonly string[];
+  /** The image that the standby's node cannot get, and why; or empty. Only a volume with a standby gets it. */
+  readonly standbyImageError: string;
   /** The latest images without whose data an admin has let the volume continue. */
   readonly givenUpCopyIds: readonly string[];
   /** Unknown fields, preserved as encoded bytes. */
@@ -6254,6 +6256,7 @@ export function newVolumeHome(fields: Partial<VolumeHome> = {}): VolumeHome {
     standby: fields.standby,
     staleCopyIds: fields.staleCopyIds ?? noItems,
     discardedCopyIds: fields.discardedCopyIds ?? noItems,
+    standbyImageError: fields.standbyImageError ?? '',
     givenUpCopyIds: fields.givenUpCopyIds ?? noItems,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
@@ -6288,11 +6291,12 @@ export function writeVolumeHome(writer: Writer, value: VolumeHome): void {
   }
   for (const item of value.staleCopyIds) writer.string(2410, item);
   for (const item of value.discardedCopyIds) writer.string(2522, item);
+  if (value.standbyImageError !== '') writer.string(2562, value.standbyImageError);
   for (const item of value.givenUpCopyIds) writer.string(2642, item);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301, 315, 330];
+const volumeHomeFields: readonly number[] = [1, 2, 3, 4, 5, 6, 140, 141, 142, 300, 301, 315, 320, 330];
 
 export function readVolumeHome(reader: Reader): VolumeHome {
   const value: Draft<VolumeHome> = {
@@ -6308,6 +6312,7 @@ export function readVolumeHome(reader: Reader): VolumeHome {
     standby: undefined,
     staleCopyIds: noItems,
     discardedCopyIds: noItems,
+    standbyImageError: '',
     givenUpCopyIds: noItems,
   };
   let unknown: number[] | undefined;
@@ -6353,6 +6358,9 @@ export function readVolumeHome(reader: Reader): VolumeHome {
       case 2522:
         value.discardedCopyIds = reader.added('discardedCopyIds', value.discardedCopyIds, reader.string('discardedCopyIds'));
         break;
+      case 2562:
+        value.standbyImageError = reader.string('standbyImageError');
+        break;
       case 2642:
         value.givenUpCopyIds = reader.added('givenUpCopyIds', value.givenUpCopyIds, reader.string('givenUpCopyIds'));
         break;
@@ -6392,6 +6400,8 @@ export interface VolumeStandby {
   readonly isDoubted: boolean;
   /** An admin has chosen the home's copy, which may therefore start although it is not known to be current. */
   readonly isForced: boolean;
+  /** Cluster time at which the standby last took over from a lost home, or 0. */
+  readonly failedOverAtMs: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6414,6 +6424,7 @@ export function newVolumeStandby(fields: Partial<VolumeStandby> = {}): VolumeSta
     isHandingOver: fields.isHandingOver ?? false,
     isDoubted: fields.isDoubted ?? false,
     isForced: fields.isForced ?? false,
+    failedOverAtMs: fields.failedOverAtMs ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6446,10 +6457,11 @@ export function writeVolumeStandby(writer: Writer, value: VolumeStandby): void {
   if (value.isHandingOver) writer.bool(104, value.isHandingOver);
   if (value.isDoubted) writer.bool(112, value.isDoubted);
   if (value.isForced) writer.bool(120, value.isForced);
+  if (value.failedOverAtMs !== 0) writer.uint64(2680, value.failedOverAtMs, 'VolumeStandby.failedOverAtMs');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const volumeStandbyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15];
+const volumeStandbyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 335];
 
 export function readVolumeStandby(reader: Reader): VolumeStandby {
   const value: Draft<VolumeStandby> = {
@@ -6468,6 +6480,7 @@ export function readVolumeStandby(reader: Reader): VolumeStandby {
     isHandingOver: false,
     isDoubted: false,
     isForced: false,
+    failedOverAtMs: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6517,6 +6530,9 @@ export function readVolumeStandby(reader: Reader): VolumeStandby {
         break;
       case 120:
         value.isForced = reader.bool('isForced');
+        break;
+      case 2680:
+        value.failedOverAtMs = reader.uint64('failedOverAtMs');
         break;
       default:
         unknown = reader.skip(tag, volumeStandbyFields, unknown);
@@ -6661,6 +6677,7 @@ export interface PairReport {
   readonly error: string;
   /** DRBD's generation ids, while the pair is doubted or cannot connect. */
   readonly generationIds: string;
+  readonly isReadOnly: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6682,6 +6699,7 @@ export function newPairReport(fields: Partial<PairReport> = {}): PairReport {
     wait: fields.wait ?? '',
     error: fields.error ?? '',
     generationIds: fields.generationIds ?? '',
+    isReadOnly: fields.isReadOnly ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6713,10 +6731,11 @@ export function writePairReport(writer: Writer, value: PairReport): void {
   if (value.wait !== '') writer.string(98, value.wait);
   if (value.error !== '') writer.string(106, value.error);
   if (value.generationIds !== '') writer.string(114, value.generationIds);
+  if (value.isReadOnly) writer.bool(2680, value.isReadOnly);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const pairReportFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14];
+const pairReportFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 335];
 
 export function readPairReport(reader: Reader): PairReport {
   const value: Draft<PairReport> = {
@@ -6734,6 +6753,7 @@ export function readPairReport(reader: Reader): PairReport {
     wait: '',
     error: '',
     generationIds: '',
+    isReadOnly: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6781,6 +6801,9 @@ export function readPairReport(reader: Reader): PairReport {
       case 114:
         value.generationIds = reader.string('generationIds');
         break;
+      case 2680:
+        value.isReadOnly = reader.bool('isReadOnly');
+        break;
       default:
         unknown = reader.skip(tag, pairReportFields, unknown);
     }
@@ -6797,6 +6820,10 @@ export interface KeptCopy {
   readonly path: string;
   readonly isImage: boolean;
   readonly sizeBytes: number;
+  /** Of an image's former pair, which an adoption brings back. */
+  readonly pairId: string;
+  readonly minor: number;
+  readonly port: number;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -6809,6 +6836,9 @@ export function newKeptCopy(fields: Partial<KeptCopy> = {}): KeptCopy {
     path: fields.path ?? '',
     isImage: fields.isImage ?? false,
     sizeBytes: fields.sizeBytes ?? 0,
+    pairId: fields.pairId ?? '',
+    minor: fields.minor ?? 0,
+    port: fields.port ?? 0,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -6831,10 +6861,13 @@ export function writeKeptCopy(writer: Writer, value: KeptCopy): void {
   if (value.path !== '') writer.string(26, value.path);
   if (value.isImage) writer.bool(32, value.isImage);
   if (value.sizeBytes !== 0) writer.uint64(40, value.sizeBytes, 'KeptCopy.sizeBytes');
+  if (value.pairId !== '') writer.string(2642, value.pairId);
+  if (value.minor !== 0) writer.uint32(2648, value.minor, 'KeptCopy.minor');
+  if (value.port !== 0) writer.uint32(2656, value.port, 'KeptCopy.port');
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const keptCopyFields: readonly number[] = [1, 2, 3, 4, 5];
+const keptCopyFields: readonly number[] = [1, 2, 3, 4, 5, 330, 331, 332];
 
 export function readKeptCopy(reader: Reader): KeptCopy {
   const value: Draft<KeptCopy> = {
@@ -6843,6 +6876,9 @@ export function readKeptCopy(reader: Reader): KeptCopy {
     path: '',
     isImage: false,
     sizeBytes: 0,
+    pairId: '',
+    minor: 0,
+    port: 0,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -6862,6 +6898,15 @@ export function readKeptCopy(reader: Reader): KeptCopy {
         break;
       case 40:
         value.sizeBytes = reader.uint64('sizeBytes');
+        break;
+      case 2642:
+        value.pairId = reader.string('pairId');
+        break;
+      case 2648:
+        value.minor = reader.uint32('minor');
+        break;
+      case 2656:
+        value.port = reader.uint32('port');
         break;
       default:
         unknown = reader.skip(tag, keptCopyFields, unknown);

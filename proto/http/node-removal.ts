@@ -23,6 +23,8 @@ export interface LeavingVolume {
    * - `blocked`: no other node has its data, and it cannot move.
    */
   readonly Fate: 'moves' | 'unused' | 'homeless' | 'stays' | 'blocked';
+  /** Only the volume's standby moves, which interrupts no service. */
+  readonly IsStandby?: boolean | undefined;
   /** The id of a node that can take an `unused` or `homeless` volume. */
   readonly To?: string | undefined;
   /** Why it stays; or why it is blocked, and what to do. */
