@@ -15,6 +15,8 @@ export function volumeHandlers(parts: SubmitParts): readonly RpcHandler[] {
     reportRemoval: async ({ name }, { peer: { nodeId }, signal }) => {
       const ownRow = (view: StoreView): VolumeRow | undefined => {
         const row = hasFeature(view, 'vanishedData') ? volumeRow(view, name) : undefined;
+        // Removing the engine's volume of a pair deletes no data.
+        if (row?.home.standby !== undefined) return undefined;
         return row?.home.nodeId === nodeId && activeOperation(row) === undefined ? row : undefined;
       };
       await parts.proposer.barrier(signal);

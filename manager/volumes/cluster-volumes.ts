@@ -7,6 +7,8 @@ import { followState } from './backup/state-follower.ts';
 import type { OperationRunners } from './operation.ts';
 import { afterPullingImages } from './moves/pull-images.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
+import { ConversionEnds } from './moves/conversion-ends.ts';
+import { withConversions } from './moves/conversion-runner.ts';
 
 export interface ClusterVolumesParts
   extends Omit<VolumeKeeperParts, 'runners'>, BackupSchedulerParts {}
@@ -24,13 +26,17 @@ export class ClusterVolumes {
     await catchUp(this.#parts, signal);
     const backups = new BackupScheduler(this.#parts, term);
     const runners: OperationRunners = new Map([
-      [VolumeOperationKind.operationMove, afterPullingImages(this.#parts, moveRunner(this.#parts))],
+      [
+        VolumeOperationKind.operationMove,
+        withConversions(this.#parts, afterPullingImages(this.#parts, moveRunner(this.#parts))),
+      ],
       [VolumeOperationKind.operationBackup, backups.runner],
       [VolumeOperationKind.operationRestore, restoreRunner(this.#parts, signal)],
     ]);
     const keeper = new VolumeKeeper({ ...this.#parts, runners }, term);
     await runJobs(signal, {
       keeper: (inner) => keeper.run(inner),
+      conversions: (inner) => new ConversionEnds(this.#parts, term).run(inner),
       backups: (inner) => backups.run(inner),
       'stored state': (inner) => followState(this.#parts, term, inner),
     });

@@ -36,6 +36,8 @@ import type { VolumeRow } from '../store/tables/volumes.ts';
 import { LeaderWriter } from '../leader/leader-writer.ts';
 import type { OperationRun, OperationRunners } from './operation.ts';
 import { hasVanished } from './rules/vanished.ts';
+import { isLeaving } from './rules/standby/conversions.ts';
+import { activeStandby } from './rules/standby/pairs.ts';
 
 /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
 const maxVolumeOperations = 4;
@@ -145,13 +147,15 @@ export class VolumeKeeper {
     }
   }
 
-  #finish(row: VolumeRow, { toNodeId }: VolumeOperation, nowMs: number): readonly Op[] {
+  #finish(row: VolumeRow, { kind, toNodeId }: VolumeOperation, nowMs: number): readonly Op[] {
     const { view } = this.#parts.proposer;
     const state = VolumeOperationState.operationDone;
     const done = row.operation
       ? [putOperation(row.id, { ...row.operation, state, endedAtMs: nowMs })]
       : [];
-    if (toNodeId === '') return done;
+    // The nodes of a pair have swapped their roles themselves.
+    const isSwap = kind === VolumeOperationKind.operationMove && activeStandby(row) !== undefined;
+    if (toNodeId === '' || isSwap) return done;
     const node = view.node(asId<'node'>(toNodeId));
     if (node === undefined) throw new ShoalError('notFound', 'the destination was removed');
     return [...done, setHome(view, row.id, node, nowMs)];
@@ -227,6 +231,7 @@ export class VolumeKeeper {
     const { id, home } = volume;
     const node = homeNode(this.#parts.proposer.view, volume);
     if (!isReporting(node) || node.status.description?.volumes === undefined) return false;
+    if (isLeaving(volume)) return false;
     // A host path that has lost only its record is not in the inventory, so its node decides.
     if (!isHostPath(id) && hasVanished(this.#parts.proposer.view, volume)) return false;
     const copy = copyOn(node, id);
@@ -236,11 +241,13 @@ export class VolumeKeeper {
     return copy.record?.lineage !== home.lineage || copy.record.generation < home.generation;
   }
 
-  async #mark({ id: name, home }: VolumeRow, signal: AbortSignal): Promise<void> {
+  async #mark(row: VolumeRow, signal: AbortSignal): Promise<void> {
+    const { id: name, home } = row;
+    const pairId = activeStandby(row)?.pairId ?? '';
     const { lineage, generation, hadData } = home;
     try {
       await nodeVolumesClient(this.#parts.channelTo(asId(home.nodeId))).markVolume(
-        newMarkVolumeRequest({ name, lineage, generation, hadData }),
+        newMarkVolumeRequest({ name, lineage, generation, hadData, pairId }),
         { signal, deadlineMs: markRetryMs },
       );
     } catch (error) {

@@ -13,6 +13,10 @@ export interface MoveEndRequest {
   readonly urgent: boolean;
   /** See `VolumeHome.had_data`. */
   readonly hadData: boolean;
+  /** Set for a conversion, which has one stream without data: the pair, and the copy to fill. */
+  readonly pairId: string;
+  readonly copyId: string;
+  readonly toPlain: boolean;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -26,6 +30,9 @@ export function newMoveEndRequest(fields: Partial<MoveEndRequest> = {}): MoveEnd
     overwrite: fields.overwrite ?? false,
     urgent: fields.urgent ?? false,
     hadData: fields.hadData ?? false,
+    pairId: fields.pairId ?? '',
+    copyId: fields.copyId ?? '',
+    toPlain: fields.toPlain ?? false,
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -49,10 +56,13 @@ export function writeMoveEndRequest(writer: Writer, value: MoveEndRequest): void
   if (value.overwrite) writer.bool(32, value.overwrite);
   if (value.urgent) writer.bool(40, value.urgent);
   if (value.hadData) writer.bool(1120, value.hadData);
+  if (value.pairId !== '') writer.string(2522, value.pairId);
+  if (value.copyId !== '') writer.string(2530, value.copyId);
+  if (value.toPlain) writer.bool(2536, value.toPlain);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const moveEndRequestFields: readonly number[] = [1, 2, 3, 4, 5, 140];
+const moveEndRequestFields: readonly number[] = [1, 2, 3, 4, 5, 140, 315, 316, 317];
 
 export function readMoveEndRequest(reader: Reader): MoveEndRequest {
   const value: Draft<MoveEndRequest> = {
@@ -62,6 +72,9 @@ export function readMoveEndRequest(reader: Reader): MoveEndRequest {
     overwrite: false,
     urgent: false,
     hadData: false,
+    pairId: '',
+    copyId: '',
+    toPlain: false,
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -84,6 +97,15 @@ export function readMoveEndRequest(reader: Reader): MoveEndRequest {
         break;
       case 1120:
         value.hadData = reader.bool('hadData');
+        break;
+      case 2522:
+        value.pairId = reader.string('pairId');
+        break;
+      case 2530:
+        value.copyId = reader.string('copyId');
+        break;
+      case 2536:
+        value.toPlain = reader.bool('toPlain');
         break;
       default:
         unknown = reader.skip(tag, moveEndRequestFields, unknown);

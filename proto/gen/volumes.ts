@@ -765,6 +765,8 @@ export interface MarkVolumeRequest {
   readonly generation: number;
   /** See `VolumeHome.had_data`. */
   readonly hadData: boolean;
+  /** See `AssignedVolume.pair_id`. */
+  readonly pairId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -776,6 +778,7 @@ export function newMarkVolumeRequest(fields: Partial<MarkVolumeRequest> = {}): M
     lineage: fields.lineage ?? '',
     generation: fields.generation ?? 0,
     hadData: fields.hadData ?? false,
+    pairId: fields.pairId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -797,10 +800,11 @@ export function writeMarkVolumeRequest(writer: Writer, value: MarkVolumeRequest)
   if (value.lineage !== '') writer.string(18, value.lineage);
   if (value.generation !== 0) writer.uint64(24, value.generation, 'MarkVolumeRequest.generation');
   if (value.hadData) writer.bool(1120, value.hadData);
+  if (value.pairId !== '') writer.string(2522, value.pairId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const markVolumeRequestFields: readonly number[] = [1, 2, 3, 140];
+const markVolumeRequestFields: readonly number[] = [1, 2, 3, 140, 315];
 
 export function readMarkVolumeRequest(reader: Reader): MarkVolumeRequest {
   const value: Draft<MarkVolumeRequest> = {
@@ -808,6 +812,7 @@ export function readMarkVolumeRequest(reader: Reader): MarkVolumeRequest {
     lineage: '',
     generation: 0,
     hadData: false,
+    pairId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -824,6 +829,9 @@ export function readMarkVolumeRequest(reader: Reader): MarkVolumeRequest {
         break;
       case 1120:
         value.hadData = reader.bool('hadData');
+        break;
+      case 2522:
+        value.pairId = reader.string('pairId');
         break;
       default:
         unknown = reader.skip(tag, markVolumeRequestFields, unknown);
@@ -884,6 +892,8 @@ export interface RemoveVolumeRequest {
   readonly onlyRecord: CopyRecord | undefined;
   /** If set, remove the copy only if this preview has created it. */
   readonly onlyPreviewId: string;
+  /** The caller is about to give up this pair. The node makes the checks of a removal, and keeps the data. */
+  readonly pairId: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -895,6 +905,7 @@ export function newRemoveVolumeRequest(fields: Partial<RemoveVolumeRequest> = {}
     onlyStale: fields.onlyStale,
     onlyRecord: fields.onlyRecord,
     onlyPreviewId: fields.onlyPreviewId ?? '',
+    pairId: fields.pairId ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -924,10 +935,11 @@ export function writeRemoveVolumeRequest(writer: Writer, value: RemoveVolumeRequ
     writer.finish(mark);
   }
   if (value.onlyPreviewId !== '') writer.string(1082, value.onlyPreviewId);
+  if (value.pairId !== '') writer.string(2522, value.pairId);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const removeVolumeRequestFields: readonly number[] = [1, 2, 3, 135];
+const removeVolumeRequestFields: readonly number[] = [1, 2, 3, 135, 315];
 
 export function readRemoveVolumeRequest(reader: Reader): RemoveVolumeRequest {
   const value: Draft<RemoveVolumeRequest> = {
@@ -935,6 +947,7 @@ export function readRemoveVolumeRequest(reader: Reader): RemoveVolumeRequest {
     onlyStale: undefined,
     onlyRecord: undefined,
     onlyPreviewId: '',
+    pairId: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -957,6 +970,9 @@ export function readRemoveVolumeRequest(reader: Reader): RemoveVolumeRequest {
       }
       case 1082:
         value.onlyPreviewId = reader.string('onlyPreviewId');
+        break;
+      case 2522:
+        value.pairId = reader.string('pairId');
         break;
       default:
         unknown = reader.skip(tag, removeVolumeRequestFields, unknown);
@@ -1120,6 +1136,226 @@ export function readRemoveReplacedResponse(reader: Reader): RemoveReplacedRespon
   while (reader.pos < reader.end) {
     const tag = reader.tag();
     unknown = reader.skip(tag, removeReplacedResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RemoveKeptRequest {
+  readonly name: string;
+  readonly copyId: string;
+  /** Keep a directory that was written to since it was sealed. */
+  readonly onlyStale: boolean;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RemoveKeptRequest of `fields`, with defaults for the rest. */
+export function newRemoveKeptRequest(fields: Partial<RemoveKeptRequest> = {}): RemoveKeptRequest {
+  const value: RemoveKeptRequest = {
+    name: fields.name ?? '',
+    copyId: fields.copyId ?? '',
+    onlyStale: fields.onlyStale ?? false,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRemoveKeptRequest(value: RemoveKeptRequest): Uint8Array {
+  const writer = new Writer();
+  writeRemoveKeptRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRemoveKeptRequest(bytes: Uint8Array): RemoveKeptRequest {
+  return readRemoveKeptRequest(new Reader(bytes, 'RemoveKeptRequest'));
+}
+
+export function writeRemoveKeptRequest(writer: Writer, value: RemoveKeptRequest): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.copyId !== '') writer.string(18, value.copyId);
+  if (value.onlyStale) writer.bool(24, value.onlyStale);
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const removeKeptRequestFields: readonly number[] = [1, 2, 3];
+
+export function readRemoveKeptRequest(reader: Reader): RemoveKeptRequest {
+  const value: Draft<RemoveKeptRequest> = {
+    name: '',
+    copyId: '',
+    onlyStale: false,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.copyId = reader.string('copyId');
+        break;
+      case 24:
+        value.onlyStale = reader.bool('onlyStale');
+        break;
+      default:
+        unknown = reader.skip(tag, removeKeptRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface RemoveKeptResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A RemoveKeptResponse of `fields`, with defaults for the rest. */
+export function newRemoveKeptResponse(fields: Partial<RemoveKeptResponse> = {}): RemoveKeptResponse {
+  const value: RemoveKeptResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeRemoveKeptResponse(value: RemoveKeptResponse): Uint8Array {
+  const writer = new Writer();
+  writeRemoveKeptResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeRemoveKeptResponse(bytes: Uint8Array): RemoveKeptResponse {
+  return readRemoveKeptResponse(new Reader(bytes, 'RemoveKeptResponse'));
+}
+
+export function writeRemoveKeptResponse(writer: Writer, value: RemoveKeptResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const removeKeptResponseFields: readonly number[] = [];
+
+export function readRemoveKeptResponse(reader: Reader): RemoveKeptResponse {
+  const value: Draft<RemoveKeptResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, removeKeptResponseFields, unknown);
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface LeavePairRequest {
+  readonly name: string;
+  readonly copyId: string;
+  readonly lineage: string;
+  readonly generation: number;
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LeavePairRequest of `fields`, with defaults for the rest. */
+export function newLeavePairRequest(fields: Partial<LeavePairRequest> = {}): LeavePairRequest {
+  const value: LeavePairRequest = {
+    name: fields.name ?? '',
+    copyId: fields.copyId ?? '',
+    lineage: fields.lineage ?? '',
+    generation: fields.generation ?? 0,
+  };
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLeavePairRequest(value: LeavePairRequest): Uint8Array {
+  const writer = new Writer();
+  writeLeavePairRequest(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLeavePairRequest(bytes: Uint8Array): LeavePairRequest {
+  return readLeavePairRequest(new Reader(bytes, 'LeavePairRequest'));
+}
+
+export function writeLeavePairRequest(writer: Writer, value: LeavePairRequest): void {
+  if (value.name !== '') writer.string(10, value.name);
+  if (value.copyId !== '') writer.string(18, value.copyId);
+  if (value.lineage !== '') writer.string(26, value.lineage);
+  if (value.generation !== 0) writer.uint64(32, value.generation, 'LeavePairRequest.generation');
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const leavePairRequestFields: readonly number[] = [1, 2, 3, 4];
+
+export function readLeavePairRequest(reader: Reader): LeavePairRequest {
+  const value: Draft<LeavePairRequest> = {
+    name: '',
+    copyId: '',
+    lineage: '',
+    generation: 0,
+  };
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    switch (tag) {
+      case 10:
+        value.name = reader.string('name');
+        break;
+      case 18:
+        value.copyId = reader.string('copyId');
+        break;
+      case 26:
+        value.lineage = reader.string('lineage');
+        break;
+      case 32:
+        value.generation = reader.uint64('generation');
+        break;
+      default:
+        unknown = reader.skip(tag, leavePairRequestFields, unknown);
+    }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+export interface LeavePairResponse {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A LeavePairResponse of `fields`, with defaults for the rest. */
+export function newLeavePairResponse(fields: Partial<LeavePairResponse> = {}): LeavePairResponse {
+  const value: LeavePairResponse = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeLeavePairResponse(value: LeavePairResponse): Uint8Array {
+  const writer = new Writer();
+  writeLeavePairResponse(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeLeavePairResponse(bytes: Uint8Array): LeavePairResponse {
+  return readLeavePairResponse(new Reader(bytes, 'LeavePairResponse'));
+}
+
+export function writeLeavePairResponse(writer: Writer, value: LeavePairResponse): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const leavePairResponseFields: readonly number[] = [];
+
+export function readLeavePairResponse(reader: Reader): LeavePairResponse {
+  const value: Draft<LeavePairResponse> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, leavePairResponseFields, unknown);
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;

@@ -128,8 +128,8 @@ export interface VolumeOperationInfo {
 
 /** A copy in the report of a removal. */
 export interface ListedCopy extends Omit<VolumeCopyInfo, 'State'> {
-  /** `replaced` stands for only the contents in `Replaced`, without the copy itself. */
-  readonly State: CopyStanding | 'replaced';
+  /** `replaced` stands for only the contents in `Replaced`, without the copy itself. `standby` is the second copy of the home. */
+  readonly State: CopyStanding | 'replaced' | 'standby';
   readonly Volume: string;
   /** Why the copy was kept, or why its removal failed. */
   readonly Reason?: string | undefined;

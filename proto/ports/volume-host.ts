@@ -1,5 +1,5 @@
 import type { VolumeUser } from '../../common/ports/engine-api.ts';
-import type { CopyRecord, VolumeCopy } from '../gen/objects.ts';
+import type { CopyRecord, KeptCopy, VolumeCopy } from '../gen/objects.ts';
 import type { CopyDigest } from '../gen/volumes.ts';
 
 /** A copy's record as its node stores it. */
@@ -8,7 +8,7 @@ export interface StoredRecord extends CopyRecord {
   readonly sealedFingerprint: string;
 }
 
-/** A named volume of the `local` driver without a `device` option, or a host path. */
+/** A named volume of the `local` driver without a `device` option, a mounted pair, or a host path. */
 export interface HostVolume {
   /** The volume's name, or the absolute host path. */
   readonly name: string;
@@ -50,6 +50,7 @@ export interface DeviceVolume {
 
 /** The volumes of a node's engine and the files behind them. Methods throw `ShoalError`s with a message for users. */
 export interface VolumeHost {
+  readonly pairs?: PairHost;
   /** The engine's named volumes, and the anonymous volumes and host paths that have a record. */
   list(signal: AbortSignal): Promise<readonly HostVolume[]>;
   /** The volumes that have a `device` option or another driver, which `list` leaves out. */
@@ -86,6 +87,61 @@ export interface VolumeHost {
 }
 
 export interface VolumeRemovals {
+  /** True if the engine's volume leads to a pair, so that removing it would delete no data. */
+  hasStandby(name: string, signal: AbortSignal): Promise<boolean>;
   /** Tells the managers that a user has removed this node's copy by name. */
   reportRemoval(name: string, signal: AbortSignal): Promise<void>;
+}
+
+/** The home's copy of a pair. */
+export interface MountedPair {
+  readonly name: string;
+  readonly pairId: string;
+  readonly copyId: string;
+  /** The volume's directory in the pair's file system. */
+  readonly directory: string;
+}
+
+/** The directory that a conversion fills. */
+export interface ConversionTarget {
+  readonly volume: HostVolume;
+  readonly freeBytes: number;
+}
+
+type Labels = HostVolume['labels'];
+type Named = Pick<KeptCopy, 'name' | 'copyId'>;
+
+/** The engine's volumes that lead to pairs, and the plain directories beside them. Every method can be repeated after a crash. */
+export interface PairHost {
+  /** See `PairVolumes.expose`. Removes the stopped containers of the node's tasks if they refer to a plain volume. */
+  expose(
+    pair: MountedPair,
+    home: { readonly nodeId: string; readonly lineage: string; readonly generation: number },
+    signal: AbortSignal,
+  ): Promise<void>;
+  withdraw(copy: Named, signal: AbortSignal): Promise<void>;
+  /** True from `expose` until `withdraw`, also after a reboot. */
+  isExposed(name: string, signal: AbortSignal): Promise<boolean>;
+  /** Creates the engine's volumes of exposed pairs again, as after a prune. Returns true if one was missing. */
+  rebind(nodeId: string, signal: AbortSignal): Promise<boolean>;
+  /** Gives the labels of its first task to a pair that has replaced no volume. */
+  label(volume: HostVolume, labels: Labels, signal: AbortSignal): Promise<void>;
+  /**
+   * Removes the engine's volume if it led to a pair that was withdrawn.
+   * @throws ShoalError `unavailable` while the name belongs to a pair, or a container keeps that volume
+   */
+  release(name: string, signal: AbortSignal): Promise<void>;
+  /** Prepares a pair for its first data. `labels` is undefined for a new volume. */
+  claim(
+    pair: MountedPair,
+    labels: Labels | undefined,
+    signal: AbortSignal,
+  ): Promise<ConversionTarget>;
+  /** Prepares the kept directory that is to replace a pair. */
+  stage(copy: Named, labels: Labels, signal: AbortSignal): Promise<ConversionTarget>;
+  /** Makes the staged directory the engine's volume. */
+  leave(copy: Named, record: StoredRecord, signal: AbortSignal): Promise<void>;
+  kept(signal: AbortSignal): Promise<readonly KeptCopy[]>;
+  /** @throws ShoalError `failedPrecondition` if it must be stale and was written to. It then gets another id. */
+  removeKept(copy: Named, onlyStale: boolean, signal: AbortSignal): Promise<void>;
 }

@@ -9,10 +9,14 @@ import type {
 import {
   decodeInspectVolumesRequest,
   decodeInspectVolumesResponse,
+  decodeLeavePairRequest,
+  decodeLeavePairResponse,
   decodeMarkVolumeRequest,
   decodeMarkVolumeResponse,
   decodePullImageRequest,
   decodePullImageResponse,
+  decodeRemoveKeptRequest,
+  decodeRemoveKeptResponse,
   decodeRemoveReplacedRequest,
   decodeRemoveReplacedResponse,
   decodeRemoveVolumeRequest,
@@ -21,10 +25,14 @@ import {
   decodeReportRemovalResponse,
   encodeInspectVolumesRequest,
   encodeInspectVolumesResponse,
+  encodeLeavePairRequest,
+  encodeLeavePairResponse,
   encodeMarkVolumeRequest,
   encodeMarkVolumeResponse,
   encodePullImageRequest,
   encodePullImageResponse,
+  encodeRemoveKeptRequest,
+  encodeRemoveKeptResponse,
   encodeRemoveReplacedRequest,
   encodeRemoveReplacedResponse,
   encodeRemoveVolumeRequest,
@@ -33,10 +41,14 @@ import {
   encodeReportRemovalResponse,
   type InspectVolumesRequest,
   type InspectVolumesResponse,
+  type LeavePairRequest,
+  type LeavePairResponse,
   type MarkVolumeRequest,
   type MarkVolumeResponse,
   type PullImageRequest,
   type PullImageResponse,
+  type RemoveKeptRequest,
+  type RemoveKeptResponse,
   type RemoveReplacedRequest,
   type RemoveReplacedResponse,
   type RemoveVolumeRequest,
@@ -51,6 +63,8 @@ export const nodeVolumesMethods: {
   readonly markVolume: RpcMethod<MarkVolumeRequest, MarkVolumeResponse>;
   readonly removeVolume: RpcMethod<RemoveVolumeRequest, RemoveVolumeResponse>;
   readonly removeReplaced: RpcMethod<RemoveReplacedRequest, RemoveReplacedResponse>;
+  readonly removeKept: RpcMethod<RemoveKeptRequest, RemoveKeptResponse>;
+  readonly leavePair: RpcMethod<LeavePairRequest, LeavePairResponse>;
   readonly pullImage: RpcMethod<PullImageRequest, PullImageResponse>;
 } = {
   inspectVolumes: {
@@ -89,6 +103,24 @@ export const nodeVolumesMethods: {
     encodeResponse: encodeRemoveReplacedResponse,
     decodeResponse: decodeRemoveReplacedResponse,
   },
+  removeKept: {
+    name: 'NodeVolumes/removeKept',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeRemoveKeptRequest,
+    decodeRequest: decodeRemoveKeptRequest,
+    encodeResponse: encodeRemoveKeptResponse,
+    decodeResponse: decodeRemoveKeptResponse,
+  },
+  leavePair: {
+    name: 'NodeVolumes/leavePair',
+    kind: 'unary',
+    roles: ['manager'],
+    encodeRequest: encodeLeavePairRequest,
+    decodeRequest: decodeLeavePairRequest,
+    encodeResponse: encodeLeavePairResponse,
+    decodeResponse: decodeLeavePairResponse,
+  },
   pullImage: {
     name: 'NodeVolumes/pullImage',
     kind: 'unary',
@@ -109,6 +141,10 @@ export interface NodeVolumesServer {
   removeVolume(request: RemoveVolumeRequest, call: ServerCall): Promise<RemoveVolumeResponse>;
   /** Deletes content that a restore has replaced. Content that is already gone is no error. Nodes before 0.4.0 lack this call. */
   removeReplaced(request: RemoveReplacedRequest, call: ServerCall): Promise<RemoveReplacedResponse>;
+  /** Deletes a `KeptCopy`. It waits for an image to be taken down. Needs the capability `standbys`, as does `LeavePair`. */
+  removeKept(request: RemoveKeptRequest, call: ServerCall): Promise<RemoveKeptResponse>;
+  /** Puts the plain copy that a conversion has filled in the pair's place. Idempotent. Fails with `corrupt` if that copy is gone. */
+  leavePair(request: LeavePairRequest, call: ServerCall): Promise<LeavePairResponse>;
   /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
   pullImage(request: PullImageRequest, call: ServerCall): Promise<PullImageResponse>;
 }
@@ -134,6 +170,16 @@ export interface NodeVolumesClient {
     request: RemoveReplacedRequest,
     options: CallOptions,
   ): Promise<RemoveReplacedResponse>;
+  /** Deletes a `KeptCopy`. It waits for an image to be taken down. Needs the capability `standbys`, as does `LeavePair`. */
+  removeKept(
+    request: RemoveKeptRequest,
+    options: CallOptions,
+  ): Promise<RemoveKeptResponse>;
+  /** Puts the plain copy that a conversion has filled in the pair's place. Idempotent. Fails with `corrupt` if that copy is gone. */
+  leavePair(
+    request: LeavePairRequest,
+    options: CallOptions,
+  ): Promise<LeavePairResponse>;
   /** Pulls the image of a task that a move is about to bring to the node. Fails as the task's own pull would. */
   pullImage(
     request: PullImageRequest,
@@ -152,6 +198,10 @@ export function nodeVolumesClient(channel: RpcChannel): NodeVolumesClient {
       channel.unary(nodeVolumesMethods.removeVolume, request, options),
     removeReplaced: (request, options) =>
       channel.unary(nodeVolumesMethods.removeReplaced, request, options),
+    removeKept: (request, options) =>
+      channel.unary(nodeVolumesMethods.removeKept, request, options),
+    leavePair: (request, options) =>
+      channel.unary(nodeVolumesMethods.leavePair, request, options),
     pullImage: (request, options) =>
       channel.unary(nodeVolumesMethods.pullImage, request, options),
   };
@@ -185,6 +235,18 @@ export function nodeVolumesHandlers(
       method: nodeVolumesMethods.removeReplaced,
       handle: (request, call) =>
         server.removeReplaced(request as RemoveReplacedRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeVolumesMethods.removeKept,
+      handle: (request, call) =>
+        server.removeKept(request as RemoveKeptRequest, call),
+    },
+    {
+      kind: 'unary',
+      method: nodeVolumesMethods.leavePair,
+      handle: (request, call) =>
+        server.leavePair(request as LeavePairRequest, call),
     },
     {
       kind: 'unary',

@@ -3,8 +3,12 @@ import type { CopyLink } from '../ports/volume-copier.ts';
 import { ShoalError } from '../../common/pure/errors.ts';
 import { frameHeader, frameOf, FrameReader, FrameType } from './frames.ts';
 
-/** The stream handlers of a move's two ends. */
-export const MoveHandler = { source: 'volume-source', destination: 'volume-destination' } as const;
+/** The stream handlers of a move's two ends, and of a move within one node. */
+export const MoveHandler = {
+  source: 'volume-source',
+  destination: 'volume-destination',
+  conversion: 'volume-conversion',
+} as const;
 
 /** One pass's data in both directions. */
 export interface PassLink extends CopyLink {

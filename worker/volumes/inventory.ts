@@ -177,7 +177,7 @@ export async function describeCopies(
   signal: AbortSignal,
 ): Promise<readonly VolumeCopy[]> {
   const foreign = volumes.length === 0 ? [] : foreignUsers(await host.users(signal), nodeId);
-  return volumes.map(({ name, record, isEmpty }) =>
+  return volumes.map(({ name, record, isEmpty, pairId }) =>
     newVolumeCopy({
       name,
       record:
@@ -188,6 +188,7 @@ export async function describeCopies(
           state: record.state,
         }),
       empty: isEmpty,
+      isPair: pairId !== undefined,
       foreignWriter: foreign.find((user) => writesTo(user, name))?.containerName ?? '',
       foreignContainer: foreign.find((user) => mounts(user, name))?.containerName ?? '',
     }),

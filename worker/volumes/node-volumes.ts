@@ -19,6 +19,10 @@ import { NodeTrees, type NodeTreesParts } from './trees/node-trees.ts';
 import type { TreeHost } from './trees/port.ts';
 import type { TreeManager } from './trees/tree-client.ts';
 import { VolumeServer, type VolumeServerParts } from './volume-server.ts';
+import { moveConversion } from './move/conversion.ts';
+import { NodePairs } from './node-pairs.ts';
+import type { PairVolumes } from '../../proto/ports/pair-volumes.ts';
+import type { StandbyHost } from '../../proto/ports/standby-host.ts';
 
 /** How long `docker volume rm` waits for the managers. */
 const reportMs = 5_000;
@@ -33,6 +37,8 @@ export interface VolumePorts {
   readonly backupPorts?: BackupPorts | undefined;
   /** Without it, the node lacks the capability `file-trees`. */
   readonly treeHost?: TreeHost | undefined;
+  /** Without it, the node lacks the capability `standbys`. */
+  readonly standbyHost?: StandbyHost | undefined;
 }
 
 export interface NodeVolumesParts extends VolumePorts {
@@ -57,6 +63,7 @@ export interface NodeVolumes extends VolumeRemovals {
   readonly inventory: Inventory;
   readonly guard: StartGuard;
   readonly trees: NodeTrees | undefined;
+  readonly pairs: PairVolumes | undefined;
   readonly calls: readonly RpcHandler[];
   readonly streams: readonly StreamHandler[];
   /** Background jobs that run as long as the agent does. */
@@ -65,13 +72,19 @@ export interface NodeVolumes extends VolumeRemovals {
 
 /** Wires the node's side of volume homes, moves and backups. */
 export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
-  const { volumeHost: host, backupPorts, nodeId, clock, log } = parts;
+  const { volumeHost: host, backupPorts, standbyHost, nodeId, clock, log } = parts;
   if (host === undefined) return undefined;
-  const inventory = new Inventory({ nodeId, host, clock, log, changed: parts.inventoryChanged });
+  const changed = (): void => {
+    pairs?.refresh();
+    parts.inventoryChanged();
+  };
+  const inventory = new Inventory({ nodeId, host, clock, log, changed });
   const copies = new LocalCopies({ nodeId, host, changed: () => inventory.refresh() });
+  const pairs =
+    standbyHost && host.pairs && new NodePairs({ ...parts, host: host.pairs, standbyHost, copies });
   const repair = backupPorts && swapRepair(backupPorts.files);
   const guard = new StartGuard({ copies, repair, node: parts.node, log });
-  const server = new VolumeServer({ ...parts, copies, files: backupPorts?.files });
+  const server = new VolumeServer({ ...parts, copies, pairs, files: backupPorts?.files });
   const calls = nodeVolumesHandlers(server);
   const streams: StreamHandler[] = [];
   const jobs = [
@@ -80,6 +93,8 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
   ];
   const move = parts.volumeCopier && { copies, copier: parts.volumeCopier, repair, clock };
   if (move !== undefined) streams.push(moveSource(move), moveDestination(move));
+  if (move && pairs) streams.push(moveConversion({ ...move, nodeId, pairs }));
+  if (pairs !== undefined) jobs.push((signal) => pairs.run(signal));
   if (backupPorts !== undefined) {
     const backups = new BackupServer({ ...parts, ...backupPorts, copies });
     streams.push(backups);
@@ -94,5 +109,7 @@ export function nodeVolumes(parts: NodeVolumesParts): NodeVolumes | undefined {
     const client = volumeHomesClient(parts.cluster.manager());
     await client.reportRemoval({ name }, { signal, deadlineMs: reportMs });
   };
-  return { reportRemoval, inventory, guard, trees, calls, streams, jobs };
+  const hasStandby = async (name: string, signal: AbortSignal): Promise<boolean> =>
+    (await host.pairs?.isExposed(name, signal)) === true;
+  return { reportRemoval, hasStandby, inventory, guard, trees, pairs, calls, streams, jobs };
 }

@@ -68,6 +68,8 @@ export class StartGuard {
       }
     } catch (error) {
       if (signal.aborted || !isShoalError(error) || error.code === 'engineUnavailable') throw error;
+      // Only a pair's file system, or the engine's volume that led to it, is unavailable.
+      if (error.code === 'unavailable') return waitFor(error);
       return { kind: 'refuse', message: error.message };
     }
     for (const name of perNodeVolumes(assignment, this.#parts.node)) {
@@ -105,7 +107,9 @@ export class StartGuard {
     if (copies.excludesContainers(name)) return { kind: 'wait', message };
     scope.use(copies.noteLaunch(name));
     const found = await this.#find(name, signal);
-    if (found === undefined || found === 'unrecorded') return undefined;
+    if (found === undefined) return await this.#release(name, signal);
+    if (found === 'unrecorded') return undefined;
+    if (found.pairId !== undefined) return wrongPair(name, '');
     if (found.record?.state === CopyState.copyIncoming) {
       const reason = 'is incomplete, because a move or a restore has not finished';
       const text = `the copy of volume ${name} on this node ${reason}: see "shoal volume prune"`;
@@ -113,6 +117,17 @@ export class StartGuard {
     }
     const isUnsettled = found.record !== undefined && (await repair?.isNeeded(found, signal));
     return isUnsettled === true ? { kind: 'wait', message } : undefined;
+  }
+
+  /** The engine may still have the volume of a pair that has left this node. */
+  async #release(name: string, signal: AbortSignal): Promise<Obstacle | undefined> {
+    try {
+      await this.#parts.copies.host.pairs?.release(name, signal);
+      return undefined;
+    } catch (error) {
+      if (isShoalError(error, 'unavailable')) return waitFor(error);
+      throw error;
+    }
   }
 
   async #predecessor(assignment: Assignment, signal: AbortSignal): Promise<Obstacle | undefined> {
@@ -134,7 +149,13 @@ export class StartGuard {
     // The launch is already noted, so no job can exclude containers after this line.
     const isExcluded = copies.excludesContainers(name);
     const found = await this.#find(name, signal);
-    if (isVanished(found === 'unrecorded' ? undefined : found, home)) {
+    const copy = found === 'unrecorded' ? undefined : found;
+    if ((copy?.pairId ?? '') !== home.pairId) return wrongPair(name, home.pairId);
+    if (copy?.pairId !== undefined && Object.keys(copy.labels).length === 0) {
+      const { labels } = settingsOf(name, assignment, this.#parts.node());
+      await copies.host.pairs?.label(copy, labels, signal);
+    }
+    if (isVanished(copy, home)) {
       copies.refresh();
       const message = `waiting, because the data of ${name} has vanished from this node: see "shoal status"`;
       return { kind: 'wait', message };
@@ -163,7 +184,11 @@ export class StartGuard {
     // The job ignores its hold's signal, so that tasks which start together do not abort each other.
     await copies.hold(name, { activity: 'starting a task', preempt: true }, signal, async () => {
       const { labels, options } = settingsOf(name, assignment, this.#parts.node());
-      const volume = await copies.host.create(name, labels, signal, options);
+      const volume = await (home.pairId === ''
+        ? copies.host.create(name, labels, signal, options)
+        : copies.host.find(name, signal));
+      if (volume === undefined || (volume.pairId ?? '') !== home.pairId)
+        throw new ShoalError('unavailable', `volume ${name} has just been replaced`);
       const isRecorded = isLiveAt(volume, home);
       if (volume.isHidden === true) {
         log.at('warn', "no access to the engine's files; a volume gets no record", { name });
@@ -187,6 +212,18 @@ export class StartGuard {
       throw error;
     }
   }
+}
+
+function waitFor({ message }: ShoalError): Obstacle {
+  return { kind: 'wait', message: `waiting, because ${message}` };
+}
+
+function wrongPair(name: string, wanted: string): Obstacle {
+  const message =
+    wanted === ''
+      ? `waiting, because volume ${name} on this node has a standby, and the task expects a plain volume`
+      : `waiting for this node to mount volume ${name}, which has a standby`;
+  return { kind: 'wait', message };
 }
 
 /**

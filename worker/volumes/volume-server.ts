@@ -17,10 +17,14 @@ import {
   type CopyUsage,
   type InspectVolumesRequest,
   type InspectVolumesResponse,
+  type LeavePairRequest,
+  type LeavePairResponse,
   type MarkVolumeRequest,
   type MarkVolumeResponse,
   type PullImageRequest,
   type PullImageResponse,
+  type RemoveKeptRequest,
+  type RemoveKeptResponse,
   type RemoveReplacedRequest,
   type RemoveReplacedResponse,
   type RemoveVolumeRequest,
@@ -35,6 +39,7 @@ import { isLiveAt, liveRecord, usedBy, type LocalCopies } from './local-copies.t
 import { SlowWalks, walkKey } from './slow-walks.ts';
 import { isHostPath, isTaskOf, mounts } from './users.ts';
 import { previewLabel } from '../../common/pure/previews.ts';
+import type { NodePairs } from './node-pairs.ts';
 
 /** How long a node walks its volumes for one request. Sizes that take longer are left out. */
 export const volumeMeasureMs = 5_000;
@@ -50,6 +55,7 @@ export interface VolumeServerParts {
   readonly nodeId: string;
   readonly copies: LocalCopies;
   readonly files?: Pick<BackupFiles, 'removeReplaced'> | undefined;
+  readonly pairs?: Pick<NodePairs, 'leave' | 'removeKept'> | undefined;
   readonly engine: Pick<EngineApi, 'removeContainer'>;
   /** Pulls a task's image, as the executor does before it creates the container. */
   readonly pull: (assignment: Assignment, signal: AbortSignal) => Promise<void>;
@@ -107,7 +113,8 @@ export class VolumeServer implements NodeVolumesServer {
     const { name } = home;
     const unmarked = async (): Promise<HostVolume | undefined> => {
       const volume = await copies.host.find(name, signal);
-      if (volume === undefined) throw new ShoalError('notFound', `this node has no volume ${name}`);
+      if (volume === undefined || (volume.pairId ?? '') !== home.pairId)
+        throw new ShoalError('notFound', `this node has no volume ${name}`);
       const owner = await copies.formerOwner(volume, home, signal);
       if (owner !== undefined) throw usedBy(name, owner);
       return isLiveAt(volume, home) ? undefined : volume;
@@ -124,7 +131,7 @@ export class VolumeServer implements NodeVolumesServer {
 
   /** A copy that is already gone is not an error, so a request can be repeated. */
   async removeVolume(
-    { name, onlyStale, onlyRecord, onlyPreviewId }: RemoveVolumeRequest,
+    { name, onlyStale, onlyRecord, onlyPreviewId, pairId }: RemoveVolumeRequest,
     { signal }: ServerCall,
   ): Promise<RemoveVolumeResponse> {
     const { copies } = this.#parts;
@@ -143,6 +150,7 @@ export class VolumeServer implements NodeVolumesServer {
       // A task that has just ended may have written since the first check.
       if (volume && onlyStale) await this.#requireStale(volume, onlyStale, hold.signal);
       const leftovers = isHostPath(name) ? [] : await this.#endedTasks(name, hold.signal);
+      if (pairId !== '') return newRemoveVolumeResponse({});
       const freedBytes = volume && (await this.#sizeOf(volume, onlyStale, hold.signal));
       for (const user of leftovers) await this.#removeContainer(user, hold.signal);
       hold.signal.throwIfAborted();
@@ -170,9 +178,25 @@ export class VolumeServer implements NodeVolumesServer {
     return {};
   }
 
+  async removeKept(request: RemoveKeptRequest, call: ServerCall): Promise<RemoveKeptResponse> {
+    await this.#pairs().removeKept(request, call.signal);
+    return {};
+  }
+
+  async leavePair(request: LeavePairRequest, call: ServerCall): Promise<LeavePairResponse> {
+    await this.#pairs().leave(request, call.signal);
+    return {};
+  }
+
   async pullImage({ assignment }: PullImageRequest, call: ServerCall): Promise<PullImageResponse> {
     if (assignment !== undefined) await this.#parts.pull(assignment, call.signal);
     return {};
+  }
+
+  #pairs(): NonNullable<VolumeServerParts['pairs']> {
+    const { pairs } = this.#parts;
+    if (pairs === undefined) throw new ShoalError('notImplemented', 'the node has no standbys');
+    return pairs;
   }
 
   #requireIdle(name: string): void {
@@ -289,9 +313,15 @@ export class VolumeServer implements NodeVolumesServer {
 /** The volume's replaced contents, in the form in which they can be measured. */
 function replacedTrees({
   name,
+  pairId,
   replaced = [],
 }: HostVolume): readonly (HostVolume & { readonly id: string })[] {
-  const plain = { labels: {}, record: undefined, isEmpty: false };
+  const plain = {
+    labels: {},
+    record: undefined,
+    isEmpty: false,
+    ...(pairId !== undefined && { pairId }),
+  };
   return replaced.map((tree) => ({ ...plain, ...tree, name: `${name}/${tree.id}` }));
 }
 

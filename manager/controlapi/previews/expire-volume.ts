@@ -13,10 +13,12 @@ import { whyOutlasts } from '../../volumes/rules/previews.ts';
 import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 import { isStored } from '../stacks/contents.ts';
 import { refused } from '../volumes/checks.ts';
-import { volumeRemoveMs } from '../volumes/remove-copies.ts';
+import { removeLeftovers, volumeRemoveMs } from '../volumes/remove-copies.ts';
 import { forgetChange } from '../volumes/remove-volume.ts';
 import { askNodes, type VolumeParts } from '../volumes/survey.ts';
 import type { PreviewState } from './expiry-steps.ts';
+import { discardChange, listedKept, withPair } from '../volumes/remove-pair.ts';
+import type { VolumeRow } from '../../store/tables/volumes.ts';
 
 export interface RemovalParts extends Pick<VolumeParts, 'channelTo'> {
   readonly proposer: ProposerPort;
@@ -42,6 +44,9 @@ export async function expireVolume(
   const home = view.nodes().find(({ id }) => id === row?.home.nodeId);
   // If the home stays, so do the other copies.
   if (home && !(await expireCopy(parts, state, name, home))) return false;
+  if (row?.home.standby && home === undefined) return false;
+  const hasDiverged = listedKept(view, name).some(({ State }) => State === 'diverged');
+  if (row) await expireImages(parts, row);
   if (row) await writer.write((now) => forgetChange(now, row), signal);
   await writer.write((now) => pendingSeed(now, name) && endSeedChange(now, name), signal);
   const holders = view
@@ -52,7 +57,29 @@ export async function expireVolume(
     holders.map((node) => expireCopy(parts, state, name, node)),
   );
   for (const outcome of outcomes) if (outcome.status === 'rejected') throw outcome.reason;
-  return outcomes.every((outcome) => outcome.status === 'fulfilled' && outcome.value);
+  return (
+    !hasDiverged && outcomes.every((outcome) => outcome.status === 'fulfilled' && outcome.value)
+  );
+}
+
+/** Deletes the volume's pair and its stale kept copies. The row stays until then, because it tells which are stale. */
+async function expireImages(parts: RemovalParts, row: VolumeRow): Promise<void> {
+  const {
+    proposer: { view },
+    writer,
+    signal,
+  } = parts;
+  const { id, home } = row;
+  const copies = withPair(view, row, listedKept(view, id)).filter(
+    ({ State, NodeID }) => State !== 'diverged' && view.nodes().some((node) => node.id === NodeID),
+  );
+  const down = copies.find(({ Unreachable }) => Unreachable !== undefined);
+  if (down) throw refused(`volume ${id} cannot be deleted on node ${down.Node}: it is down`);
+  if (home.standby)
+    await writer.write((now) => discardChange(now, row, forgetChange(now, row)), signal);
+  const [failed] = (await removeLeftovers(parts, { home, copies }, signal)).Failed;
+  if (failed)
+    throw refused(`volume ${id} cannot be deleted on node ${failed.Node}: ${failed.Reason ?? ''}`);
 }
 
 function isNeeded({ view, stack, preview }: PreviewState, name: string): boolean {
@@ -79,12 +106,15 @@ async function expireCopy(
   if (activeOperation(volumeRow(view, name))) throw wait('a move, restore or backup is running');
   if (tasksMounting(view, name, node.id).length > 0) throw wait('a task still uses it');
   const [details] = answer;
+  const home = volumeRow(view, name)?.home;
+  const pairId = home?.nodeId === node.id ? (home.standby?.pairId ?? '') : '';
+  if (details === undefined && pairId !== '') throw wait('it is not mounted');
   if (details === undefined) return true;
   if (!nodeHasFeature(node.status.description?.levelMax ?? 0, 'previews'))
     throw wait('it runs an older release of Shoal');
   if (details.previewId !== state.preview.id) return false;
   try {
-    const request = newRemoveVolumeRequest({ name, onlyPreviewId: state.preview.id });
+    const request = newRemoveVolumeRequest({ name, pairId, onlyPreviewId: state.preview.id });
     const options = { signal, deadlineMs: volumeRemoveMs };
     const { kept } = await nodeVolumesClient(channelTo(node.id)).removeVolume(request, options);
     return !kept;

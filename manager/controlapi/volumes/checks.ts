@@ -33,7 +33,8 @@ export function checkToken(
   copies: readonly Omit<ListedCopy, 'Volume'>[],
 ): string {
   const states = copies.map(
-    ({ NodeID, State, Empty }) => `${NodeID}:${State}${Empty ? ':empty' : ''}`,
+    ({ NodeID, State, Empty, Kept }) =>
+      `${NodeID}${Kept?.ID ?? ''}:${State}${Empty ? ':empty' : ''}`,
   );
   const current = [`${Home?.NodeID ?? ''}:${Home?.State ?? ''}`, ...states].join(',');
   if (token !== '' && token !== current) throw changedMeanwhile(Name);
@@ -52,7 +53,7 @@ function stateOf(row: VolumeRow | undefined): string {
   return [row?.home.nodeId, row?.home.lineage, row?.home.generation, row?.operation?.id].join('/');
 }
 
-function changedMeanwhile(name: string): ShoalError {
+export function changedMeanwhile(name: string): ShoalError {
   const message = `${describeVolume(name)} has changed meanwhile, so nothing was done: try again`;
   return new ShoalError('conflict', message);
 }

@@ -18,6 +18,8 @@ import {
   type Survey,
   type VolumeParts,
 } from './survey.ts';
+import { listedKept } from './remove-pair.ts';
+import { isLeaving } from '../../volumes/rules/standby/conversions.ts';
 
 /** Volumes that are pruned at once. It stays below `maxNodeCalls`. */
 const batchSize = 8;
@@ -47,7 +49,7 @@ export async function pruneVolumes(
     .toSorted();
   const prune = async (name: string): Promise<CopyRemoval> => {
     const survey = await surveyVolume(parts, { name, measure: true }, context.signal);
-    const plan = planPrune(survey);
+    const plan = planPrune(parts.proposer.view, survey);
     return dryRun ? plan : { ...plan, ...(await carryOut(parts, context, survey, plan.Removed)) };
   };
   const reports: CopyRemoval[] = [];
@@ -61,6 +63,7 @@ export async function pruneVolumes(
 }
 
 function hasLeftover(view: StoreView, row: VolumeRow): boolean {
+  if (listedKept(view, row.id).some(isLeftover)) return true;
   return copiesOf(view, row.id).some(
     ({ node, copy }) => node.id !== row.home.nodeId && standingOf(row, copy) !== 'diverged',
   );
@@ -83,8 +86,8 @@ function replacedAtHome({
   return [{ Volume, NodeID, Node, State: 'replaced', Replaced, ...facts }];
 }
 
-function planPrune(survey: Survey): CopyRemoval {
-  const copies = listedCopies(survey.volume)
+function planPrune(view: StoreView, survey: Survey): CopyRemoval {
+  const copies = [...listedCopies(survey.volume), ...listedKept(view, survey.volume.Name)]
     .flatMap((copy) => (isLeftover(copy) ? [copy] : replacedAtHome(copy)))
     .map((copy) => ({ ...copy, Reason: whyKept(survey, copy) }));
   return {
@@ -96,7 +99,10 @@ function planPrune(survey: Survey): CopyRemoval {
 
 /** A stale copy is the way to recover a lost home, so it stays unless the home is known to be whole. */
 function whyKept(survey: Survey, copy: ListedCopy): string | undefined {
-  if (activeOperation(survey.row) !== undefined) return 'a move, restore or backup is running';
+  if (activeOperation(survey.row) !== undefined || isLeaving(survey.row))
+    return 'a move, restore or backup is running';
+  const pair = survey.row?.home.standby;
+  if (pair && (pair.isDoubted || !pair.isInSync)) return 'the standby is not in sync';
   const flaw = flawOfHome(survey, copy);
   if (flaw !== undefined) return `the home ${survey.volume.Home?.Node ?? ''} ${flaw}`;
   if (copy.Unreachable !== undefined) return `the node cannot be asked: ${copy.Unreachable}`;
@@ -131,7 +137,7 @@ async function carryOut(
   const generation = Math.max(
     0,
     ...copies
-      .filter(isLeftover)
+      .filter((copy) => isLeftover(copy) && copy.Kept === undefined)
       .map(({ NodeID }) => answeredCopy(survey, NodeID)?.record?.generation ?? 0),
   );
   try {

@@ -9,8 +9,9 @@ import { answeredCopy, type Survey, type VolumeParts } from './survey.ts';
 /** How long a manager waits for a node to remove a volume. With `volumeInspectMs` it is less than `clientAnswerMs`. */
 export const volumeRemoveMs = 45_000;
 
+/** The copies that are volumes of an engine. */
 export function listedCopies({ Name, Copies }: ClusterVolume): readonly ListedCopy[] {
-  return Copies.map((copy) => ({ ...copy, Volume: Name }));
+  return Copies.filter(({ Kept }) => Kept === undefined).map((copy) => ({ ...copy, Volume: Name }));
 }
 
 /** True for a copy that a move left behind, and that holds no data of its own. */
@@ -20,7 +21,7 @@ export function isLeftover({ State }: Pick<ListedCopy, 'State'>): boolean {
 
 /**
  * Removes copies that the user named. A node refuses if the copy's record has changed since the
- * survey, because the copy may have become the home.
+ * survey, because the copy may have become the home. The engine's volume of a pair is only checked.
  *
  * @throws ShoalError `failedPrecondition`, `unavailable`
  */
@@ -32,7 +33,8 @@ export async function removeNamed(
 ): Promise<void> {
   for (const copy of copies) {
     const onlyRecord = answeredCopy(survey, copy.NodeID)?.record ?? newCopyRecord();
-    const error = await removeOn(parts, copy, { onlyRecord }, signal);
+    const pairId = copy.State === 'home' ? (survey.row?.home.standby?.pairId ?? '') : '';
+    const error = await removeOn(parts, copy, { onlyRecord, pairId }, signal);
     if (error === undefined) continue;
     throw new ShoalError(
       error.code === 'failedPrecondition' ? error.code : 'unavailable',
@@ -44,7 +46,7 @@ export async function removeNamed(
 
 /** Removes stale and partial copies, and replaced contents. Each node checks again that its copy is one, and of at most the generation of `home`. */
 export async function removeLeftovers(
-  parts: VolumeParts,
+  parts: Pick<VolumeParts, 'channelTo'>,
   {
     home: { lineage, generation },
     copies,
@@ -68,15 +70,17 @@ export async function removeLeftovers(
 }
 
 async function removeOn(
-  { channelTo }: VolumeParts,
-  { Volume: name, NodeID, State, Replaced = [] }: ListedCopy,
+  { channelTo }: Pick<VolumeParts, 'channelTo'>,
+  { Volume: name, NodeID, State, Kept, Replaced = [] }: ListedCopy,
   condition: Partial<RemoveVolumeRequest>,
   signal: AbortSignal,
 ): Promise<ShoalError | undefined> {
   try {
     const client = nodeVolumesClient(channelTo(NodeID));
     const options = { signal, deadlineMs: volumeRemoveMs };
-    if (State === 'replaced')
+    const onlyStale = condition.onlyStale !== undefined;
+    if (Kept !== undefined) await client.removeKept({ name, copyId: Kept.ID, onlyStale }, options);
+    else if (State === 'replaced')
       await client.removeReplaced({ name, ids: Replaced.map(({ ID }) => ID) }, options);
     else await client.removeVolume(newRemoveVolumeRequest({ name, ...condition }), options);
     return undefined;

@@ -1,6 +1,6 @@
 import type { RequestContext } from '../../../common/ports/api-call.ts';
 import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
-import { ShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { CopyRemoval, ListedCopy, VolumeRemoval } from '../../../proto/http/volumes.ts';
 import { activeOperation, readVolume } from '../../volumes/rules/changes.ts';
@@ -19,6 +19,9 @@ import { endSeedChange } from '../../trees/tree-changes.ts';
 import { checkAnswered, checkToken, checkUnchanged, refused } from './checks.ts';
 import { isLeftover, listedCopies, removeLeftovers, removeNamed } from './remove-copies.ts';
 import { surveyVolume, type Survey, type VolumeParts } from './survey.ts';
+import { discardChange, listedKept, withPair } from './remove-pair.ts';
+import { activeStandby } from '../../volumes/rules/standby/pairs.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 
 /** Implements `VolumeApi.remove`. */
 export async function removeVolume(
@@ -28,7 +31,11 @@ export async function removeVolume(
 ): Promise<VolumeRemoval> {
   const { name } = request;
   const node = request.node === '' ? undefined : findNode(parts.proposer.view, request.node);
-  const survey = await surveyVolume(parts, { name, measure: true, also: node }, context.signal);
+  const survey = await surveyVolume(
+    parts,
+    { name, measure: true, also: node },
+    context.signal,
+  ).catch((error: unknown) => keptOnly(parts.proposer.view, name, error));
   // The checks below must see a task or an operation that began while the nodes were measuring.
   await parts.proposer.barrier(context.signal);
   const { view } = parts.proposer;
@@ -45,6 +52,13 @@ export async function removeVolume(
   return { ...found, ...plan };
 }
 
+/** The survey of a volume of which only kept copies are left. */
+function keptOnly(view: StoreView, Name: string, error: unknown): Survey {
+  if (!isShoalError(error, 'notFound') || listedKept(view, Name).length === 0) throw error;
+  const volume = { Name, Policy: '', Services: [], Copies: [] } as const;
+  return { volume, row: undefined, answers: new Map() };
+}
+
 /** The empty change set that puts the removal of one copy into the timeline. */
 function recordChange(view: StoreView, survey: Survey, { Removed }: CopyRemoval): Change<void> {
   checkUnchanged(view, survey);
@@ -56,10 +70,22 @@ function recordChange(view: StoreView, survey: Survey, { Removed }: CopyRemoval)
 function planCopy(view: StoreView, survey: Survey, node: NodeRow): CopyRemoval {
   const { Name, Home } = survey.volume;
   const [what, Node] = [describeVolume(Name), nodeName(node)];
+  const kept = listedKept(view, Name).filter(({ NodeID }) => NodeID === node.id);
+  const copy = listedCopies(survey.volume).find(({ NodeID }) => NodeID === node.id);
+  // Kept copies go first and alone, so that the node's volume is not removed along with them.
+  if (kept.length > 0) {
+    if (survey.answers.has(node.id)) checkAnswered(survey, { NodeID: node.id, Node });
+    const Reason = 'the same command removes it next';
+    const Kept = copy && copy.State !== 'home' ? [{ ...copy, Reason }] : [];
+    return { Removed: kept, Kept, Failed: [] };
+  }
+  if (copy === undefined && survey.row?.home.standby?.nodeId === node.id)
+    throw refused(
+      `node ${Node} has the standby of ${what}: run "shoal volume standby rm ${shellQuote(Name)}"`,
+    );
   if (Home?.NodeID === node.id)
     throw refused(`node ${Node} is the home of ${what}: to remove the volume, leave out --node`);
   checkAnswered(survey, { NodeID: node.id, Node });
-  const copy = listedCopies(survey.volume).find(({ NodeID }) => NodeID === node.id);
   if (copy === undefined) throw new ShoalError('notFound', `node ${Node} has no copy of ${what}`);
   const [task] = tasksMounting(view, Name, node.id);
   if (task !== undefined)
@@ -69,16 +95,20 @@ function planCopy(view: StoreView, survey: Survey, node: NodeRow): CopyRemoval {
 }
 
 function planWhole(view: StoreView, survey: Survey): CopyRemoval {
-  const { Name, Home, Copies } = survey.volume;
+  const { Name, Home } = survey.volume;
+  const all = withPair(view, survey.row, [
+    ...listedCopies(survey.volume),
+    ...listedKept(view, Name),
+  ]);
   checkUnused(view, Name, Home?.NodeID ?? '');
   if (Home === undefined) {
-    const nodes = Copies.map(({ Node }) => Node).join(', ');
+    const nodes = [...new Set(all.map(({ Node }) => Node))].join(', ');
     throw refused(
       `${describeVolume(Name)} has no home: name the copy to remove with --node (${nodes})`,
     );
   }
   if (Home.State !== 'down' && Home.State !== 'removed') checkAnswered(survey, Home);
-  const copies = listedCopies(survey.volume).map((copy) => ({ ...copy, Reason: whyKept(copy) }));
+  const copies = all.map((copy) => ({ ...copy, Reason: whyKept(copy) }));
   const Removed = copies.filter(({ Reason }) => Reason === undefined);
   for (const copy of Removed) checkNoContainer(copy);
   return { Removed, Kept: copies.filter(({ Reason }) => Reason !== undefined), Failed: [] };
@@ -86,7 +116,7 @@ function planWhole(view: StoreView, survey: Survey): CopyRemoval {
 
 function whyKept(copy: ListedCopy): string | undefined {
   if (copy.Unreachable !== undefined) return `the node cannot be asked: ${copy.Unreachable}`;
-  if (copy.State === 'home' || isLeftover(copy)) return undefined;
+  if (copy.State === 'home' || copy.State === 'standby' || isLeftover(copy)) return undefined;
   return 'it may hold data of its own, so only --node removes it';
 }
 
@@ -103,8 +133,13 @@ async function removeWhole(
     submitAnyway(parts, context, (view) => forgetChange(view, row));
   // The leader writes a host path's record again for as long as the row exists.
   if (isHostPath(row.id)) await forget();
+  if (row.home.standby !== undefined) {
+    const mounted = home.map((copy) => ({ ...copy, Kept: undefined }));
+    await removeNamed(parts, survey, mounted, context.signal);
+    await submitAnyway(parts, context, (view) => discardChange(view, row, forgetChange(view, row)));
+  }
   await removeNamed(parts, survey, home, context.signal);
-  const copies = plan.Removed.filter(isLeftover);
+  const copies = plan.Removed.filter((copy) => !home.includes(copy));
   const rest = await removeLeftovers(parts, { home: row.home, copies }, context.signal);
   if (!isHostPath(row.id)) await forget();
   return { Removed: [...home, ...rest.Removed], Kept: plan.Kept, Failed: rest.Failed };
@@ -145,7 +180,8 @@ function checkUnused(view: StoreView, name: string, homeId: string): void {
 }
 
 function checkNoOperation(view: StoreView, name: string): void {
-  if (activeOperation(volumeRow(view, name)) !== undefined)
+  const row = volumeRow(view, name);
+  if (activeOperation(row) !== undefined || row?.home.standby !== activeStandby(row))
     throw refused(
       `a move, restore or backup of ${describeVolume(name)} is running: try again when it has ended`,
     );

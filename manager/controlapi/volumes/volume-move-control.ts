@@ -34,6 +34,7 @@ import {
 } from '../../proposer/submit.ts';
 import { whichVanished } from '../../volumes/rules/vanished.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
+import { isPastCancel } from '../../volumes/rules/standby/conversions.ts';
 
 /** The use cases of `shoal volume move`. */
 export class VolumeMoveControl implements VolumeMoveApi {
@@ -65,6 +66,11 @@ export class VolumeMoveControl implements VolumeMoveApi {
       if (operation?.kind !== VolumeOperationKind.operationMove)
         throw new ShoalError('failedPrecondition', `${describeVolume(volume.id)} is not moving`);
       const volumes = volumesOf(view, operation.id);
+      if (volumes.some(isPastCancel))
+        throw new ShoalError(
+          'failedPrecondition',
+          `it is too late to cancel: the plain copy of volume ${volume.id} already counts`,
+        );
       return {
         reason: reasonWith('volume move cancelled', namesOf(volumes).join(', ')),
         reads: volumes.flatMap(({ id }) => readVolume(view, id)),

@@ -35,15 +35,28 @@ export interface MoveRunnerParts {
   readonly log: Log;
 }
 
-/** Copies the volumes of a move to its destination. After an outage it starts again, on top of what has arrived. */
+export interface Attempt {
+  /** True once the nodes were ready, so that a failure begins a new outage. */
+  readonly hasConnected: boolean;
+  run(): Promise<void>;
+}
+
+/** Copies the volumes of a move to its destination. */
 export function moveRunner(parts: MoveRunnerParts): OperationRunner {
-  const { clock, log } = parts;
+  return retryingRunner(parts, (run, group) => new MoveAttempt(parts, run, group));
+}
+
+/** After an outage it starts another attempt, on top of what has arrived. */
+export function retryingRunner(
+  { clock, log }: MoveRunnerParts,
+  begin: (run: OperationRun, group: TaskGroup) => Attempt,
+): OperationRunner {
   return async (run, signal) => {
     let outages = 0;
     let giveUpMs = -Infinity;
     for (; ; await clock.sleep(retryMs, signal)) {
       await using group = new TaskGroup(signal);
-      const attempt = new MoveAttempt(parts, run, group);
+      const attempt = begin(run, group);
       try {
         await attempt.run();
         return;
@@ -60,14 +73,35 @@ export function moveRunner(parts: MoveRunnerParts): OperationRunner {
   };
 }
 
+/** Copies while the tasks run, for as long as the passes get shorter. Returns their number. */
+export async function copyLive(
+  clock: Clock,
+  pass: (number: number) => Promise<void>,
+): Promise<number> {
+  let previousMs = Infinity;
+  for (let number = 1; ; number += 1) {
+    const startMs = clock.nowMs();
+    await pass(number);
+    const tookMs = clock.nowMs() - startMs;
+    if (number === livePassesMax || tookMs >= previousMs || tookMs < shortPassMs) return number;
+    previousMs = tookMs;
+  }
+}
+
+/** @throws ShoalError if the operation has ended */
+export function currentVolume(parts: MoveRunnerParts, run: OperationRun, name: string): VolumeRow {
+  const volume = volumeRow(parts.proposer.view, name);
+  if (volume !== undefined && activeOperation(volume)?.id === run.operation.id) return volume;
+  throw new ShoalError('failedPrecondition', 'the move was cancelled');
+}
+
 function isTransient(error: unknown): boolean {
   if (!isShoalError(error) || error.code === 'diskFull') return false;
   return error.facts.retry === 'later' || error.facts.retry === 'safe';
 }
 
 /** One attempt at a move. Its streams last as long as `group`. */
-class MoveAttempt {
-  /** True once both nodes were ready, so that a failure begins a new outage. */
+class MoveAttempt implements Attempt {
   hasConnected = false;
   readonly #parts: MoveRunnerParts;
   readonly #run: OperationRun;
@@ -92,25 +126,14 @@ class MoveAttempt {
     await this.#parts.proposer.barrier(this.#group.signal);
     this.hasConnected = true;
     const isStopped = this.#run.volumes.some(({ id }) => stopsTasks(this.#volume(id)));
-    const passes = isStopped ? 0 : await this.#copyLive(pairs);
+    const pass = (number: number): Promise<void> =>
+      runPass(pairs, { number, last: false }, this.#group);
+    const passes = isStopped ? 0 : await copyLive(this.#parts.clock, pass);
     await this.#run.stopTasks();
     for (const name of uncreated)
       if ((await this.#open(name, 'source')).ready.exists)
         throw new ShoalError('unavailable', `volume ${name} was created while the move began`);
     await runPass(pairs, { number: passes + 1, last: true }, this.#group);
-  }
-
-  /** Copies while the tasks run, for as long as the passes get shorter. Returns their number. */
-  async #copyLive(pairs: readonly MovePair[]): Promise<number> {
-    const { clock } = this.#parts;
-    let previousMs = Infinity;
-    for (let number = 1; ; number += 1) {
-      const startMs = clock.nowMs();
-      await runPass(pairs, { number, last: false }, this.#group);
-      const tookMs = clock.nowMs() - startMs;
-      if (number === livePassesMax || tookMs >= previousMs || tookMs < shortPassMs) return number;
-      previousMs = tookMs;
-    }
   }
 
   async #openPair(name: string): Promise<MovePair> {
@@ -165,10 +188,7 @@ class MoveAttempt {
   /** Returns the volume's current row. @throws ShoalError if the operation has ended or the leadership is lost */
   #volume(name: string): VolumeRow {
     this.#group.signal.throwIfAborted();
-    const volume = volumeRow(this.#parts.proposer.view, name);
-    if (volume !== undefined && activeOperation(volume)?.id === this.#run.operation.id)
-      return volume;
-    throw new ShoalError('failedPrecondition', 'the move was cancelled');
+    return currentVolume(this.#parts, this.#run, name);
   }
 
   /** Returns the name of a node that can take part in a move. */

@@ -70,6 +70,22 @@ export async function runPass(
   group.signal.throwIfAborted();
 }
 
+/** Like `runPass`, for conversions, whose data stays on the node. */
+export async function runLocalPasses(
+  streams: readonly MoveStream[],
+  { number, last }: { readonly number: number; readonly last: boolean },
+  group: TaskGroup,
+): Promise<void> {
+  for (const { channel, ready } of streams) {
+    const totalBytes = number === 1 ? ready.sizeBytes : 0;
+    await channel.sendMessage(encodeMovePass(newMovePass({ number, last, totalBytes })));
+    const link = channel.beginPass();
+    group.spawn('pass', () => link.skipRest().then(() => link.end()));
+  }
+  await group.settle();
+  group.signal.throwIfAborted();
+}
+
 async function relay(from: PassLink, to: PassLink): Promise<void> {
   for (let bytes = await from.read(); bytes !== undefined; bytes = await from.read())
     await to.write(bytes);

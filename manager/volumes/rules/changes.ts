@@ -77,6 +77,7 @@ export function plainHome(
     sinceMs: before?.nodeId === node.id ? before.sinceMs : clusterMs,
     established: copy !== undefined,
     staleCopyIds: before?.staleCopyIds ?? [],
+    discardedCopyIds: before?.discardedCopyIds ?? [],
   });
 }
 

@@ -1,4 +1,5 @@
-import { isShoalError } from '../../../common/pure/errors.ts';
+import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import type { Route } from '../call.ts';
 import { relayAnswer, type EngineCalls } from '../engine-calls.ts';
 import type { ApiParts } from '../parts.ts';
@@ -16,6 +17,12 @@ export function volumeRemovalRoute(parts: ApiParts, engine: EngineCalls): Route 
       const [node, name] = [volumes?.(), call.params['name'] ?? ''];
       if (node === undefined || name.includes('/')) return undefined;
       await checkComposeRemoval(parts, engine, call);
+      // Compose would hide the message of a 409, and exit with 0.
+      if (await node.hasStandby(name, call.context.signal))
+        throw new ShoalError(
+          'permissionDenied',
+          `the volume ${name} has a standby, so its data is on two nodes. To delete both copies, run "shoal volume rm ${shellQuote(name)}"`,
+        );
       const answer = await engine.forward(call);
       try {
         if (answer.status === 204) await node.reportRemoval(name, call.context.signal);

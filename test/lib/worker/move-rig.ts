@@ -1,5 +1,6 @@
 import { systemCalendar } from '../../../common/platform/calendar.ts';
 import type { Clock } from '../../../common/ports/clock.ts';
+import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import type { ByteStream, StreamHandler, StreamTarget } from '../../../common/ports/streams.ts';
 import type { VolumeCopier } from '../../../proto/ports/volume-copier.ts';
 import type { VolumeHost } from '../../../proto/ports/volume-host.ts';
@@ -37,7 +38,7 @@ export const lineage = 'lineage';
 export class MoveNode<Host extends VolumeHost> {
   readonly host: Host;
   readonly copies: LocalCopies;
-  readonly handlers: readonly StreamHandler[];
+  readonly handlers: StreamHandler[];
   readonly repair: CopyRepair = { isNeeded: async () => false, run: async () => undefined };
   /** Aborted while the node's daemon is down. */
   daemon = new AbortController();
@@ -59,6 +60,9 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
   readonly #served: Promise<void>[] = [];
   #leader = new TaskGroup();
   #moves = 0;
+  channelTo = (): RpcChannel => {
+    throw new ShoalError('unavailable', 'the rig has no calls');
+  };
 
   constructor(clock: Clock, partsOf: (nodeId: string) => readonly [Host, VolumeCopier]) {
     this.#clock = clock;
@@ -150,9 +154,7 @@ export class MoveRig<Host extends VolumeHost> implements AsyncDisposable {
       proposer,
       subscribe: proposer.subscribe,
       newSetId: proposer.newSetId,
-      channelTo: () => {
-        throw new ShoalError('unavailable', 'the rig has no calls');
-      },
+      channelTo: () => this.channelTo(),
       streams: this,
       nodeId: asId<'node'>('n1'),
       sha256: (bytes) => noSigner.sha256(bytes),

@@ -13,7 +13,7 @@ import {
 } from '../../../proto/gen/moves.ts';
 import type { CopyRepair, Hold, LocalCopies } from '../local-copies.ts';
 
-const foreignPollMs = 2000;
+export const foreignPollMs = 2000;
 
 export interface MoveParts {
   readonly copies: LocalCopies;
@@ -66,6 +66,8 @@ export class MoveEnd {
   async find(): Promise<HostVolume | undefined> {
     const volume = await this.#parts.copies.host.find(this.request.name, this.hold.signal);
     refuseIfLate(volume, this.request);
+    if (volume?.pairId !== undefined && volume.pairId !== this.request.pairId)
+      throw new ShoalError('unavailable', `its copy of volume ${volume.name} has a standby`);
     return volume;
   }
 

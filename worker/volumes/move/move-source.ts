@@ -1,4 +1,5 @@
 import type { StreamHandler } from '../../../common/ports/streams.ts';
+import type { VolumeSender } from '../../../proto/ports/volume-copier.ts';
 import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { MoveHandler } from '../../../proto/streams/move-channel.ts';
@@ -20,7 +21,7 @@ export function moveSource(parts: MoveParts): StreamHandler {
 }
 
 async function send(parts: MoveParts, end: MoveEnd): Promise<void> {
-  const { copies, copier, clock } = parts;
+  const { copies, copier } = parts;
   const { signal } = end.hold;
   if ((await end.find()) === undefined) return await end.sendReady(undefined, 0);
   await copier.check(signal);
@@ -29,7 +30,17 @@ async function send(parts: MoveParts, end: MoveEnd): Promise<void> {
   // This move seals the copy only after the tasks have stopped. An earlier seal shows that the stored home is outdated.
   if (!end.request.urgent) isLiveAt(volume, end.request);
   await end.sendReady(volume, (await copies.host.measure(volume, signal)).sizeBytes);
-  const sender = copier.sender(volume);
+  await sendPasses(parts, end, copier.sender(volume));
+}
+
+/** Sends the home's copy in each pass that the leader asks for, and seals it before the last one. */
+export async function sendPasses(
+  parts: MoveParts,
+  end: MoveEnd,
+  sender: VolumeSender,
+): Promise<void> {
+  const { copies, clock } = parts;
+  const { signal } = end.hold;
   let previous: { readonly wallMs: number; readonly nowMs: number } | undefined;
   await end.runPasses(async ({ last, comparesAll }, link) => {
     const start = { wallMs: clock.wallMs(), nowMs: clock.nowMs() };
@@ -55,7 +66,7 @@ async function seal({ copies: { host } }: MoveParts, end: MoveEnd): Promise<void
   await host.writeRecord(volume, record, signal);
 }
 
-async function homeCopy(end: MoveEnd): Promise<HostVolume> {
+export async function homeCopy(end: MoveEnd): Promise<HostVolume> {
   const { name, lineage, generation } = end.request;
   const volume = await end.find();
   if (volume === undefined) throw new ShoalError('notFound', `volume ${name} was removed`);

@@ -30,12 +30,20 @@ import { measureTree } from './measure-tree.ts';
 import {
   makeRecordDirectory,
   readRecordFile,
+  recordBeside,
   removeRecordFile,
   writeRecordFile,
 } from './record-file.ts';
 import { readContents } from './volume-contents.ts';
 import { forgetDirectory, isNotedDirectory, noteDirectory } from './path-identity.ts';
 import { replacedIds, replacedPath } from './replaced-trees.ts';
+import { requirePlain } from './pairs/bindings.ts';
+import { EnginePairs } from './pairs/engine-pairs.ts';
+import { keptPrefix } from './pairs/kept-directories.ts';
+import { readNote } from './pairs/note-file.ts';
+import { bindsLink, linkOf, targetOf } from './pairs/pair-links.ts';
+import { PairReads } from './pairs/pair-reads.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 
 const volumeName = /^[a-zA-Z0-9][a-zA-Z0-9_.-]*$/;
 /** The errors of a daemon that is not root, or whose engine runs on another host. */
@@ -47,7 +55,7 @@ const overlapMs = 2_000;
 const pluginsMs = 1_000;
 
 export interface EngineVolumeHostParts {
-  readonly engine: Pick<EngineApi, 'events'>;
+  readonly engine: Pick<EngineApi, 'events' | 'removeContainer'>;
   readonly volumes: EngineVolumeClient;
   readonly clock: Clock;
 }
@@ -55,25 +63,38 @@ export interface EngineVolumeHostParts {
 /**
  * The volumes of the node's Docker Engine. A volume's record is the file `shoal.json` beside its
  * `_data` directory. The records of host paths are in the directory `shoal` of the engine's root.
+ * A volume that leads to a pair is an ordinary one while the pair is mounted, and missing otherwise.
  */
 export class EngineVolumeHost implements VolumeHost {
+  readonly pairs: EnginePairs;
   readonly #parts: EngineVolumeHostParts;
+  readonly #reads: PairReads;
+  /** The pairs of the last listing, which stand for those that do not respond. */
+  #listedPairs: readonly HostVolume[] = [];
   /** Cached while the event stream lasts, because `/info` is slow. */
   #storage: EngineStorage | undefined;
 
   constructor(parts: EngineVolumeHostParts) {
     this.#parts = parts;
+    this.#reads = new PairReads(parts.clock);
+    const storage = (signal: AbortSignal): Promise<EngineStorage> => this.#engineStorage(signal);
+    this.pairs = new EnginePairs({ ...parts, reads: this.#reads, storage });
   }
 
   async list(signal: AbortSignal): Promise<readonly HostVolume[]> {
     const found: HostVolume[] = [];
+    const links = new Map<string, string>();
     for (const volume of await this.#parts.volumes.listLocal(signal)) {
       signal.throwIfAborted();
       const { name, mountpoint: directory, labels } = volume;
+      const link = await linkOf(volume);
+      if (link !== undefined) links.set(name, link);
+      if (link !== undefined || name.startsWith(keptPrefix)) continue;
       if (!isPlain(volume) || (isAnonymousName(name) && !(await hasRecord(directory)))) continue;
       const unread = { name, directory, labels, record: undefined, isEmpty: false };
       found.push(await describe(volume).catch(ifUnreadable(unread)));
     }
+    found.push(...(await this.#listPairs(links, signal)));
     const directory = await this.#pathDirectory(signal);
     for (const [name, record] of await explained(`read ${directory}`, pathRecords(directory))) {
       const unread = { name, directory: name, labels: {}, record, isEmpty: false };
@@ -90,7 +111,7 @@ export class EngineVolumeHost implements VolumeHost {
       return client.listLocal(signal);
     });
     return volumes
-      .filter((volume) => !isPlain(volume))
+      .filter((volume) => !isPlain(volume) && !bindsLink(volume))
       .map((volume) => ({ name: volume.name, mapsHostPath: mapsHostPath(volume) }));
   }
 
@@ -98,13 +119,15 @@ export class EngineVolumeHost implements VolumeHost {
     if (name === '') return false;
     if (isHostPath(name)) return true;
     const volume = await this.#parts.volumes.find(name, signal);
-    return volume !== undefined && mapsHostPath(volume);
+    return volume !== undefined && !bindsLink(volume) && mapsHostPath(volume);
   }
 
   async find(name: string, signal: AbortSignal): Promise<HostVolume | undefined> {
     if (isHostPath(name)) return await this.#findPath(name, signal);
     if (!volumeName.test(name)) return undefined;
     const volume = await this.#parts.volumes.find(name, signal);
+    const link = volume && (await linkOf(volume));
+    if (link !== undefined) return await this.#findPair(name, link, signal);
     return volume && (await describe(volume));
   }
 
@@ -121,6 +144,7 @@ export class EngineVolumeHost implements VolumeHost {
       const rule = 'it may contain only letters, digits, "_", "." and "-"';
       throw new ShoalError('invalidArgument', `"${name}" is not a valid volume name: ${rule}`);
     }
+    await this.pairs.release(name, signal);
     return await describe(await this.#parts.volumes.create({ name, labels, options }, signal));
   }
 
@@ -131,8 +155,14 @@ export class EngineVolumeHost implements VolumeHost {
         `remove the record of ${name}`,
         removeRecordFile(path).then(() => forgetDirectory(path)),
       );
-    } else if ((await this.find(name, signal)) !== undefined)
-      await this.#parts.volumes.remove(name, signal);
+      return;
+    }
+    const volume = await this.find(name, signal);
+    if (volume?.pairId !== undefined) {
+      const remedy = `remove it with "shoal volume rm ${shellQuote(name)}"`;
+      throw new ShoalError('failedPrecondition', `volume ${name} has a standby: ${remedy}`);
+    }
+    if (volume !== undefined) await this.#parts.volumes.remove(name, signal);
   }
 
   async writeRecord(volume: HostVolume, record: StoredRecord, signal: AbortSignal): Promise<void> {
@@ -142,7 +172,8 @@ export class EngineVolumeHost implements VolumeHost {
     signal.throwIfAborted();
     if (isHostPath(name)) await explained(action, makeRecordDirectory(path));
     if (isHostPath(name)) await explained(action, noteDirectory(name, path));
-    await explained(action, writeRecordFile(path, { name, record }));
+    const write = (): Promise<void> => writeRecordFile(path, { name, record });
+    await explained(action, this.#within(volume, 'look', write, signal));
   }
 
   async users(signal: AbortSignal): Promise<readonly VolumeUser[]> {
@@ -160,21 +191,22 @@ export class EngineVolumeHost implements VolumeHost {
 
   async measure(volume: HostVolume, signal: AbortSignal): Promise<TreeUsage> {
     const { name, directory } = requireVisible(volume);
-    return await explained(`read volume ${name}`, measureTree(directory, signal));
-  }
-
-  async contents(
-    { name, directory, isHidden }: HostVolume,
-    signal: AbortSignal,
-  ): Promise<VolumeContents | undefined> {
-    if (isHidden === true) return undefined;
-    return await explained(`read volume ${name}`, readContents(directory, signal)).catch(
-      ifUnreadable(undefined),
+    return await explained(
+      `read volume ${name}`,
+      this.#within(volume, 'walk', (inner) => measureTree(directory, inner), signal),
     );
   }
 
-  async digest({ name, directory }: HostVolume, signal: AbortSignal): Promise<CopyDigest> {
-    return await explained(`read ${name}`, digestTree(directory, signal));
+  async contents(volume: HostVolume, signal: AbortSignal): Promise<VolumeContents | undefined> {
+    const { name, directory, isHidden } = volume;
+    if (isHidden === true) return undefined;
+    const read = this.#within(volume, 'look', (inner) => readContents(directory, inner), signal);
+    return await explained(`read volume ${name}`, read).catch(ifUnreadable(undefined));
+  }
+
+  async digest(volume: HostVolume, signal: AbortSignal): Promise<CopyDigest> {
+    const read = (inner: AbortSignal): Promise<CopyDigest> => digestTree(volume.directory, inner);
+    return await explained(`read ${volume.name}`, this.#within(volume, 'walk', read, signal));
   }
 
   async flush(volume: HostVolume, signal: AbortSignal): Promise<void> {
@@ -221,6 +253,50 @@ export class EngineVolumeHost implements VolumeHost {
     }
   }
 
+  #within<Result>(
+    volume: HostVolume,
+    kind: 'look' | 'walk',
+    work: (signal: AbortSignal) => Promise<Result>,
+    signal: AbortSignal,
+  ): Promise<Result> {
+    return volume.pairId === undefined ? work(signal) : this.#reads[kind](volume, work, signal);
+  }
+
+  async #listPairs(
+    links: ReadonlyMap<string, string>,
+    signal: AbortSignal,
+  ): Promise<readonly HostVolume[]> {
+    const found = await Promise.all(
+      [...links].map(([name, link]) =>
+        this.#findPair(name, link, signal).catch(
+          ifUnreadable(this.#listedPairs.find((one) => one.name === name)),
+        ),
+      ),
+    );
+    this.#listedPairs = found.filter((one) => one !== undefined);
+    return this.#listedPairs;
+  }
+
+  async #findPair(
+    name: string,
+    link: string,
+    signal: AbortSignal,
+  ): Promise<HostVolume | undefined> {
+    const directory = await explained(`read ${link}`, targetOf(link));
+    if (directory === undefined) return undefined;
+    const read = async (): Promise<HostVolume | undefined> => {
+      const note = await readNote(directory);
+      if (note?.name !== name) return undefined;
+      const { pairId, labels = {} } = note;
+      const plain = { name, labels, mountpoint: directory, driver: 'local', options: {} };
+      return { ...(await describe(plain)), pairId };
+    };
+    return await explained(
+      `read volume ${name}`,
+      this.#reads.look({ name, directory }, read, signal),
+    );
+  }
+
   async #findPath(name: string, signal: AbortSignal): Promise<HostVolume | undefined> {
     const recordPath = await this.#pathRecord(name, signal);
     const read = async (): Promise<HostVolume | undefined> => {
@@ -264,11 +340,8 @@ function mapsHostPath({ driver, options }: EngineVolume): boolean {
 }
 
 async function describe(volume: EngineVolume): Promise<HostVolume> {
-  const { name, driver, labels, mountpoint } = volume;
-  if (!isPlain(volume)) {
-    const kind = driver === 'local' ? 'mounts a device' : `belongs to the driver ${driver}`;
-    throw new ShoalError('failedPrecondition', `volume ${name} on this node ${kind}`);
-  }
+  const { name, labels, mountpoint } = volume;
+  requirePlain(volume);
   const read = async (): Promise<HostVolume> => {
     const copy = await readCopy(name, mountpoint, recordBeside(mountpoint));
     const ids = (await unless(outOfReach, replacedIds(mountpoint))) ?? [];
@@ -310,10 +383,10 @@ async function pathRecords(directory: string): Promise<ReadonlyMap<string, Store
   return paths;
 }
 
-/** One copy on a failing disk must not hide the others. */
+/** One copy on a failing disk, or a pair that holds writes, must not hide the others. */
 function ifUnreadable<Result>(unread: Result): (error: unknown) => Result {
   return (error) => {
-    if (isShoalError(error, 'storageFailed')) return unread;
+    if (isShoalError(error, 'storageFailed') || isShoalError(error, 'unavailable')) return unread;
     throw error;
   };
 }
@@ -323,10 +396,6 @@ async function hasRecord(directory: string): Promise<boolean> {
     () => true,
     () => false,
   );
-}
-
-function recordBeside(directory: string): string {
-  return join(dirname(directory), 'shoal.json');
 }
 
 export function requireVisible(volume: HostVolume): HostVolume {

@@ -1,5 +1,5 @@
 import { mkdir, readFile, unlink } from 'node:fs/promises';
-import { dirname } from 'node:path';
+import { dirname, join } from 'node:path';
 import { member, numberOf, textOf } from '../../../common/platform/engine/parse.ts';
 import { hostFiles, syncDirectory } from '../../../common/platform/host-files.ts';
 import type { StoredRecord } from '../../../proto/ports/volume-host.ts';
@@ -51,7 +51,11 @@ export async function removeRecordFile(path: string): Promise<void> {
   await unless(['ENOENT'], removal);
 }
 
-function parsed(text: string): unknown {
+export function recordBeside(directory: string): string {
+  return join(dirname(directory), 'shoal.json');
+}
+
+export function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch {

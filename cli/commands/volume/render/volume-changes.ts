@@ -34,7 +34,8 @@ export function copyLine(copy: ListedCopy, nowMs: number): string {
   if (State === 'replaced')
     return `what restores have replaced in ${Volume} on ${Node} (${facts})${reason}`;
   const more = Replaced ? ` and what restores have replaced in it (${replacedSize(Replaced)})` : '';
-  return `${Volume} on ${Node} (${State}, ${facts})${more}${reason}`;
+  const path = copy.Kept?.Path ? ` in ${copy.Kept.Path}` : '';
+  return `${Volume} on ${Node}${path} (${State}, ${facts})${more}${reason}`;
 }
 
 export function keptLines(kept: readonly ListedCopy[], nowMs: number): readonly string[] {

@@ -15,7 +15,7 @@ import { nodeName } from '../copies.ts';
 import { volumeRow } from '../users.ts';
 import { activeStandby, standbyGroup } from './pairs.ts';
 
-const staleCopiesMax = 16;
+export const staleCopiesMax = 16;
 
 const actions: ReadonlyMap<PairChange, string> = new Map([
   [PairChange.pairBehind, 'standby behind'],

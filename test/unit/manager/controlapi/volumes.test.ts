@@ -20,7 +20,7 @@ const incoming = (generation = 3) => ({ record: record(CopyState.copyIncoming, g
  * A cluster whose nodes have `copies`, by node and volume. A node's name says how it behaves:
  * `down` is down, and `slow` does not respond. `homes` have generation 3.
  */
-function start(copies, homes = {}) {
+function start(copies, homes = {}, kept = {}) {
   const rig = new ControlRig();
   const { fixture } = rig.proposer;
   const copiesOn = (id) =>
@@ -33,6 +33,9 @@ function start(copies, homes = {}) {
       hostname: id,
       engineAvailable: true,
       capabilities: Object.values(Capability),
+      standby: objects.newStandbyReport({
+        kept: (kept[id] ?? []).map((copyId) => objects.newKeptCopy({ name: 'pg', copyId })),
+      }),
       volumes: objects.newVolumeInventory({ copies: copiesOn(id).map(({ copy }) => copy) }),
     });
     const state = id === 'down' ? NodeState.nodeDown : NodeState.nodeReady;
@@ -490,4 +493,49 @@ test('a drain says what happens to each volume of the node', async () => {
     {},
     { Text: expect.stringContaining('b: it has a different copy of stuck') },
   ]);
+});
+
+describe('a volume with a standby', () => {
+  function paired() {
+    const rig = start({ a: { pg: live() }, b: {}, c: {} }, { pg: 'a' }, { a: ['old'], c: ['own'] });
+    const phase = objects.StandbyPhase.standbyActive;
+    const standby = objects.newVolumeStandby({
+      pairId: 'p',
+      isInSync: true,
+      phase,
+      nodeId: 'b',
+      homeCopyId: 'one',
+      standbyCopyId: 'two',
+    });
+    rig.fixture.change({
+      ops: [putHome('pg', { ...rig.row('pg').home, standby, staleCopyIds: ['old'] })],
+    });
+    const removed = () =>
+      rig.nodes.removals
+        .filter(({ copyId }) => copyId)
+        .map(({ node, copyId }) => `${node}/${copyId}`);
+    return { ...rig, removed };
+  }
+
+  test('a prune takes only the stale kept copy', async () => {
+    const rig = paired();
+    await rig.prune();
+    expect(rig.nodes.removals).toEqual([{ node: 'a', name: 'pg', copyId: 'old', onlyStale: true }]);
+  });
+
+  test('a removal takes both images, and a diverged copy goes only by name', async () => {
+    const rig = paired();
+    await expect(rig.remove('pg', { node: 'b' })).rejects.toThrow('shoal volume standby rm pg');
+    expect((await rig.remove('pg')).Kept).toMatchObject([{ Node: 'c', State: 'diverged' }]);
+    expect([rig.removed(), rig.row('pg')]).toEqual([['a/one', 'b/two', 'a/old'], undefined]);
+    await rig.remove('pg', { node: 'c' });
+    expect(rig.removed().at(-1)).toBe('c/own');
+  });
+
+  test('the pair stays if its home refuses', async () => {
+    const rig = paired();
+    rig.nodes.refusing = 'a';
+    await expect(rig.remove('pg')).rejects.toThrow('it is busy');
+    expect([rig.removed(), rig.row('pg').home.standby?.pairId]).toEqual([[], 'p']);
+  });
 });

@@ -377,7 +377,7 @@ describe('a late request of a deposed leader', () => {
     newMoveEndRequest({ name: 'data', lineage, generation: 1, overwrite: true }),
   );
 
-  test.each(Object.values(MoveHandler))(
+  test.each([MoveHandler.source, MoveHandler.destination])(
     'changes nothing on a newer home as %s',
     async (handler) => {
       const world = new World();

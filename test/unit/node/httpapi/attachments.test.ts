@@ -349,7 +349,7 @@ describe('a Compose container', () => {
     });
     const withVolume = new ApiFixture(undefined, undefined, {
       engine: { ...engineHttp, request },
-      volumes: () => ({ reportRemoval: async () => undefined }),
+      volumes: () => ({ reportRemoval: async () => undefined, hasStandby: async () => false }),
       clock: rig.clock,
       attachments: () => attachments,
     });

@@ -275,3 +275,21 @@ test.for([
   await rig.clock.advance(5000);
   expect(rig.state('a')).toBe(TaskState.running);
 });
+
+test.for([
+  ['p1', undefined, 'waiting for this node to mount volume db'],
+  ['p1', 'p0', 'waiting for this node to mount volume db'],
+  ['', 'p1', 'the task expects a plain volume'],
+])('a task of the pair "%s" waits while the volume leads to %s', async ([wanted, found, text]) => {
+  await using rig = new Rig();
+  let pairId = found;
+  rig.host.write('db', 'rows', 'kept');
+  const find = rig.host.find.bind(rig.host);
+  rig.host.find = async (...args) => ({ ...(await find(...args)), pairId });
+  await rig.assign(dbTask('a', { volumes: [{ ...shared[0], pairId: wanted }] }));
+  expect(rig.statuses.get('a')?.message).toContain(text);
+  expect([rig.engine.containers(), rig.host.record('db')]).toEqual([[], undefined]);
+  pairId = wanted || undefined;
+  await rig.clock.advance(1000);
+  expect(rig.state('a')).toBe(TaskState.running);
+});
