@@ -12,7 +12,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import { remappedRoot, type RemappedRoot } from '../../../common/pure/id-mapping.ts';
 import type { Random } from '../../../common/pure/random.ts';
-import { withDeadline } from '../../../common/run/deadline.ts';
+import { awaitWithin } from '../../../common/run/deadline.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import type { TemplateNode } from '../../../common/pure/template/task-context.ts';
 import type { Assignment } from '../../../proto/gen/dispatcher.ts';
@@ -52,7 +52,7 @@ const maxEngineInspectFanOut = 16;
 
 const shortIdLength = 12;
 
-/** Timeout of the engine's `/info` request, in milliseconds. */
+/** How long a description waits for the engine's `/info`, in milliseconds. */
 const infoDeadlineMs = 1_000;
 
 export interface DockerExecutorParts extends Pick<ImagesParts, 'pulledImages'> {
@@ -87,6 +87,7 @@ export class DockerExecutor implements Executor {
   readonly #networks: TaskNetworks;
   readonly #table = new ContainerTable();
   #description: NodeDescription;
+  #describing: Promise<void> | undefined;
   /** The last `/info` response since the engine was last unavailable. */
   #info: EngineInfo | undefined;
   /** True when the last availability event said that the engine is down. */
@@ -130,19 +131,33 @@ export class DockerExecutor implements Executor {
   }
 
   async describe(signal: AbortSignal): Promise<NodeDescription> {
-    const { engine, clock, hostname } = this.#parts;
+    const isFirstCaller = this.#describing === undefined;
+    this.#describing ??= this.#describeFully().finally(() => {
+      this.#describing = undefined;
+    });
     try {
-      const deadline = { clock, durationMs: infoDeadlineMs, signal };
-      this.#description = await withDeadline(deadline, async (inner) => {
-        const info = await engine.info(inner);
-        this.#info = info;
-        return describeEngine(hostname, info, await engine.listPlugins(inner).catch(noneIfRefused));
-      });
+      const deadline = { clock: this.#parts.clock, durationMs: infoDeadlineMs, signal };
+      await awaitWithin(deadline, this.#describing);
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      await this.#describeBriefly(signal);
+      const isOnlySlow = error.code === 'timeout' && !this.#isEngineLost;
+      if (!isOnlySlow || (isFirstCaller && !this.#description.engineAvailable))
+        await this.#describeBriefly(signal);
     }
     return this.#description;
+  }
+
+  /**
+   * Outlasts its callers, up to the client's own timeout. The engine starts programs for each `/info` and `/version`, so
+   * cancelling and repeating them would keep a slow host too busy to ever respond in time.
+   */
+  async #describeFully(): Promise<void> {
+    const { engine, hostname } = this.#parts;
+    const { signal } = new AbortController();
+    const info = await engine.info(signal);
+    this.#info = info;
+    const plugins = await engine.listPlugins(signal).catch(noneIfRefused);
+    this.#description = describeEngine(hostname, info, plugins);
   }
 
   /**

@@ -570,6 +570,24 @@ describe('the description of the node', () => {
     ]);
   });
 
+  it('uses the late response of a slow engine, and does not ask again meanwhile', async () => {
+    const { engine, executor, clock } = makeWorld();
+    const info = engine.info.bind(engine);
+    let requests = 0;
+    engine.info = async (waiting) => {
+      requests += 1;
+      await clock.sleep(4500, waiting);
+      return await info(waiting);
+    };
+    const cpus = [];
+    for (let round = 0; round < 3; round += 1) {
+      const described = executor.describe(signal);
+      await clock.advance(2000);
+      cpus.push((await described).nanoCpus / 1e9);
+    }
+    expect({ cpus, requests }).toEqual({ cpus: [0, 0, 4], requests: 1 });
+  });
+
   it('is told by the version of an engine whose info waits for a slow registry', async () => {
     const { engine, executor, run } = makeWorld();
     engine.info = async (waiting) => {
