@@ -11,7 +11,7 @@ long_needs="$hosts_needs wrk=wrk etcd=etcd-server faketime=faketime dig=bind9-dn
   systemd-analyze=systemd man=man-db wg=wireguard-tools wireguard-go=wireguard-go tcpdump=tcpdump debootstrap=debootstrap
   systemd-nspawn=systemd-container dpkg-scanpackages=dpkg-dev ssh=openssh-client patchelf=patchelf
   /usr/lib/python3/dist-packages/psycopg=python3-psycopg keepalived=keepalived arping=iputils-arping lego=lego named=bind9 iperf3=iperf3
-  qemu-system-x86_64=qemu-system-x86 qemu-aarch64=qemu-user /usr/aarch64-linux-gnu/lib/libstdc++.so.6=libstdc++6-arm64-cross bsdtar=libarchive-tools"
+  qemu-system-x86_64=qemu-system-x86 qemu-img=qemu-utils qemu-aarch64=qemu-user /usr/aarch64-linux-gnu/lib/libstdc++.so.6=libstdc++6-arm64-cross bsdtar=libarchive-tools"
 
 missing_packages() {
   case $tier in quick) needs=$quick_needs ;; hosts) needs=$hosts_needs ;; *) needs=$long_needs ;; esac

@@ -11,6 +11,7 @@ if [ ! -s "$PGDATA/PG_VERSION" ]; then
   initdb --no-sync --auth trust --no-locale --encoding UTF8
   echo 'host all all all trust' >>"$PGDATA/pg_hba.conf"
   echo 'create table inserted (id bigint primary key)' | postgres --single postgres
+  [ -z "$SYNC_AFTER_INITDB" ] || sync -f "$PGDATA"
 fi
 exec postgres -c listen_addresses=* -c unix_socket_directories=/tmp
 `;
@@ -28,7 +29,7 @@ export async function loadPostgresImage(
   const home = `/usr/lib/postgresql/${version}`;
   await loadDebianImage(socketPath, reference, {
     programs: [
-      ...['postgres', 'initdb', 'pg_dump', 'pg_dumpall', 'pg_isready', 'psql'].map(
+      ...['postgres', 'initdb', 'pg_dump', 'pg_dumpall', 'pg_isready', 'pgbench', 'psql'].map(
         (name) => `${home}/bin/${name}`,
       ),
       ...['plpgsql', 'dict_snowball'].map((name) => `${home}/lib/${name}.so`),

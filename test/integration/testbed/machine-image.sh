@@ -23,10 +23,23 @@ exec /sbin/init
 END
 chmod +x "$directory/upper/usr/sbin/personalize"
 
+# With the parameter systemd.wants=await-orders.service, the boot halts before the engine starts, and a shell reads from the console.
+mkdir -p "$directory/upper/etc/systemd/system"
+cat >"$directory/upper/etc/systemd/system/await-orders.service" <<'END'
+[Unit]
+After=ssh.service
+Before=containerd.service docker.service
+[Service]
+Type=oneshot
+RemainAfterExit=yes
+ExecStart=/bin/sh -c 'modprobe virtio_console; exec 0<>/dev/hvc0 1>&0 2>&0; stty -echo -icanon; echo awaiting orders; . /dev/hvc0'
+END
+
 install='
   echo "deb http://deb.debian.org/debian trixie main" >/etc/apt/sources.list.d/debian.list
   apt-get update -qq
-  apt-get install -y -qq --no-install-recommends linux-image-cloud-amd64 initramfs-tools zstd udev kmod e2fsprogs
+  apt-get install -y -qq --no-install-recommends linux-image-cloud-amd64 initramfs-tools zstd udev kmod e2fsprogs drbd-utils dmsetup
+  systemctl disable drbd.service
   apt-get purge -y -qq wireguard-go
   rm /etc/apt/sources.list.d/debian.list
   apt-get clean

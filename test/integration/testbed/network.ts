@@ -60,6 +60,13 @@ nft 'add chain bridge ${table} lossOut { type filter hook output priority 0; }'`
     this.#hosts.set(number, host);
   }
 
+  /** Makes the tap device of virtual machine `number`. @returns its name */
+  async addTap(number: number): Promise<string> {
+    const port = portOf(number);
+    await this.#do(`ip tuntap add ${port} mode tap; ip link set ${port} master bridge up`);
+    return port;
+  }
+
   /** Puts host `number` behind a router of its own, with `privateAddress` in a /24. Neither kind of NAT hairpins. */
   async putBehindNat(number: number, nat: Nat, privateAddress: string): Promise<void> {
     const host = this.#hosts.get(number);

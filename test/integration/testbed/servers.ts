@@ -1,19 +1,17 @@
 import { execFile } from 'node:child_process';
-import { createHash } from 'node:crypto';
-import { mkdir, readFile, writeFile } from 'node:fs/promises';
+import { mkdir, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 
 import { runCommand, type CommandResult } from '../../e2e/lib/clients.ts';
 import type { Namespaces } from '../lib/namespaces.ts';
+import { machineImage, serverTree } from './cached-files.ts';
 import { cgroupOf, makeTestbedFolder, removeLeftovers, removeTestbed } from './leftovers.ts';
 import { Network } from './network.ts';
 import { Server, type ServerKind } from './server.ts';
 import { VirtualMachine } from './virtual-machine.ts';
 
 const run = promisify(execFile);
-/** Building the servers' files takes minutes, so they are kept between runs. */
-const treeCache = '/var/cache/shoal-test';
 /** `shoal cluster` installs packages on all servers, and reboots them. */
 const commandLimitMs = 400_000;
 /** Virtual machines are numbered from here, clear of the servers. */
@@ -45,7 +43,7 @@ export class Servers implements AsyncDisposable {
 
   static async start(kinds: readonly ServerKind[]): Promise<Servers> {
     await removeLeftovers();
-    const tree = await buildOnce('servers', 'server-tree.sh');
+    const tree = await serverTree();
     const servers = new Servers(await Network.open(), await makeTestbedFolder(), tree);
     try {
       await servers.#prepareLaptop();
@@ -78,7 +76,7 @@ export class Servers implements AsyncDisposable {
   /** Boots a virtual machine on the servers' network. */
   async addMachine(): Promise<VirtualMachine> {
     const machine = new VirtualMachine({
-      image: await buildOnce('machine', 'machine-image.sh', this.#tree),
+      image: await machineImage(),
       number: firstMachine + this.#machines.length,
       network: this.#network,
       directory: this.#directory,
@@ -135,18 +133,4 @@ export class Servers implements AsyncDisposable {
     const ssh = `#!/bin/sh\nexec /usr/bin/ssh -F '${keys}/config' "$@"\n`;
     await writeFile(join(this.home, 'bin', 'ssh'), ssh, { mode: 0o755 });
   }
-}
-
-/** Runs a script of this folder, which fills a directory of the cache. @returns that directory */
-async function buildOnce(name: string, file: string, ...args: readonly string[]): Promise<string> {
-  const script = join(import.meta.dirname, file);
-  const hash = createHash('sha256')
-    .update(await readFile(script))
-    .update(args.join());
-  const tree = join(treeCache, `${name}-${hash.digest('hex').slice(0, 12)}`);
-  await mkdir(treeCache, { recursive: true });
-  await run('flock', [`${tree}.lock`, 'sh', script, tree, ...args], {
-    maxBuffer: 16 * 1024 * 1024,
-  });
-  return tree;
 }

@@ -8,10 +8,13 @@ import { loadTestImage, testImage } from '../lib/test-image.ts';
 import { Host } from './host.ts';
 import { cgroupOf, makeTestbedFolder, removeLeftovers, removeTestbed } from './leftovers.ts';
 import { Network, outsideAddress, type Loss, type Nat } from './network.ts';
+import { WorkerMachine } from './worker-machine.ts';
 
 const registryAddress = `${outsideAddress}:5000`;
 /** How many engines start at a time. More would miss their deadline on a small machine. */
 const startTurns = 8;
+/** Virtual machines are numbered from here, clear of the hosts. */
+const firstMachine = 21;
 
 interface TestbedOptions {
   readonly hosts: number;
@@ -24,6 +27,8 @@ interface TestbedOptions {
   /** The numbers of the hosts whose engines prefer the containerd image store; see `DockerdOptions`. */
   readonly containerdHosts?: readonly number[];
 }
+
+type Numbered = Pick<Host, 'number'>;
 
 interface NewHost {
   /** Puts the host behind NAT. Its `address` is then the public one, which none of its interfaces has. */
@@ -44,6 +49,7 @@ export class Testbed implements AsyncDisposable {
    */
   readonly image: string = `${registryAddress}/${testImage}`;
   readonly hosts: Host[] = [];
+  readonly machines: WorkerMachine[] = [];
   readonly #network: Network;
   readonly #directory: string;
   #registry: Registry | undefined;
@@ -92,6 +98,17 @@ export class Testbed implements AsyncDisposable {
     return await this.#openHost(this.#lastNumber, { containerdHosts });
   }
 
+  /** Adds a virtual machine, which is off. Its disk begins with a copy of the directory `files`. */
+  async addMachine(files: string): Promise<WorkerMachine> {
+    const number = firstMachine + this.machines.length;
+    const name = `vm${String(this.machines.length + 1)}`;
+    const directory = join(this.#directory, name);
+    const machine = new WorkerMachine({ number, name, directory, network: this.#network });
+    this.machines.push(machine);
+    await machine.create(files);
+    return machine;
+  }
+
   /** Ends a host for good. Its cluster is not told. */
   async removeHost(host: Host): Promise<void> {
     this.hosts.splice(this.hosts.indexOf(host), 1);
@@ -128,7 +145,7 @@ export class Testbed implements AsyncDisposable {
   }
 
   /** Partitions two groups of hosts in both directions. Outside clients still reach all hosts. */
-  async part(some: readonly Host[], others: readonly Host[]): Promise<void> {
+  async part(some: readonly Numbered[], others: readonly Numbered[]): Promise<void> {
     await this.lose(
       some.flatMap(({ number: one }) =>
         others.flatMap(({ number: other }) => [
@@ -141,6 +158,7 @@ export class Testbed implements AsyncDisposable {
 
   async [Symbol.asyncDispose](): Promise<void> {
     await Promise.allSettled(this.hosts.map(async (host) => await host.close()));
+    await Promise.allSettled(this.machines.map((machine) => machine.powerOff()));
     await this.#registry?.[Symbol.asyncDispose]();
     await this.#network.end();
     await removeTestbed(this.#directory);
