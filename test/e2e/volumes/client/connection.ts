@@ -1,6 +1,5 @@
 import { connect, type Socket } from 'node:net';
 
-const responseLimitMs = 3_000;
 /** Version 3.0 of PostgreSQL's wire protocol. */
 const protocolVersion = Buffer.from([0, 3, 0, 0]);
 
@@ -9,11 +8,13 @@ export class Connection implements Disposable {
   /** Resolves when the connection has closed, for whatever reason. */
   readonly closed: Promise<void>;
   readonly #socket: Socket;
+  readonly #limitMs: number;
   #received = Buffer.alloc(0);
   #response: PromiseWithResolvers<void> | undefined;
 
-  private constructor(host: string, port: number) {
-    this.#socket = connect({ host, port, noDelay: true });
+  private constructor(host: string, port: number, limitMs: number) {
+    this.#limitMs = limitMs;
+    this.#socket = connect({ host, port, noDelay: true, keepAlive: true, keepAliveInitialDelay: 10_000 });
     this.#socket.on('data', (chunk: Buffer) => {
       this.#receive(chunk);
     });
@@ -26,9 +27,9 @@ export class Connection implements Disposable {
     });
   }
 
-  /** Resolves when the server is ready for a statement. */
-  static async open(host: string, port: number): Promise<Connection> {
-    const connection = new Connection(host, port);
+  /** Resolves when the server is ready for a statement. @param limitMs how long each response may take */
+  static async open(host: string, port: number, limitMs = 3000): Promise<Connection> {
+    const connection = new Connection(host, port, limitMs);
     await connection.#send('', Buffer.concat([protocolVersion, Buffer.from('user\0postgres\0\0')]));
     return connection;
   }
@@ -47,7 +48,7 @@ export class Connection implements Disposable {
     const length = Buffer.alloc(4);
     length.writeUInt32BE(body.length + 4);
     this.#response = Promise.withResolvers();
-    const timer = setTimeout(() => this.#socket.destroy(new Error('timeout')), responseLimitMs);
+    const timer = setTimeout(() => this.#socket.destroy(new Error('timeout')), this.#limitMs);
     this.#socket.write(Buffer.concat([Buffer.from(type), length, body]));
     try {
       await this.#response.promise;
