@@ -96,13 +96,13 @@ export class MachineCluster implements AsyncDisposable {
 
   async untilReady({ name }: WorkerMachine): Promise<void> {
     await until(`${name} is ready`, async () => {
-      const node = await this.get(`/v1.41/nodes/${name}`);
+      const node = await this.get<{ Status: { State: string } }>(`/v1.41/nodes/${name}`);
       return node.Status.State === 'ready';
     });
   }
 
   /** Reads a route of a manager's API. */
-  async get(path: string): Promise<any> {
+  async get<T>(path: string): Promise<T> {
     const curl = ['curl', '-sSfm20', '--unix-socket', this.manager.node.socketPath];
     return JSON.parse(outputOf(await runCommand([...curl, `http://shoal${path}`], {})));
   }
@@ -130,9 +130,7 @@ export class MachineCluster implements AsyncDisposable {
   async #loadImages(): Promise<void> {
     const host = this.bed.host(1);
     const { socketPath } = host.engine;
-    await loadPostgresImage(socketPath, postgresImage, [
-      'ENV SYNC_AFTER_INITDB=1',
-    ]);
+    await loadPostgresImage(socketPath, postgresImage, ['ENV SYNC_AFTER_INITDB=1']);
     await loadDebianImage(socketPath, busyboxImage, {
       programs: ['/usr/bin/true'],
       changes: ['CMD ["/bin/sh"]'],

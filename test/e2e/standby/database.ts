@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import type { Readable, Writable } from 'node:stream';
 
+import type { ClusterVolume } from '../../../proto/http/volumes.ts';
 import { postgresData } from '../../integration/lib/postgres-image.ts';
 import type { WorkerMachine } from '../../integration/testbed/worker-machine.ts';
 import { outputOf, runCommand } from '../lib/clients.ts';
@@ -81,10 +82,10 @@ export class Database implements Disposable {
   async untilInSync(): Promise<Pair> {
     const named = (name) => this.cluster.bed.machines.find((machine) => machine.name === name);
     return await until('the volume is in sync and takes writes', async () => {
-      const volumes = await this.cluster.get('/shoal/volumes?size=false');
+      const volumes = await this.cluster.get<ClusterVolume[]>('/shoal/volumes?size=false');
       const volume = volumes.find(({ Name }) => Name === 'shop_pgdata');
       assert.equal(volume?.Standby?.State, 'in-sync', JSON.stringify(volume));
-      const [home, standby] = [named(volume.Home.Node), named(volume.Standby.Node)];
+      const [home, standby] = [named(volume.Home?.Node), named(volume.Standby.Node)];
       assert.ok(home && standby && this.#countSince(home, Date.now() - 3000) > 0, 'no writes');
       return (await isInSync(home)) && (await isInSync(standby)) && { home, standby };
     });

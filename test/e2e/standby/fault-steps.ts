@@ -66,7 +66,9 @@ export async function soak(database: Database, minutes: number, say: Say): Promi
   for (let minute = 1; minute <= minutes; minute += 1) {
     await sleep(60_000);
     const pauseMs = database.longestPauseMs(beganMs);
-    say(`minute ${minute}: ${database.acknowledged.length} rows, longest pause ${seconds(pauseMs)}`);
+    say(
+      `minute ${minute}: ${database.acknowledged.length} rows, longest pause ${seconds(pauseMs)}`,
+    );
     assert.ok(pauseMs < deadlockMs, 'writes have stopped');
   }
   const pages = (await scanned()).map((count, index) => count - before[index]);

@@ -118,8 +118,6 @@ export class WorkerMachine {
   #identity(key: string): string {
     return `
 echo 7 >/proc/sys/kernel/printk
-# Each context switch empties the emulator's caches.
-echo 4000000 >/proc/1/timerslack_ns; echo 12000000 >/sys/kernel/debug/sched/base_slice_ns
 mount --make-private -o noatime /dev/vdb /data
 mkdir -p /data/etc /data/work ${lasting.replaceAll(/(?<!\S)\//g, '/data/')}
 echo '${key.trim()}' >/root/.ssh/authorized_keys

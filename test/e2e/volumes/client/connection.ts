@@ -14,7 +14,13 @@ export class Connection implements Disposable {
 
   private constructor(host: string, port: number, limitMs: number) {
     this.#limitMs = limitMs;
-    this.#socket = connect({ host, port, noDelay: true, keepAlive: true, keepAliveInitialDelay: 10_000 });
+    this.#socket = connect({
+      host,
+      port,
+      noDelay: true,
+      keepAlive: true,
+      keepAliveInitialDelay: 10_000,
+    });
     this.#socket.on('data', (chunk: Buffer) => {
       this.#receive(chunk);
     });
