@@ -62,6 +62,7 @@ import type { PeerSockets } from './probes/port.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from './proxy/port.ts';
 import { routeReports } from './proxy/route-report.ts';
 import { reservedPorts } from './dataplane/proxy-share.ts';
+import { newStandbys } from './standby-wiring.ts';
 import { HistoryRecorder } from './usage/history-recorder.ts';
 import { MemoryWatch } from './usage/memory-watch.ts';
 import { UsageSampler } from './usage/usage-sampler.ts';
@@ -195,6 +196,7 @@ export async function startWorker(parts: WorkerParts): Promise<Agent> {
     memoryWatch,
     imageKeeper: servers.pushed?.keeper,
     volumes: servers.volumes,
+    standbys: newStandbys(parts, servers, networks.standbyLinks, statusChanged),
     executor,
     secrets: new TaskSecrets(parts.files, log, executor),
     sockets: parts.taskSockets,
@@ -514,6 +516,7 @@ function withFeatures(
       ...encryption,
       ...(pushed?.keeper ? [Capability.imageArchives] : []),
       ...(volumes ? [Capability.volumes] : []),
+      ...(description.standby ? [Capability.standbys] : []),
       ...(volumes?.trees ? [Capability.fileTrees, Capability.mountOwners] : []),
     ],
     volumes: description.engineAvailable ? volumes?.inventory.current : undefined,
