@@ -33,11 +33,8 @@ export function planHome(member: Member, group: readonly Member[] | undefined): 
     return { actions: restart(member), wait: 'peer' };
   if (role.row.isDoubted) return planDoubted(member);
   if (!resource.isPrimary) return planStart(member);
-  const reattach: Action[] = hasLasted(member, member.memory.disklessAtMs, reattachMs)
-    ? [{ kind: 'up' }]
-    : [];
   return {
-    actions: [...record(member), ...keepLink(member), ...reattach, ...serve(member)],
+    actions: [...record(member), ...keepLink(member), ...serve(member)],
     wait: resource.isSuspended && !copy.mayWriteAlone ? 'managers' : undefined,
   };
 }
@@ -145,11 +142,12 @@ function serve(member: Member): readonly Action[] {
   const { resource, copy, memory } = member;
   const { row, home, peer } = member.role;
   if (resource.isSuspended) return [];
+  const actions: Action[] = [];
+  if (hasLasted(member, memory.disklessAtMs, reattachMs)) actions.push({ kind: 'up' });
   if (copy.mount === undefined) {
     const isNew = row.phase === StandbyPhase.standbyFilling && !copy.isFormatted;
-    return [{ kind: isNew ? 'format' : 'mount' }];
+    return [...actions, { kind: isNew ? 'format' : 'mount' }];
   }
-  const actions: Action[] = [];
   const isActive = row.phase === StandbyPhase.standbyActive && memory.running.files !== 'unmount';
   if (isActive && memory.exposedGeneration !== home.generation) actions.push({ kind: 'expose' });
   const isReserved = Math.min(copy.sizeBytes, peer?.sizeBytes ?? 0) >= row.sizeBytes;

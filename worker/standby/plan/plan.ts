@@ -80,7 +80,22 @@ function planRole(situation: Situation, all: readonly Situation[]): Plan {
   if (copy === undefined) return planMissing(role);
   const member = memberOf(situation);
   if (member === undefined) return { actions: [{ kind: 'up' }] };
-  return (role.isHome ? planHome : planStandby)(member, groupOf(situation, all));
+  const group = groupOf(situation, all);
+  if (!role.isHome) return planStandby(member, group);
+  const next = planHome(member, group);
+  if (!yields(member, all)) return next;
+  return { actions: next.actions.filter(({ kind }) => kind !== 'behind'), wait: 'peer' };
+}
+
+/** A home that lacks one volume of a group leaves the others in sync, so that the standby can take all. */
+function yields({ role, resource }: Member, all: readonly Situation[]): boolean {
+  const group = all.filter((each) => each.role && role.group.includes(each.role.name));
+  return (
+    resource.disk === 'UpToDate' &&
+    resource.peerDisk === 'DUnknown' &&
+    group.every((each) => each.role?.row.isInSync) &&
+    group.some(({ copy }) => copy?.resource?.disk !== 'UpToDate')
+  );
 }
 
 function planMissing({ row, isHome, peer }: Role): Plan {
