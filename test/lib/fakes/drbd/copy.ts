@@ -1,0 +1,162 @@
+import type { CopySpec } from '../../../../proto/ports/standby-host.ts';
+
+export const justCreated = 4;
+/** How long a replicated write may lie in the secondary's disk cache. */
+const cacheMs = 300;
+
+/**
+ * One copy under DRBD 8.4 with protocol C, `fencing resource-and-stonith` and `on-no-data-accessible suspend-io`.
+ * Its content is a set of numbered writes. `kernel` is what a power cut clears.
+ */
+export class ModelCopy {
+  data = new Set<number>();
+  /** `ids` are the current generation, the bitmap's and two former ones. */
+  meta = {
+    disk: 'Inconsistent',
+    isPeerOutdated: false,
+    wasPrimary: false,
+    ids: [justCreated, 0, 0, 0],
+  };
+  isFormatted = false;
+  fileSystemBytes = 0;
+  isBroken = false;
+  deviceBytes: number;
+  spec: CopySpec;
+  kernel;
+  readonly host;
+
+  constructor(host, spec: CopySpec) {
+    this.host = host;
+    this.spec = spec;
+    this.deviceBytes = spec.sizeBytes;
+  }
+
+  get nowMs(): number {
+    return this.host.network.clock.nowMs();
+  }
+
+  get hasDisk(): boolean {
+    return this.kernel !== undefined && this.kernel.disk !== 'Diskless';
+  }
+
+  /** The other end, while packets reach it. `kernel.session` lasts until this end notices otherwise. */
+  get peer(): ModelCopy | undefined {
+    const session = this.kernel?.session;
+    return session?.isAlive ? session.ends.find((end) => end !== this) : undefined;
+  }
+
+  /** What a reader of the device finds. */
+  get content(): ReadonlySet<number> | undefined {
+    return [this, this.peer].find((end) => end?.kernel?.disk === 'UpToDate')?.data;
+  }
+
+  start(): void {
+    this.kernel ??= {
+      isPrimary: false,
+      isPeerPrimary: false,
+      connection: 'StandAlone',
+      disk: 'Diskless',
+      peerDisk: 'DUnknown',
+      isSuspended: false,
+      hasPermit: false,
+      held: [],
+      cached: [],
+      writers: new Set(),
+    };
+  }
+
+  stop(): void {
+    if (this.kernel?.session) this.kernel.session.isAlive = false;
+    this.kernel?.writers.clear();
+    this.kernel = undefined;
+  }
+
+  powerOff(): void {
+    for (const { id, atMs } of this.kernel?.cached ?? [])
+      if (this.nowMs - atMs < cacheMs) this.data.delete(id);
+    this.stop();
+  }
+
+  /** Changes the state, writes the metadata, and tells the peer. */
+  set(fields): void {
+    const kernel = Object.assign(this.kernel, fields);
+    if (this.hasDisk) {
+      this.meta.disk = kernel.disk === 'UpToDate' ? 'Consistent' : kernel.disk;
+      this.meta.isPeerOutdated = ['Outdated', 'Inconsistent'].includes(kernel.peerDisk);
+      this.meta.wasPrimary = kernel.isPrimary || kernel.hasCrashed === true;
+    }
+    if (this.peer) this.peer.kernel.isPeerPrimary = kernel.isPrimary;
+    this.host.notify();
+    this.peer?.host.notify();
+  }
+
+  /** Begins a generation that the peer lacks, unless one has begun. */
+  diverge(isForced = false): void {
+    const [current, bitmap, ...former] = this.meta.ids;
+    if (!this.hasDisk || (bitmap !== 0 && !isForced)) return;
+    this.meta.ids = [this.host.network.newId(), current, ...former];
+    this.kernel.exposedId = this.meta.ids[0];
+    if (this.peer && !this.peer.hasDisk) this.peer.kernel.exposedId = this.meta.ids[0];
+  }
+
+  /** A disk error or a forced detach. It calls no handler, and writes go on with the other disk. */
+  detach(): void {
+    if (!this.hasDisk) return;
+    const { kernel, peer } = this;
+    kernel.exposedId = this.meta.ids[0];
+    this.set({ disk: 'Diskless', connection: kernel.session ? 'Connected' : kernel.connection });
+    peer?.set({ peerDisk: 'Diskless', connection: 'Connected', cached: [] });
+    for (const end of [this, peer]) {
+      const { isPrimary, disk, peerDisk } = end?.kernel ?? {};
+      if (isPrimary && disk !== 'UpToDate' && peerDisk !== 'UpToDate')
+        end.set({ isSuspended: true, hasHandler: false });
+    }
+    if (peer?.kernel.disk === 'UpToDate' && (kernel.isPrimary || peer.kernel.isPrimary))
+      peer.diverge();
+  }
+
+  /** This end notices that the link is gone. A peer that is known to be old needs no fencing. */
+  loseLink(connection: 'Connecting' | 'StandAlone'): void {
+    const { kernel } = this;
+    if (kernel.session === undefined) return this.set({ connection });
+    kernel.session.isAlive = false;
+    const isPeerOld = ['Outdated', 'Inconsistent'].includes(kernel.peerDisk);
+    const isCurrent = kernel.disk === 'UpToDate';
+    const isSuspended = kernel.isPrimary && !(isCurrent && isPeerOld);
+    this.set({
+      connection,
+      session: undefined,
+      noticeAtMs: undefined,
+      isPeerPrimary: false,
+      peerDisk: isPeerOld ? kernel.peerDisk : 'DUnknown',
+      isSuspended,
+      hasHandler: isSuspended && isCurrent,
+    });
+    if (!isSuspended) this.release();
+  }
+
+  /** Completes the held writes. One that has reached the local disk succeeds, even if that was detached since. */
+  release(): void {
+    const { kernel } = this;
+    if (kernel.isPrimary && kernel.disk === 'UpToDate' && !this.peer?.hasDisk) this.diverge();
+    this.set({ isSuspended: false, hasHandler: false });
+    for (const write of kernel.held.splice(0)) this.write(write);
+  }
+
+  /** `done` is called once the write is acknowledged, if its writer is still alive. */
+  write(write: { id: number; writer: object; done: () => void; isLocal?: boolean }): void {
+    const { kernel, peer } = this;
+    if (!kernel.isSuspended && kernel.disk === 'UpToDate') {
+      this.data.add(write.id);
+      write.isLocal = true;
+    }
+    if (kernel.isSuspended || (kernel.session && !peer)) return void kernel.held.push(write);
+    if (peer?.hasDisk) {
+      peer.data.add(write.id);
+      if (write.isLocal) peer.kernel.cached = [{ id: write.id, atMs: this.nowMs }];
+    }
+    if (write.isLocal || peer?.kernel.disk === 'UpToDate') {
+      if (kernel.writers.has(write.writer)) write.done();
+    } else if (kernel.mount) kernel.mount.isReadOnly = true;
+  }
+}
