@@ -49,12 +49,21 @@ export interface NotificationData {
   /** `Cause` is the start of the cause with which the problem began. */
   readonly Ended: readonly Omit<Problem, 'Remedy'>[];
   readonly Releases: readonly ReleaseVerdict[];
-  /** Entries that the three lists had no room for. */
+  /** Absent unless a standby has taken over from a lost home. */
+  readonly Failovers?: readonly VolumeFailover[] | undefined;
+  /** Entries that the lists had no room for. */
   readonly Omitted: number;
   /** Announced problems that have not ended. */
   readonly Open: number;
   /** Earlier messages that were given up. If there are any, `Began` lists all open problems. */
   readonly Lost: number;
+}
+
+export interface VolumeFailover {
+  readonly Volume: string;
+  /** The name of the volume's home. */
+  readonly Node: string;
+  readonly Text: string;
 }
 
 export interface ReleaseVerdict {

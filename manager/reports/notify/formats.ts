@@ -50,11 +50,12 @@ export function webhookRequest(
 }
 
 function linesOf(
-  { Began, Ended, Releases, Omitted, Open, Lost }: NotificationData,
+  { Began, Ended, Releases, Failovers = [], Omitted, Open, Lost }: NotificationData,
   bytesMax: number,
   escape: (line: string) => string,
 ): readonly string[] {
   const entries = [
+    ...Failovers.map(({ Text }) => [`Failover: ${Text}`]),
     ...Releases.map(({ Text }) => [`Release: ${Text}`]),
     ...Began.map(({ Severity, Cause, Remedy, Flapping }) => [
       `${Severity === 'critical' ? 'Critical' : 'Warning'}${Flapping ? ', again' : ''}: ${Cause}`,
@@ -101,9 +102,10 @@ function withoutLinks(line: string): string {
   return line.replaceAll(/:(?=\/\/)|\bwww(?=\.)/gi, '$&\u200B');
 }
 
-function ntfyUrgency({ Began, Releases }: NotificationData): WebhookRequest['headers'] {
+function ntfyUrgency({ Began, Releases, Failovers }: NotificationData): WebhookRequest['headers'] {
   if (Began.some(({ Severity }) => Severity === 'critical'))
     return { priority: 'high', tags: 'rotating_light' };
-  const isBad = Began.length > 0 || Releases.some(({ Succeeded }) => !Succeeded);
+  const isBad =
+    Failovers !== undefined || Began.length > 0 || Releases.some(({ Succeeded }) => !Succeeded);
   return { priority: 'default', tags: isBad ? 'warning' : 'white_check_mark' };
 }

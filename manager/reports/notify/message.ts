@@ -5,6 +5,7 @@ import type {
   Notification,
   NotificationData,
   ReleaseVerdict,
+  VolumeFailover,
 } from '../../../proto/http/notifiers.ts';
 import {
   problemKinds,
@@ -27,6 +28,7 @@ interface Envelope {
 
 interface Changes extends ProblemChanges {
   readonly verdicts: readonly ReleaseVerdict[];
+  readonly failovers: readonly VolumeFailover[];
   readonly lost: number;
 }
 
@@ -39,6 +41,7 @@ export function changesMessage(envelope: Envelope, changes: Changes): Notificati
     if (room < 0) Omitted += 1;
     return room >= 0;
   };
+  const Failovers = changes.failovers.length === 0 ? undefined : changes.failovers.filter(fits);
   const Releases = verdicts.map((one) => ({ ...one, Text: sentence(one.Text) })).filter(fits);
   const Began = began
     .map((one) => ({
@@ -50,7 +53,7 @@ export function changesMessage(envelope: Envelope, changes: Changes): Notificati
     .filter(fits);
   const Ended = ended.map(endedProblem).filter(fits);
   const counts = { Omitted, Open: openProblems(stored).length, Lost: lost };
-  const data = { Title: titleOf(changes), Began, Ended, Releases, ...counts };
+  const data = { Title: titleOf(changes), Began, Ended, Releases, Failovers, ...counts };
   return message('shoal.changes', envelope, data);
 }
 
@@ -69,10 +72,11 @@ function message(
   return { type, timestamp, data: { ClusterID: clusterId, Notifier: notifier, ...data } };
 }
 
-function titleOf({ began, ended, verdicts, lost }: Changes): string {
+function titleOf({ began, ended, verdicts, failovers, lost }: Changes): string {
   const failed = verdicts.filter(({ Succeeded }) => !Succeeded).length;
   const counts = [
     [lost, 'message', 'lost'],
+    [failovers.length, 'volume', 'failed over'],
     [began.length, 'problem', lost === 0 ? 'began' : 'open'],
     [ended.length, 'problem', 'ended'],
     [failed, 'release', 'failed'],

@@ -2,11 +2,13 @@ import {
   newAnnouncedRelease,
   ReleaseState,
   Table,
+  type AnnouncedRelease,
   type NotifierState,
 } from '../../../proto/gen/objects.ts';
-import type { ReleaseVerdict } from '../../../proto/http/notifiers.ts';
+import type { ReleaseVerdict, VolumeFailover } from '../../../proto/http/notifiers.ts';
 import { releaseSentence } from '../../releases/verdict.ts';
 import type { StoreView } from '../../store/view.ts';
+import { homeName } from '../../volumes/rules/copies.ts';
 
 /** A verdict's time is chosen before it commits, so recent verdicts are remembered by id instead of by time. */
 const rememberedMs = 600_000;
@@ -15,22 +17,29 @@ const rememberedMax = 200;
 interface NewVerdicts {
   /** Failures first. */
   readonly verdicts: readonly ReleaseVerdict[];
+  readonly failovers: readonly VolumeFailover[];
   /** What to store together with the message. */
   readonly stored: Pick<NotifierState, 'releases' | 'releasesAfterMs'>;
 }
 
-/** Finds the releases that have ended, and of which the notifier has not been told. */
+/** Finds the ended releases and the failovers of which the notifier has not been told. */
 export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts {
   const told = new Set(state.releases.map(({ id }) => id));
+  const isNew = ({ id, endedAtMs }: AnnouncedRelease): boolean =>
+    endedAtMs > state.releasesAfterMs && !told.has(id);
   const fresh = view
     .rows(Table.stacks)
     .flatMap(({ id: stack, releases }) =>
-      releases.history
-        .filter(({ id, endedAtMs }) => endedAtMs > state.releasesAfterMs && !told.has(id))
-        .map((release) => ({ stack, release })),
+      releases.history.filter(isNew).map((release) => ({ stack, release })),
     );
+  const promoted = view.rows(Table.volumes).flatMap((row) => {
+    const endedAtMs = row.home.standby?.failedOverAtMs ?? 0;
+    const mark = newAnnouncedRelease({ id: `${row.home.standby?.pairId}@${endedAtMs}`, endedAtMs });
+    return isNew(mark) ? [{ mark, Volume: row.id, Node: homeName(view, row) }] : [];
+  });
   const newestFirst = [
     ...state.releases,
+    ...promoted.map(({ mark }) => mark),
     ...fresh.map(({ release: { id, endedAtMs } }) => newAnnouncedRelease({ id, endedAtMs })),
   ].toSorted((left, right) => right.endedAtMs - left.endedAtMs);
   const releasesAfterMs = Math.max(
@@ -47,5 +56,9 @@ export function newVerdicts(view: StoreView, state: NotifierState): NewVerdicts 
       Text: releaseSentence(stack, release),
     }))
     .toSorted((left, right) => Number(left.Succeeded) - Number(right.Succeeded));
-  return { verdicts, stored: { releases, releasesAfterMs } };
+  const failovers = promoted.map(({ Volume, Node }) => {
+    const Text = `the standby of volume ${Volume} took over from its lost home, and the volume is now on ${Node}`;
+    return { Volume, Node, Text };
+  });
+  return { verdicts, failovers, stored: { releases, releasesAfterMs } };
 }

@@ -109,11 +109,23 @@ function ofReports(view: StoreView, row: VolumeRow, { reason }: StandbyState): P
       cause: `every write to volume ${row.id} waits, because ${here} has lost its standby on ${there} and may not write alone yet`,
       remedy: `writes continue once ${here} reaches ${there} or a majority of the managers; see "shoal doctor"`,
     });
+  if (home?.isReadOnly === true)
+    findings.push({
+      kind: 'volume-read-only',
+      cause: `the file system of volume ${row.id} on ${here} has become read-only after an error`,
+      remedy: `"dmesg" on ${here} names the error; "shoal volume move ${shellQuote(row.id)} ${there}" mounts the volume again on its standby`,
+    });
   for (const [name, report] of [
     [here, home],
     [there, standby],
   ] as const) {
-    if (report === undefined || report.error === '' || reason.includes(report.error)) continue;
+    if (
+      report === undefined ||
+      report.isReadOnly ||
+      report.error === '' ||
+      reason.includes(report.error)
+    )
+      continue;
     findings.push({
       kind: 'standby-failing',
       cause: `the copy of volume ${row.id} on ${name} has an error: ${report.error}`,

@@ -34,6 +34,7 @@ export function reportOf(situation: Situation, plan: Plan): PairReport {
     disk: resource?.disk ?? '',
     isServing,
     holdsWrites: resource?.isSuspended === true,
+    isReadOnly: mount?.isReadOnly === true,
     isResyncing,
     resyncPercent: isResyncing ? coarse(resource?.resyncPercent ?? 0) : 0,
     sizeBytes: isServing ? (memory.grownBytes ?? mount.sizeBytes) : (copy?.sizeBytes ?? 0),

@@ -129,7 +129,7 @@ function changed(
     case PairChange.pairSettled:
       return { ...home, standby: next({ isInSync: false, isDoubted: false, isForced: false }) };
     case PairChange.pairPromote:
-      return swapped(home, next({ isInSync: false }), clusterMs);
+      return swapped(home, next({ isInSync: false, failedOverAtMs: clusterMs }), clusterMs);
     case PairChange.pairHandedOver:
       return swapped(home, next({}), clusterMs);
   }

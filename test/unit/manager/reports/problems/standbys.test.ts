@@ -4,10 +4,11 @@ import { renderVolume, renderVolumes } from '../../../../../cli/commands/volume/
 import { runSteps } from '../../../../../common/pure/steps.ts';
 import { volumeViews } from '../../../../../manager/controlapi/volumes/volume-views.ts';
 import { volumeSamples } from '../../../../../manager/reports/metrics/volume-samples.ts';
+import { newVerdicts } from '../../../../../manager/reports/notify/verdicts.ts';
 import { standbyFindings } from '../../../../../manager/reports/problems/standbys.ts';
 import { volumeFindings } from '../../../../../manager/reports/problems/volumes.ts';
 import { findRisks } from '../../../../../manager/reports/risks/risk-list.ts';
-import { newKeptCopy, NodeState } from '../../../../../proto/gen/objects.ts';
+import { newKeptCopy, newNotifierState, NodeState } from '../../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../../proto/gen/specs.ts';
 import { PairChange } from '../../../../../proto/gen/standby.ts';
 import { PairsRig } from '../../../../lib/manager/pairs-rig.ts';
@@ -40,6 +41,7 @@ test('a standby ends the risk that suggests it', () => {
 test.each([
   ['n1', { usedPercent: 85 }, /^volume-nearly-full.*standby grow data 2G/],
   ['n1', { holdsWrites: true, isConnected: false }, /^volume-writes-held/],
+  ['n1', { isReadOnly: true, error: 'read-only' }, /^volume-read-only/],
   ['n1', { error: 'resize2fs failed' }, /^standby-failing.*on n1.*resize2fs failed/],
   ['n1', { isServing: false, wait: 'split-brain' }, /^volume-home-unavailable.*standby promote/],
   ['n2', { disk: 'Diskless' }, /^standby-behind.*copy on n2 has failed/],
@@ -72,6 +74,16 @@ test('after a failover the old home is a standby that is behind, and no further 
   rig.reportPair('n2', { isServing: true, isConnected: false });
   expect(problems(rig)).toEqual(only(/^standby-behind.*n1 is down/));
   expect(viewOf(rig).Copies).toMatchObject([{ Node: 'n2', State: 'home' }]);
+});
+
+test('a failover is announced once, even if the pair is in sync again', () => {
+  const rig = plain().pair();
+  expect(newVerdicts(rig.view, newNotifierState()).failovers).toEqual([]);
+  rig.request('n2', PairChange.pairPromote);
+  rig.sync();
+  const { failovers, stored } = newVerdicts(rig.view, newNotifierState());
+  expect(failovers).toMatchObject([{ Volume: 'data', Node: 'n2' }]);
+  expect(newVerdicts(rig.view, newNotifierState(stored)).failovers).toEqual([]);
 });
 
 test('a resync and a kept copy are shown', () => {
