@@ -211,7 +211,11 @@ export interface ComposeMount {
   readonly target: string;
   readonly read_only?: boolean;
   readonly bind?: { readonly propagation?: string; readonly create_host_path?: boolean };
-  readonly volume?: { readonly nocopy?: boolean; readonly subpath?: string };
+  readonly volume?: {
+    readonly nocopy?: boolean;
+    readonly subpath?: string;
+    readonly labels?: Readonly<Record<string, string>>;
+  };
   readonly tmpfs?: { readonly size?: Bytes; readonly mode?: number };
 }
 

@@ -7,6 +7,7 @@ import { checkSharingSupport } from './older-sharing.ts';
 import { checkPreviewSupport } from './previews.ts';
 import type { PreparedProject } from './project.ts';
 import { checkLoginSupport } from './registry-auth.ts';
+import { checkStandbySupport } from './older-standbys.ts';
 
 interface Planning {
   readonly name: string;
@@ -27,6 +28,7 @@ export async function buildAndPlan(
     const input = { name, body: images.withPending({ ...body, PendingTrees }) };
     const plan = await callRoute(context, 'POST /shoal/stacks/:name/plan', input, signal);
     checkSharingSupport(body, plan);
+    checkStandbySupport(body, plan);
     checkPreviewSupport(body, plan);
     checkLoginSupport(body, plan);
     return await withImageHints(images, { plan, body }, signal);

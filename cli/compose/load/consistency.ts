@@ -13,6 +13,7 @@ import {
   treeAt,
 } from './tree.ts';
 import { type Use, usesOf } from './uses.ts';
+import { standbyLabel } from '../../../common/pure/labels.ts';
 
 /** Keys of a service that say the same as a key of `deploy`. */
 const synonyms: Readonly<Record<string, string>> = {
@@ -157,8 +158,11 @@ function checkResources(project: Tree, problems: Problems): void {
     [...entriesOf(treeAt(project, section)).values()].filter(({ value }) => isMapping(value));
   for (const volume of resources('volumes')) {
     if (textAt(volume, 'external') !== 'true') continue;
+    const hint = treeAt(treeAt(volume, 'labels'), standbyLabel)
+      ? '; give it a standby with "shoal volume standby add"'
+      : '';
     for (const key of given(volume, ['driver', 'driver_opts', 'labels']))
-      problems.error(treeAt(volume, key)?.origin, 'an external volume takes only a name');
+      problems.error(treeAt(volume, key)?.origin, `an external volume takes only a name${hint}`);
   }
   for (const section of ['secrets', 'configs']) {
     const keys =

@@ -4,6 +4,7 @@ import {
   disposableLabel,
   RouteLabel,
   serviceLabels,
+  standbyLabel,
   VolumeLabel,
 } from '../../../common/pure/labels.ts';
 import type { Place } from './findings.ts';
@@ -47,7 +48,9 @@ export function readExtension(given: unknown, place: Place): Extension {
     }
     const label = labelOfKey.get(key);
     const items: unknown[] = [value].flat();
-    if (label === undefined) {
+    if (key === 'standby') {
+      place.at(key).refused(`a standby belongs to a volume: set ${standbyLabel} in its labels`);
+    } else if (label === undefined) {
       const nearest = nearestWord(key.slice(0, 100), [...labelOfKey.keys(), ...otherKeys]);
       place.at(...keys).refused(`unknown key: did you mean ${nearest}?`);
     } else if (items.some((item) => typeof item === 'object')) {

@@ -1,4 +1,9 @@
-import { disposableLabel, ComposeLabel, VolumeLabel } from '../../../common/pure/labels.ts';
+import {
+  disposableLabel,
+  ComposeLabel,
+  standbyLabel,
+  VolumeLabel,
+} from '../../../common/pure/labels.ts';
 import { isTmpfsOption } from '../../../common/pure/tmpfs-options.ts';
 import type { JsonRecord } from '../../../common/pure/json.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
@@ -81,6 +86,8 @@ function volumeMount(
   base: JsonRecord,
 ): Translated {
   place.at('volume').ignoreOthers(mount.volume, 'nocopy subpath');
+  if (mount.volume?.labels?.[standbyLabel] !== undefined)
+    place.at('volume').refused(`${standbyLabel} belongs in the labels of the top-level volume`);
   const volume = model.volumes?.[mount.source ?? ''];
   const Source = volume?.name ?? anonymousVolumeName(model.name, name, mount.target);
   if (volume === undefined) place.changed(`the anonymous volume is kept as the volume ${Source}`);

@@ -8,6 +8,7 @@ import { translateNetwork } from './networks.ts';
 import type { ProjectFacts } from './scope.ts';
 import { imageOf, translateService } from './service.ts';
 import { findGroups } from './groups.ts';
+import { standbyLabel } from '../../../common/pure/labels.ts';
 
 /** An image that must be built before the release. */
 export interface ImageBuild {
@@ -43,8 +44,12 @@ export function translateProject(model: ComposeModel, facts: ProjectFacts): Tran
       ...(service[kind] ?? []).map(({ source }) => source),
       ...(kind === 'secrets' ? routeSecrets(service) : []),
     ]).map(([key, file]) => translateFile(file, facts, root.at(kind, key)));
-  for (const [key, volume] of Object.entries(model.volumes ?? {}))
-    root.at('volumes', key).ignoreOthers(volume, 'name external labels driver driver_opts');
+  for (const [key, volume] of Object.entries(model.volumes ?? {})) {
+    const place = root.at('volumes', key);
+    place.ignoreOthers(volume, 'name external labels driver driver_opts');
+    if (volume.driver_opts?.[standbyLabel] !== undefined)
+      place.at('driver_opts').refused(`${standbyLabel} belongs in the volume's labels`);
+  }
   // Beside a service's own, it is probably the YAML anchor of that one.
   if ('x-shoal' in model && !services.some(([, service]) => 'x-shoal' in service))
     root.at('x-shoal').ignored('it belongs directly in a service');

@@ -16,6 +16,7 @@ import type { StoreView } from '../../store/view.ts';
 import { touchNetwork } from '../services/networks.ts';
 import type { SpecChange } from '../services/ports.ts';
 import type { Change } from '../../proposer/submit.ts';
+import { whyPairPort } from '../../volumes/rules/standby/begin.ts';
 
 /** The parts of a change set that protect it against concurrent changes. */
 export type Guard = Pick<Change<unknown>, 'reads' | 'claims' | 'ops'>;
@@ -30,6 +31,7 @@ const tcpSpace = portSpace(PortProtocol.tcp);
 export function guardPublishedPorts(view: StoreView, { id, before, after }: SpecChange): Read[] {
   const added = tcpPorts(after).difference(tcpPorts(before));
   if (added.size === 0 || !hasFeature(view, 'routes')) return [];
+  checkNoPairPort(view, added);
   const settings = routeSettingsOf(view);
   const shared = [settings.httpPort, settings.httpsPort].filter((port) => added.has(port));
   for (const port of shared) {
@@ -79,6 +81,7 @@ export function guardRoutePorts(view: StoreView, { id, before, after }: SpecChan
  * @throws ShoalError `invalidArgument`
  */
 export function guardRouteSettings(view: StoreView, settings: RouteSettings): Guard {
+  checkNoPairPort(view, [settings.httpPort, settings.httpsPort]);
   const routes = view.servicesWithRoutes().map(({ current }) => current.spec.route);
   const portsWith = (given: RouteSettings): Set<number> =>
     new Set(routes.flatMap((route) => portsOfRoute(route, given)));
@@ -94,6 +97,13 @@ export function guardRouteSettings(view: StoreView, settings: RouteSettings): Gu
     claims: requireFree(view, added, view.clusterId() ?? ''),
     ops: [],
   };
+}
+
+function checkNoPairPort(view: StoreView, ports: Iterable<number>): void {
+  for (const port of ports) {
+    const why = whyPairPort(view, port);
+    if (why !== undefined) throw new ShoalError('invalidArgument', `port ${port} is taken: ${why}`);
+  }
 }
 
 /** Taking and releasing a claim in one change set requires it to be free, and leaves it free. */

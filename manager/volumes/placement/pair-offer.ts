@@ -31,6 +31,7 @@ import { slotsBoundTo, slotsUsing, volumeRow } from '../rules/users.ts';
 import { loadOf } from './destination.ts';
 import { whyImmovable } from './eviction.ts';
 import { pickStandby, whyNoCopy, whyNotStandby } from './standby-node.ts';
+import { isRehearsal } from '../../store/cluster-restore.ts';
 
 const managersMin = 3;
 const nodesShownMax = 5;
@@ -72,6 +73,7 @@ export function offerPairs(view: StoreView, request: PairRequest): PairOffer | s
 }
 
 function whyNoPair(view: StoreView, { names, added, specs = [] }: Demand): string | undefined {
+  if (isRehearsal(view)) return 'a rehearsal keeps its volumes plain';
   const { length } = view.nodes().filter(({ lifecycle }) => lifecycle.role === NodeRole.manager);
   if (length < managersMin)
     return `a failover needs ${managersMin} managers, and the cluster has ${length}: add managers with "shoal node promote"`;

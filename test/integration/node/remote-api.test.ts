@@ -253,7 +253,7 @@ test('only an admin lowers the retention of backups, or reads and restores their
   expect((await update(operator, 'kept', keeping('6'))).status).toBe(403);
   expect((await update(admin, 'kept', keeping('6'))).status).toBe(200);
   await admin('DELETE', '/services/kept');
-  for (const verb of ['repository', 'restore', 'dump', 'export', 'backup']) {
+  for (const verb of ['repository', 'restore', 'dump', 'export', 'backup', 'standby/add']) {
     const { status } = await operator('POST', `/shoal/volumes/${verb}?name=kept`, {});
     expect([verb, status]).toEqual([verb, verb === 'backup' ? 400 : 403]);
   }
@@ -481,6 +481,8 @@ test('an operator may move a volume, and only an admin may overwrite a copy', as
 test.each([
   ['remove', {}, 'Name must not be empty'],
   ['remove', { Name: 'pg', Node: '' }, 'Node must not be empty'],
+  ['standby/add', { Names: ['pg'], Size: 20 }, 'Size must be a number of bytes from 64M'],
+  ['standby/promote', { Names: ['pg'] }, 'Node must name a node'],
   ['adopt', { Name: 'pg' }, 'Node must not be empty'],
   ['recover', { Name: 'pg', Node: 'one', From: 'thin air' }, 'thin air'],
 ])('volumes/%s refuses %j', async (verb, body, text) => {

@@ -21,6 +21,7 @@ import { copyOn, nodeName } from '../copies.ts';
 import { volumeRow } from '../users.ts';
 import type { Sizes } from './wanted.ts';
 import { standbyPorts } from '../../../../common/pure/data-plane.ts';
+import { routeSettingsOf } from '../../../specs/routes.ts';
 
 /** A pair's minor is also its port. */
 const firstMinor = standbyPorts.first;
@@ -39,7 +40,10 @@ export interface PairOffer {
 export function freeMinors(view: StoreView): readonly number[] {
   const used = view.rows(Table.volumes).flatMap(({ home }) => home.standby?.minor ?? []);
   const reports = view.nodes().flatMap(({ status }) => status.description?.standby ?? []);
+  const { httpPort, httpsPort } = routeSettingsOf(view);
   const ports = [
+    httpPort,
+    httpsPort,
     ...reports.flatMap(({ foreignPorts }) => foreignPorts.map(Number)),
     ...view
       .rows(Table.services)
@@ -56,6 +60,14 @@ export function freeMinors(view: StoreView): readonly number[] {
     { length: pairsMax },
     (_, index) => firstMinor + ((start + index) % pairsMax),
   ).filter((minor) => !taken.has(minor));
+}
+
+/** Says why no wildcard listener may have the TCP port; undefined if no pair uses it. */
+export function whyPairPort(view: StoreView, port: number): string | undefined {
+  const { first, last } = standbyPorts;
+  if (port < first || port > last) return undefined;
+  const isUsed = view.rows(Table.volumes).some(({ home }) => home.standby?.port === port);
+  return isUsed ? `a standby replicates on it; choose a port outside ${first}-${last}` : undefined;
 }
 
 /** The set reads every home, so that of two concurrent sets only one takes a minor, or the last of a disk. */

@@ -17,6 +17,8 @@ import {
   sized,
   StandbyLabelRig as Rig,
 } from '../../../lib/manager/standby-label-rig.ts';
+import { checkStandbySupport } from '../../../../cli/commands/stack/older-standbys.ts';
+import { requestOf } from '../../../lib/manager/releases-rig.ts';
 
 const both = { ...db, volumes: [mount('data'), mount('logs')] };
 const pinned = { ...db, deploy: { placement: { constraints: ['node.id==n2'] } } };
@@ -110,6 +112,8 @@ describe('a deploy with shoal.standby', () => {
     rig.host('n3', { foreignMinors: ['256'], foreignPorts: ['258'] });
     await rig.deployPaired();
     expect(await errorsOf(rig, both)).toContain('shop_logs at /logs has no standby');
+    const ports = [{ target: 80, published: '257', protocol: 'tcp' }];
+    expect(await errorsOf(rig, { ...db, ports })).toContain('port 257 is taken');
     expect(await errorsOf(rig, pinned, sized())).toContain('fewer than two nodes with DRBD');
     expect((await rig.deployPaired({ db: both }, sized('1G', '1G'))).State).toBe('succeeded');
     expect([rig.row(), rig.row('shop_logs')].map(({ home }) => home.standby)).toMatchObject([
@@ -174,6 +178,13 @@ describe('the plan', () => {
   ])('refuses with "%s"', async (text, service, volume) => {
     const volumes = { data: { ...sized('1G').volumes.data, ...volume } };
     expect(await errorsOf(new Rig(), service, { volumes })).toContain(text);
+  });
+
+  it('of an older daemon makes the client refuse the label', () => {
+    expect(() => checkStandbySupport(requestOf({ db }, sized('1G')), {})).toThrow(
+      'of volume shop_data needs a newer',
+    );
+    expect(() => checkStandbySupport(requestOf({ db }, sized()), {})).not.toThrow();
   });
 
   it('refuses too few managers, a size below the data, and sizes that fit only one by one', async () => {
