@@ -9,6 +9,9 @@ import { afterPullingImages } from './moves/pull-images.ts';
 import { VolumeKeeper, type VolumeKeeperParts } from './volume-keeper.ts';
 import { ConversionEnds } from './moves/conversion-ends.ts';
 import { withConversions } from './moves/conversion-runner.ts';
+import { careForPairs } from './standby/care-job.ts';
+import { keepStandbyImages } from './standby/image-job.ts';
+import { withSwaps } from './standby/swap-runner.ts';
 
 export interface ClusterVolumesParts
   extends Omit<VolumeKeeperParts, 'runners'>, BackupSchedulerParts {}
@@ -25,10 +28,11 @@ export class ClusterVolumes {
   async lead(term: number, signal: AbortSignal): Promise<void> {
     await catchUp(this.#parts, signal);
     const backups = new BackupScheduler(this.#parts, term);
+    const move = withSwaps(this.#parts, moveRunner(this.#parts));
     const runners: OperationRunners = new Map([
       [
         VolumeOperationKind.operationMove,
-        withConversions(this.#parts, afterPullingImages(this.#parts, moveRunner(this.#parts))),
+        withConversions(this.#parts, afterPullingImages(this.#parts, move)),
       ],
       [VolumeOperationKind.operationBackup, backups.runner],
       [VolumeOperationKind.operationRestore, restoreRunner(this.#parts, signal)],
@@ -37,6 +41,8 @@ export class ClusterVolumes {
     await runJobs(signal, {
       keeper: (inner) => keeper.run(inner),
       conversions: (inner) => new ConversionEnds(this.#parts, term).run(inner),
+      standbys: (inner) => careForPairs(this.#parts, term, inner),
+      'standby images': (inner) => keepStandbyImages(this.#parts, term, inner),
       backups: (inner) => backups.run(inner),
       'stored state': (inner) => followState(this.#parts, term, inner),
     });

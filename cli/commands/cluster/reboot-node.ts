@@ -60,6 +60,7 @@ export class NodeReboot {
     await this.#restore(baseline);
     if (state.availability === 'active') await this.#rebalance(services);
     await this.#finish();
+    await roll.untilInSync(await roll.pairsOn(node));
     roll.say(node, 'healthy');
   }
 
@@ -128,10 +129,11 @@ export class NodeReboot {
     await this.#untilIdle();
   }
 
-  /** Waits until a reboot would interrupt no work, and the managers can spare the node. */
+  /** Waits until a reboot would interrupt no work, and the managers and the volumes with a standby can spare the node. */
   async #untilIdle(): Promise<void> {
     const roll = this.#roll;
     await roll.until(async () => (await this.#volumeWork()) ?? (await this.#runningJob()));
+    await roll.untilInSync(await roll.pairsOn(this.#node));
     await roll.untilSpare(this.#node);
   }
 

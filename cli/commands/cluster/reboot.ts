@@ -14,6 +14,7 @@ import { bootIdAt, bootIdPath, NodeReboot } from './reboot-node.ts';
 import { isUnderWay, stateOf, writeState } from './reboot-state.ts';
 import { compareVersions, inOrder, roleOf, type RollNode } from './roll-nodes.ts';
 import { quorumCauses, refuse, Roll, type RollRequest } from './roll.ts';
+import { listPairs } from '../node/standbys.ts';
 
 /** The first release whose managers keep every task with its data during a reboot. */
 const versionMin = '0.3.0-0';
@@ -133,7 +134,9 @@ async function renderPlan(
   }
   const table = renderTable(['NODE', 'ROLE', 'SSH', 'SERVICES INTERRUPTED'], rows);
   const start = isResumed ? 'Continue an interrupted reboot' : 'Reboot';
-  return `${start}, one node at a time. Tasks with local data stop and wait for their node; the others move.\n\n${table}\n`;
+  const hasPairs = (await listPairs(roll.context, roll.signal)).length > 0;
+  const swaps = hasPairs ? ' A task whose volumes have a standby restarts there.' : '';
+  return `${start}, one node at a time. Tasks with local data stop and wait for their node; the others move.${swaps}\n\n${table}\n`;
 }
 
 /** The services whose running tasks are all on the node, and stop before a replacement runs. */

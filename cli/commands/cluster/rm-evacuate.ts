@@ -46,6 +46,7 @@ export class Evacuation {
     const [roll, { node }] = [this.#roll, this.#plan];
     const { context, signal } = roll;
     const baseline = await this.#baseline();
+    const pairs = await roll.pairsOn(node);
     await this.#copyFiles();
     await roll.checkLock();
     roll.say(node, 'draining');
@@ -62,6 +63,7 @@ export class Evacuation {
       return left ? drainProgress(left) : await whyAddressWaits(context, node.id, signal);
     });
     await roll.untilServices(baseline);
+    await roll.untilInSync(pairs, node.id);
     await this.#copyFiles();
   }
 

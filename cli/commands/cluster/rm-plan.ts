@@ -82,9 +82,10 @@ function stepsOf({
   return [
     ...new Set(losses.Images.map(({ Tag, To }) => To !== '' && `copy image ${Tag} to ${To}`)),
     isAlive && 'drain it',
-    ...moving.map(
-      ({ Name, Services }) =>
-        `move volume ${Name} (${Services.length === 0 ? 'unused' : `interrupts ${Services.join(', ')}`})`,
+    ...moving.map(({ Name, Services, IsStandby }) =>
+      IsStandby === true
+        ? `move the standby of volume ${Name}`
+        : `move volume ${Name} (${Services.length === 0 ? 'unused' : `interrupts ${Services.join(', ')}`})`,
     ),
     isAlive && losses.Trees > 0 && `copy ${counted(losses.Trees, 'file tree')} to another manager`,
     node.manager !== undefined && 'demote it',

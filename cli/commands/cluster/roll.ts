@@ -14,6 +14,7 @@ import { missingNodeCode } from '../../../common/pure/older-texts.ts';
 import { askReplicaCounts, type ReplicaCounts } from '../conditions.ts';
 import { reasonOf } from '../outage.ts';
 import { waitUntil } from '../waiter.ts';
+import { hasCopyOn, listPairs, untilInSync } from '../node/standbys.ts';
 
 export interface RollFlags {
   readonly node?: readonly string[];
@@ -248,6 +249,19 @@ export class Roll {
       const seen = readRollNode(await getNode(context, node.id, signal));
       return whyUnhealthy(seen) ?? (await this.#whyUnconnected(node));
     });
+  }
+
+  /** The names of the volumes with a standby that have a copy on the node. */
+  async pairsOn({ id }: RollNode, states?: readonly string[]): Promise<readonly string[]> {
+    const pairs = await this.persist(() => listPairs(this.context, this.signal));
+    return pairs
+      .filter((one) => hasCopyOn(one, id) && states?.includes(one.Standby?.State ?? '') !== false)
+      .map(({ Name }) => Name);
+  }
+
+  /** Waits for the standbys of these volumes, except those on the node `leftId`. */
+  untilInSync(names: readonly string[], leftId?: string): Promise<void> {
+    return untilInSync(this.context, { names, leftId, timeoutMs: this.#timeoutMs }, this.signal);
   }
 
   async baseline(): Promise<Baseline> {

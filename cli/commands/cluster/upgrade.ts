@@ -129,6 +129,8 @@ async function upgrade(roll: Roll, node: RollNode, installed: Installed): Promis
   const { ports, signal } = roll;
   await roll.untilSpare(node);
   const baseline = await roll.baseline();
+  // A standby that was behind before must not hold up the release that may repair it.
+  const pairs = await roll.pairsOn(node, ['in-sync']);
   await roll.checkLock();
   roll.say(node, `installing Shoal ${ports.packages.version}`);
   await installShoal(ports, installed, signal);
@@ -138,5 +140,6 @@ async function upgrade(roll: Roll, node: RollNode, installed: Installed): Promis
   });
   await roll.untilHealthy(node);
   await roll.untilServices(baseline);
+  await roll.untilInSync(pairs);
   roll.say(node, 'healthy');
 }

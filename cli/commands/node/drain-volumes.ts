@@ -12,6 +12,8 @@ export class DrainVolumes {
   readonly #id: string;
   readonly #progress: OperationLines;
   readonly #lines = new Map<string, string>();
+  /** The volumes with a standby of which a copy has left the node. */
+  readonly movedPairs: string[] = [];
   #volumes: readonly DrainedVolume[] = [];
 
   private constructor(context: CommandContext, nodeId: string) {
@@ -71,8 +73,11 @@ export class DrainVolumes {
     if (this.#volumes.length === 0) return;
     const volumes = await this.#ask(undefined, signal);
     for (const { Name, Fate } of this.#volumes) {
-      if (Fate !== 'stays' && !volumes.some((volume) => volume.Name === Name))
+      const now = volumes.find((volume) => volume.Name === Name);
+      if (Fate !== 'stays' && now === undefined)
         this.#lines.set(Name, `volume ${Name}: ${await this.#whereabouts(Name, signal)}`);
+      if (Fate === 'moves' && now?.Fate === 'stays')
+        this.#lines.set(Name, `volume ${drainedVolumeLine(now)}`);
     }
     for (const { Name, Busy } of volumes)
       if (Busy !== undefined) this.#lines.set(Name, `volume ${this.#progress.lineOf(Busy)}`);
@@ -81,8 +86,10 @@ export class DrainVolumes {
 
   async #whereabouts(name: string, signal: AbortSignal): Promise<string> {
     try {
-      const { Home } = await getVolume(this.#context, { name, measure: false }, signal);
-      return Home === undefined ? 'removed' : `now on ${Home.Node}`;
+      const { Home, Standby } = await getVolume(this.#context, { name, measure: false }, signal);
+      if (Standby !== undefined) this.movedPairs.push(name);
+      const standby = Standby === undefined ? '' : `, with its standby on ${Standby.Node}`;
+      return Home === undefined ? 'removed' : `now on ${Home.Node}${standby}`;
     } catch (error) {
       if (isNotFound(error)) return 'removed';
       throw error;

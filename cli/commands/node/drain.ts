@@ -11,6 +11,7 @@ import { changeNode } from './update.ts';
 import { getNode } from '../resources.ts';
 import { callRoute } from '../shoal-api.ts';
 import { checkWith, type Observation, waitFor, waitUntil } from '../waiter.ts';
+import { untilInSync } from './standbys.ts';
 
 /** States in which a replacement is still on its way. */
 const startingStates = new Set('new pending assigned accepted preparing ready starting'.split(' '));
@@ -20,6 +21,7 @@ const startingStates = new Set('new pending assigned accepted preparing ready st
  */
 const stuckMs = 2000;
 const addressMoveMs = 60_000;
+const standbyConnectMs = 300_000;
 
 interface DrainFlags {
   readonly wait?: boolean;
@@ -28,7 +30,7 @@ interface DrainFlags {
 
 /**
  * `node drain`: sets the node's availability to `drain`, and names its volumes. With `--wait` it
- * returns once the volumes have moved, the node's tasks have stopped and their replacements run.
+ * returns once the volumes have moved and their standbys are in sync, the node's tasks have stopped and their replacements run.
  *
  * @throws CliError if a volume cannot move, a replacement cannot run, or the node is made available again meanwhile
  */
@@ -67,6 +69,8 @@ export async function runNodeDrain(
     { whyNot, timeoutMs: addressMoveMs, prefix: `${printable(node)} is drained, but ` },
     signal,
   );
+  const wait = { names: volumes.movedPairs, timeoutMs: standbyConnectMs };
+  await untilInSync(context, wait, signal);
   const { failures } = volumes;
   if (stuck.length === 0 && failures.length === 0) context.out(`${node} is drained\n`);
   else {

@@ -22,15 +22,24 @@ import { slotsBoundTo, slotsUsing, volumeRow } from '../../volumes/rules/users.t
 import { hasVanished } from '../../volumes/rules/vanished.ts';
 import { whyBlocked } from '../volumes/drained-volumes.ts';
 import { lostBackupNote } from '../../volumes/rules/lost-backup.ts';
+import { pickTarget } from '../../volumes/placement/standby-swap.ts';
+import { holdText } from '../../volumes/rules/holds.ts';
+import { pairHold } from '../../volumes/rules/standby/hold.ts';
+import { isPaired } from '../../volumes/rules/standby/pairs.ts';
+import { leavingStandbys } from './leaving-pairs.ts';
 
 type Verdict = Pick<LeavingVolume, 'Fate' | 'To' | 'Reason'>;
 
 /** Says what the removal of a node means for each volume that has its home or some data there. */
 export function leavingVolumes(view: StoreView, node: NodeRow): readonly LeavingVolume[] {
   const homes = view.rowsBy(Table.volumes, homeKey(node.id));
+  const standbys = leavingStandbys(view, node);
   const copies = (node.status.description?.volumes?.copies ?? []).filter(
     ({ name, empty, isReplaceable }) =>
-      !empty && !isReplaceable && volumeRow(view, name)?.home.nodeId !== node.id,
+      !empty &&
+      !isReplaceable &&
+      !standbys.some(({ Name }) => Name === name) &&
+      volumeRow(view, name)?.home.nodeId !== node.id,
   );
   const describe = (Name: string, verdict: Verdict | undefined): readonly LeavingVolume[] => {
     const users = slotsUsing(view, Name).map(({ service }) => service.current.spec.name);
@@ -38,6 +47,7 @@ export function leavingVolumes(view: StoreView, node: NodeRow): readonly Leaving
   };
   return [
     ...homes.flatMap((row) => describe(row.id, judgeHome(view, node, row))),
+    ...standbys,
     ...copies.flatMap((copy) => describe(copy.name, judgeCopy(view, node, copy))),
   ].toSorted((left, right) => compareText(left.Name, right.Name));
 }
@@ -48,6 +58,8 @@ function blocked(Reason: string): Verdict {
 
 function judgeHome(view: StoreView, node: NodeRow, row: VolumeRow): Verdict {
   const recover = `restore it with "shoal volume recover ${shellQuote(row.id)} --to NODE --from backup"${lostBackupNote(view, row)}`;
+  const hold = isPaired(row) && !isReporting(node) ? pairHold(view, row) : undefined;
+  if (hold !== undefined) return blocked(holdText(hold));
   if (!isReporting(node)) return blocked(`the node is down. Bring the node back, or ${recover}`);
   if (activeOperation(row) !== undefined) return { Fate: 'moves' };
   if (hasVanished(view, row)) return blocked(`its data is missing from the node; ${recover}`);
@@ -101,6 +113,10 @@ function judgeUnused(view: StoreView, node: NodeRow, name: string): Verdict {
     return blocked(
       `container ${foreignContainer} mounts it and is not a task. Stop that container`,
     );
+  if (row?.home.standby !== undefined) {
+    const next = pickTarget(view, [row], []);
+    return typeof next === 'string' ? blocked(next) : { Fate: 'unused', To: next.id };
+  }
   const isFree = (other: NodeRow): boolean => {
     const copy = copyOn(other, name);
     if (copy === undefined || (copy.empty && copy.record === undefined)) return true;

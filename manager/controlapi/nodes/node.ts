@@ -22,6 +22,8 @@ import { shownStatus } from '../../store/node-status.ts';
 import { checkSuperseded, rejoinedOf } from './old-entries.ts';
 import type { Change } from '../../proposer/submit.ts';
 import { checkSpecSize } from '../validate/spec-size.ts';
+import { isFormerNode } from '../../store/cluster-restore.ts';
+import { refuseIfCopyNeeded } from './leaving-pairs.ts';
 
 /**
  * Finds a node by id, name, hostname or id prefix. The name of a node that has joined again means its new entry.
@@ -154,6 +156,7 @@ export function removeNodeChange(view: StoreView, ref: string, force: boolean): 
     throw refuse('manager', 'the node is a manager and must be demoted before removal');
   if (shownStatus(status).state === NodeState.nodeReady && !force)
     throw refuse('up', 'the node is not down and cannot be removed');
+  if (!force && !isFormerNode(view, id)) refuseIfCopyNeeded(view, row);
   const attachments = releaseAttachments(view, view.attachmentsOfNode(id));
   reads.push(readBucket(nodeBucket(id), view.bucketVersion(nodeBucket(id))));
   return {

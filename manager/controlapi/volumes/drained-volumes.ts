@@ -6,7 +6,7 @@ import { isDown } from '../../volumes/rules/copies.ts';
 import { isStranded, keepsVolumes } from '../../volumes/rules/holds.ts';
 import { usesOfTask } from '../../volumes/rules/mounts.ts';
 import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
-import { pickDestination } from '../../volumes/placement/destination.ts';
+import { pickTarget } from '../../volumes/placement/standby-swap.ts';
 import { whyImmovable } from '../../volumes/placement/eviction.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
@@ -14,6 +14,7 @@ import { homeKey, type VolumeRow } from '../../store/tables/volumes.ts';
 import { isLive, isPlaced } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
+import { drainedStandbys } from '../nodes/leaving-pairs.ts';
 
 /**
  * Says what a drain does, or would do, with each volume of a node; in order of name.
@@ -30,14 +31,19 @@ export function drainedVolumes(
     const names = slotsBoundTo(view, row.id).map(({ service }) => service.current.spec.name);
     const about = { Name: row.id, Services: [...new Set(names)].toSorted() };
     if (names.length === 0) return { ...about, Fate: 'stays', Text: 'stays: no service uses it' };
+    const orOff = row.home.standby ? ', or the standby takes over because the node is off' : '';
     if (isKept)
-      return { ...about, Fate: 'kept', Text: 'stays, and its tasks wait until the node is active' };
+      return {
+        ...about,
+        Fate: 'kept',
+        Text: `stays, and its tasks wait until the node is active${orOff}`,
+      };
     const why = whyBlocked(view, row, node);
     if (why === undefined) return { ...about, Fate: 'moves', Text: 'moves to another node' };
     return { ...about, Fate: 'blocked', Text: `cannot move, so its tasks stop and wait: ${why}` };
   });
-  return [...homes, ...perNodeVolumes(view, node)].toSorted((left, right) =>
-    compareText(left.Name, right.Name),
+  return [...homes, ...drainedStandbys(view, node, isKept), ...perNodeVolumes(view, node)].toSorted(
+    (left, right) => compareText(left.Name, right.Name),
   );
 }
 
@@ -47,7 +53,7 @@ export function whyBlocked(view: StoreView, row: VolumeRow, node: NodeRow): stri
   const volumes = tiedVolumes(view, row);
   if (volumes.some((each) => activeOperation(each) !== undefined)) return undefined;
   if (isStranded(row)) return row.operation?.error;
-  const target = whyImmovable({ view, volumes, node }) ?? pickDestination(view, volumes, []);
+  const target = whyImmovable({ view, volumes, node }) ?? pickTarget(view, volumes, []);
   return typeof target === 'string' ? target : undefined;
 }
 

@@ -21,7 +21,7 @@ import {
 import { cleanPath, describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { whyNotDestination } from '../../volumes/placement/destination.ts';
+import { whyNotTarget } from '../../volumes/placement/standby-swap.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -134,10 +134,10 @@ function whyNotMovable(
   if (busy !== undefined)
     return `a move, restore or backup of volume ${busy.id} is under way; wait for it, or end a move with --cancel`;
   if (!isReporting(homeNode(view, volume)))
-    return `its home, node ${homeName(view, volume)}, is unavailable; wait for it, or see shoal volume recover`;
+    return `its home, node ${homeName(view, volume)}, is unavailable; wait for it, or see shoal ${volume.home.standby ? 'status' : 'volume recover'}`;
   const vanished = whichVanished(view, group);
   if (vanished !== undefined) return `${vanished}; see shoal volume recover`;
-  return whyNotDestination(view, group, node);
+  return whyNotTarget(view, group, node);
 }
 
 function findVolume(view: StoreView, given: string): VolumeRow {
@@ -171,6 +171,8 @@ function describeMove(
     Volumes: namesOf(volumes),
     From: first === undefined ? '' : homeName(view, first),
     To: node === undefined ? toNodeId : nodeName(node),
-    Replaces: namesOf(volumes).filter((name) => copyOn(node, name)?.empty === false),
+    Replaces: namesOf(volumes.filter(({ home }) => !home.standby)).filter(
+      (name) => copyOn(node, name)?.empty === false,
+    ),
   };
 }

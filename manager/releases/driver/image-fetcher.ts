@@ -3,12 +3,9 @@ import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import type { NodeId } from '../../../common/pure/ids.ts';
 import { canonicalTag } from '../../../common/pure/image-reference.ts';
-import { hasCredentials, loginRegistryOf } from '../../../common/pure/registry-auth.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-import { newFetchImageRequest, type FetchImageRequest } from '../../../proto/gen/images.ts';
 import { Table } from '../../../proto/gen/objects.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
 import { imageFetchesClient } from '../../../proto/rpc/images.ts';
 import { watchTables, type Subscribe } from '../../leader/jobs.ts';
 import {
@@ -22,6 +19,7 @@ import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { imageOf, needsOfRelease, needsOfUpdate, needsOfUpdates } from '../needed-fetches.ts';
 import { activeRelease } from '../stack.ts';
+import { fetchRequestOf } from '../../specs/image-fetch.ts';
 
 /** Deadline of one call. The next call continues with the layers that the engine has kept. */
 const fetchMs = 3_600_000;
@@ -121,7 +119,7 @@ export class ImageFetcher implements ImageFetches {
     for (; ; await clock.sleep(retryMs, signal)) {
       try {
         const client = imageFetchesClient(channelTo(nodeId));
-        await client.fetchImage(requestOf(view(), spec), { signal, deadlineMs: fetchMs });
+        await client.fetchImage(fetchRequestOf(view(), spec), { signal, deadlineMs: fetchMs });
         return '';
       } catch (error) {
         if (signal.aborted || !isShoalError(error)) throw error;
@@ -131,12 +129,4 @@ export class ImageFetcher implements ImageFetches {
       }
     }
   }
-}
-
-/** The service's own login wins over the cluster's, as for its tasks. */
-function requestOf(view: StoreView, spec: ServiceSpec): FetchImageRequest {
-  const { image = '', registryAuth: own = '', pushedImage = false } = spec.task?.container ?? {};
-  const hasNoUse = pushedImage || hasCredentials(own);
-  const [login] = hasNoUse ? [] : view.named(Table.registryLogins, loginRegistryOf(image));
-  return newFetchImageRequest({ image, pushedImage, registryAuth: login?.spec.auth ?? own });
 }

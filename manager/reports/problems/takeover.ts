@@ -12,6 +12,7 @@ import { standbyGroup, standbyName, standbyNode } from '../../volumes/rules/stan
 import type { StandbyState } from '../../volumes/rules/standby/state.ts';
 import { managersMin } from '../risks/managers.ts';
 import type { Finding } from './finding.ts';
+import { volumeGroup } from '../../volumes/rules/users.ts';
 
 interface Obstacle {
   readonly why: string;
@@ -26,7 +27,11 @@ export function takeoverObstacles(
 ): readonly Omit<Finding, 'subject'>[] {
   const node = standbyNode(view, row);
   if (node === undefined || state !== 'in-sync') return [];
-  const obstacle = fewManagers(view) ?? unfitNode(view, row, node) ?? missingImage(view, row);
+  const obstacle =
+    fewManagers(view) ??
+    unfitNode(view, row, node) ??
+    unequalTie(view, row) ??
+    missingImage(view, row);
   if (obstacle === undefined) return [];
   const cause = `the standby of volume ${row.id} on ${standbyName(view, row)} could not take over: ${obstacle.why}`;
   return [{ kind: 'standby-unfit', cause, remedy: obstacle.remedy }];
@@ -54,8 +59,25 @@ function unfitNode(view: StoreView, row: VolumeRow, node: NodeRow): Obstacle | u
   return why === undefined ? undefined : { why, remedy };
 }
 
-/** A pushed image that would be lost with the home. */
+/** A volume that the same services need, and that would not come along. */
+function unequalTie(view: StoreView, row: VolumeRow): Obstacle | undefined {
+  const other = [...volumeGroup(view, row), ...standbyGroup(view, row)].find(
+    ({ home }) => home.standby?.nodeId !== row.home.standby?.nodeId,
+  );
+  if (other === undefined) return undefined;
+  const remedy = other.home.standby
+    ? 'make room for both standbys on one node'
+    : `run "shoal volume standby add ${shellQuote(other.id)} --size SIZE"`;
+  return { why: `it is tied to ${other.id}, which has no standby there`, remedy };
+}
+
+/** An image that the standby's node cannot fetch, or a pushed one that would be lost with the home. */
 function missingImage(view: StoreView, row: VolumeRow): Obstacle | undefined {
+  if (row.home.standbyImageError !== '')
+    return {
+      why: `the node cannot get ${row.home.standbyImageError}`,
+      remedy: 'let the node reach the registry, or send the image with "shoal push"',
+    };
   for (const { current } of followersOf(view, [row])) {
     const container = current.spec.task?.container;
     if (container?.pushedImage !== true) continue;

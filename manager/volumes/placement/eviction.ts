@@ -15,12 +15,14 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
-import { canMoveVolumes, pickDestination } from './destination.ts';
+import { canMoveVolumes } from './destination.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import { nodeMatcher } from '../../specs/constraint.ts';
 import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { whichVanished } from '../rules/vanished.ts';
 import { tiedVolumes } from '../rules/group-volumes.ts';
+import { asksForReboot } from '../rules/reboot.ts';
+import { pickTarget, readyStandby } from './standby-swap.ts';
 
 /** The pause after an automatic move has failed. It grows with each further failure. */
 const retryMs = 30_000;
@@ -58,7 +60,7 @@ export function planEviction(view: StoreView, volume: VolumeRow, now: DecideTime
 
 function attempt(group: Group, failedNodeIds: readonly string[], now: DecideTime): Decision {
   const { view, volumes, node } = group;
-  const target = whyImmovable(group) ?? pickDestination(view, volumes, failedNodeIds);
+  const target = whyImmovable(group) ?? pickTarget(view, volumes, failedNodeIds);
   const fields = {
     id: placeholderId(0),
     kind: VolumeOperationKind.operationMove,
@@ -93,9 +95,11 @@ function withdraw(group: Group): Decision {
   return decision(group, { action: 'volume stays', suffix: ` on ${nodeName(group.node)}` }, ops);
 }
 
-/** A volume that no service uses stays where it is. */
-function mustLeave({ view, volumes, node }: Group): boolean {
-  if (keepsVolumes(node)) return false;
+/** A volume that no service uses stays where it is. For a reboot, only volumes whose standby is ready leave. */
+function mustLeave(group: Group): boolean {
+  const { view, volumes, node } = group;
+  const swaps = asksForReboot(node.spec) && readyStandby(view, volumes) && !whyImmovable(group);
+  if (keepsVolumes(node) && !swaps) return false;
   const isDrained = node.spec.availability === NodeAvailability.drain;
   return volumes
     .flatMap(({ id }) => slotsBoundTo(view, id))

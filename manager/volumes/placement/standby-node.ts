@@ -56,6 +56,10 @@ export function whyNotStandby(
   if (node.id === home?.id) return 'it is the home';
   if (node.spec.availability !== NodeAvailability.active)
     return `it is ${node.spec.availability === NodeAvailability.drain ? 'drained' : 'paused'}`;
+  const device = volumes.find(({ id }) =>
+    node.status.description?.volumes?.deviceVolumes.includes(id),
+  );
+  if (device !== undefined) return `its own volume ${device.id} mounts a device`;
   const bytes = sizes.reduce((sum, size) => sum + size, 0);
   return (
     whyNoCopy(view, node, bytes) ??

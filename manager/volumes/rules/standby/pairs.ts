@@ -3,6 +3,7 @@ import { asId } from '../../../../common/pure/ids.ts';
 import {
   NodeState,
   StandbyPhase,
+  Table,
   type PairReport,
   type VolumeStandby,
 } from '../../../../proto/gen/objects.ts';
@@ -69,4 +70,15 @@ export function isInSync(view: StoreView, row: VolumeRow): boolean {
 export function standbyGroup(view: StoreView, row: VolumeRow): readonly VolumeRow[] {
   if (activeStandby(row) === undefined) return [row];
   return tiedVolumes(view, row).filter((one) => activeStandby(one) !== undefined);
+}
+
+/** Every active pair, in its group. */
+export function standbyGroups(view: StoreView): readonly (readonly VolumeRow[])[] {
+  const seen = new Set<string>();
+  return view.rows(Table.volumes).flatMap((row) => {
+    if (activeStandby(row) === undefined || seen.has(row.id)) return [];
+    const group = standbyGroup(view, row);
+    for (const { id } of group) seen.add(id);
+    return [group];
+  });
 }

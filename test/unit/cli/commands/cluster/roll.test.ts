@@ -204,6 +204,24 @@ describe('cluster reboot', () => {
   });
 });
 
+test.each([
+  ['upgrade', upgrade, old],
+  ['reboot', reboot, () => new RollRig()],
+])(
+  'cluster %s outwaits a long resync, and stops at a standby that stays behind',
+  async (_, run, newRig) => {
+    const rig = newRig();
+    rig.volumes = () => {
+      const later = rig.nowMs < 400_000 ? 'resyncing' : 'behind';
+      const State = rig.log.some((entry) => /^(?:install|reboot)/.test(entry)) ? later : 'in-sync';
+      return [{ Name: 'pg', Copies: [], Standby: { NodeID: 'm2', State } }];
+    };
+    expect(await rig.run(run)).toMatch(
+      /^Stopped at m2: the standby of volume pg is not in sync: behind/,
+    );
+  },
+);
+
 describe('the lock', () => {
   const heldBy = (run) => ({
     ID: 'lock',
