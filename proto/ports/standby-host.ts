@@ -91,7 +91,6 @@ export type CopyStep =
         | 'resume-io'
         | 'unmount'
         | 'secondary'
-        | 'invalidate'
         | 'reserve'
         | 'resize'
         | 'grow'

@@ -64,15 +64,13 @@ export async function runStep(
       return await format(context);
     case 'mount':
       return mount ?? (await script(context, 'mount'));
-    case 'disconnect':
     case 'detach':
       return await drbdadm(context, step.kind, '--force');
     case 'resume-io':
       return resource.isSuspended && (await drbdadm(context, 'resume-io'));
-    case 'invalidate':
-      return await drbdadm(context, 'invalidate');
     case 'resize':
       return await drbdadm(context, 'resize', '--assume-clean');
+    case 'disconnect':
     case 'kill-users':
     case 'unmount':
     case 'secondary':
@@ -132,7 +130,7 @@ async function connect(context: StepContext, link: PairLink, discardsData: boole
     if (resource?.link?.address === link.address && resource.link.peerAddress === link.peerAddress)
       return;
     // DRBD finds a connection by its addresses, so this needs the old configuration.
-    await drbdadm(context, 'disconnect', '--force');
+    await script(context, 'disconnect');
   }
   await configure(context, link);
   await drbdadm(context, 'connect', ...(discardsData ? ['--discard-my-data'] : []));

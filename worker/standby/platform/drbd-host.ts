@@ -42,7 +42,6 @@ const actions: Readonly<Record<CopyStep['kind'], string>> = {
   'resume-io': 'release the held writes',
   unmount: 'unmount the file system',
   secondary: 'make the copy secondary',
-  invalidate: 'start a full resync',
   reserve: 'enlarge the copy',
   resize: 'enlarge the DRBD device',
   grow: 'enlarge the file system',

@@ -24,17 +24,22 @@ adm() { drbdadm -c "${files.config}" "$@" "$resource"; }
 is_up() { [ -e "/sys/block/drbd$minor" ] && [ "${registeredConfig('$minor')}" -ef "${files.config}" ]; }
 is_shutting_down() { [ "$(systemctl is-system-running 2>/dev/null)" = stopping ]; }
 
-holds_writes() {
+has_state() {
   while read -r line; do
-    case $line in "$minor: cs:"*" s"?????) return 0 ;; esac
+    case $line in "$minor: cs:"$1) return 0 ;; esac
   done </proc/drbd
   return 1
 }
 
+holds_writes() { has_state '* s?????'; }
+is_alone() { has_state 'StandAlone *' || has_state Unconfigured; }
+# A polite disconnect would mark one of the two copies as outdated. drbdadm fails without a connection.
+disconnect() { is_alone || adm disconnect --force || is_alone; }
+
 # No writer may live to see the result of a held write, which can be a success.
 abandon_writes() {
   rm -f "${files.permit}"
-  kill_users && adm disconnect --force && adm detach --force && adm resume-io
+  kill_users && disconnect && adm detach --force && adm resume-io
 }
 
 # Succeeds once the home may write alone. It waits only while writes are held and no later handler runs.
@@ -81,8 +86,7 @@ unmount() {
 }
 
 down() {
-  # A polite disconnect would mark one of the two copies as outdated.
-  if is_up; then unmount && adm secondary && adm disconnect --force && adm down || exit 1; fi
+  if is_up; then unmount && adm secondary && disconnect && adm down || exit 1; fi
   rm -f "${files.permit}"
   for entry in "/dev/mapper/$resource"-*; do
     [ ! -e "$entry" ] || dmsetup remove --force --deferred "\${entry##*/}"
@@ -129,7 +133,7 @@ case $1 in
   mount) select_copy "$2" && mount_copy ;;
   kill-users) select_copy "$2" && kill_users ;;
   secondary) select_copy "$2" && unmount && adm secondary ;;
-  grow | unmount | down) select_copy "$2" && "$1" ;;
+  disconnect | grow | unmount | down) select_copy "$2" && "$1" ;;
   release) release_all ;;
   shutdown) if is_shutting_down; then release_all; fi ;;
   *) fail "unknown verb: $1" ;;
