@@ -89,8 +89,16 @@ export class MachineCluster implements AsyncDisposable {
       RemoteAddrs: this.bed.hosts.map(({ address }) => address),
       JoinToken: token,
     });
-    await machine.must(`systemctl start shoal
-      curl -sS --fail-with-body --unix-socket /run/shoal.sock --json '${request}' http://shoal/v1.41/swarm/join`);
+    // Under emulation a join can outlast its deadlines. It then fails, or continues in the background.
+    await until(`${machine.name} joins`, async () => {
+      const { code, stdout } = await machine.sh(`systemctl start shoal
+        curl -sS --fail-with-body --unix-socket /run/shoal.sock --json '${request}' http://shoal/v1.41/swarm/join`);
+      if (code === 0) return true;
+      await sleep(10_000);
+      return await this.get(`/v1.41/nodes/${machine.name}`).catch(() => {
+        throw new Error(stdout);
+      });
+    });
     await this.untilReady(machine);
   }
 
