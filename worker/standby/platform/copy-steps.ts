@@ -69,7 +69,7 @@ export async function runStep(
     case 'resume-io':
       return resource.isSuspended && (await drbdadm(context, 'resume-io'));
     case 'resize':
-      return await drbdadm(context, 'resize', '--assume-clean');
+      return await drbdadm(context, '--', '--assume-clean', 'resize');
     case 'disconnect':
     case 'kill-users':
     case 'unmount':
