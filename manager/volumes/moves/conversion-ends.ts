@@ -11,12 +11,13 @@ import { LeaderWriter } from '../../leader/leader-writer.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import { activeOperation, putHome, putOperation, readVolume } from '../rules/changes.ts';
-import { homeName, isReporting } from '../rules/copies.ts';
+import { copyOn, homeName, homeNode, isReporting } from '../rules/copies.ts';
 import { inPhase, isLeaving, stagingIds, withoutPair } from '../rules/standby/conversions.ts';
 import { volumeRow } from '../rules/users.ts';
 import type { VolumeKeeperParts } from '../volume-keeper.ts';
 
 const callMs = 60_000;
+const reportMs = 10_000;
 const retryMs = 2000;
 
 type Parts = Omit<VolumeKeeperParts, 'runners'>;
@@ -117,8 +118,24 @@ export class ConversionEnds {
       };
       return await this.#write(row, 'volume conversion waits', note, signal);
     }
+    if (!(await this.#reportsPlain(row, signal))) return;
     const drop = ({ id, home }: VolumeRow): Op => putHome(id, withoutPair(home, 'stale'));
     await this.#write(row, 'volume left its pair', drop, signal);
+  }
+
+  /** Waits briefly for the home's inventory. Without the plain volume in it, the data would count as vanished. */
+  async #reportsPlain(row: VolumeRow, signal: AbortSignal): Promise<boolean> {
+    const { proposer, clock } = this.#parts;
+    for (
+      const endMs = clock.nowMs() + reportMs;
+      clock.nowMs() < endMs;
+      await clock.sleep(100, signal)
+    ) {
+      const node = homeNode(proposer.view, row);
+      if (node?.status.description?.volumes?.truncated !== false) return true;
+      if (copyOn(node, row.id)?.isPair === false) return true;
+    }
+    return false;
   }
 
   /** Changes the row while it has the pair and the phase of `before`. */

@@ -150,7 +150,7 @@ class MoveAttempt implements Attempt {
     return { source, destination };
   }
 
-  async #open(name: string, end: keyof typeof MoveHandler): Promise<MoveStream> {
+  async #open(name: string, end: keyof MovePair): Promise<MoveStream> {
     const volume = this.#volume(name);
     const { toNodeId, overwrite } = this.#run.operation;
     if (toNodeId === volume.home.nodeId)

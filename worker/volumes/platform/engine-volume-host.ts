@@ -127,7 +127,7 @@ export class EngineVolumeHost implements VolumeHost {
     if (!volumeName.test(name)) return undefined;
     const volume = await this.#parts.volumes.find(name, signal);
     const link = volume && (await linkOf(volume));
-    if (link !== undefined) return await this.#findPair(name, link, signal);
+    if (link !== undefined) return await this.#findPair(name, link, 'look', signal);
     return volume && (await describe(volume));
   }
 
@@ -200,7 +200,7 @@ export class EngineVolumeHost implements VolumeHost {
   async contents(volume: HostVolume, signal: AbortSignal): Promise<VolumeContents | undefined> {
     const { name, directory, isHidden } = volume;
     if (isHidden === true) return undefined;
-    const read = this.#within(volume, 'look', (inner) => readContents(directory, inner), signal);
+    const read = this.#within(volume, 'glance', (inner) => readContents(directory, inner), signal);
     return await explained(`read volume ${name}`, read).catch(ifUnreadable(undefined));
   }
 
@@ -255,7 +255,7 @@ export class EngineVolumeHost implements VolumeHost {
 
   #within<Result>(
     volume: HostVolume,
-    kind: 'look' | 'walk',
+    kind: 'glance' | 'look' | 'walk',
     work: (signal: AbortSignal) => Promise<Result>,
     signal: AbortSignal,
   ): Promise<Result> {
@@ -268,7 +268,7 @@ export class EngineVolumeHost implements VolumeHost {
   ): Promise<readonly HostVolume[]> {
     const found = await Promise.all(
       [...links].map(([name, link]) =>
-        this.#findPair(name, link, signal).catch(
+        this.#findPair(name, link, 'glance', signal).catch(
           ifUnreadable(this.#listedPairs.find((one) => one.name === name)),
         ),
       ),
@@ -280,6 +280,7 @@ export class EngineVolumeHost implements VolumeHost {
   async #findPair(
     name: string,
     link: string,
+    kind: 'glance' | 'look',
     signal: AbortSignal,
   ): Promise<HostVolume | undefined> {
     const directory = await explained(`read ${link}`, targetOf(link));
@@ -293,7 +294,7 @@ export class EngineVolumeHost implements VolumeHost {
     };
     return await explained(
       `read volume ${name}`,
-      this.#reads.look({ name, directory }, read, signal),
+      this.#reads[kind]({ name, directory }, read, signal),
     );
   }
 

@@ -5,6 +5,7 @@ import type { StringMap } from '../../../../common/ports/engine-api.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { remappedRoot } from '../../../../common/pure/id-mapping.ts';
 import { replacedCopyId } from '../../../../common/pure/kept-copies.ts';
+import { copiesDirectory } from '../../../../common/pure/standby-paths.ts';
 import { Lane } from '../../../../common/run/lane.ts';
 import { CopyState, type KeptCopy, type VolumeHome } from '../../../../proto/gen/objects.ts';
 import type {
@@ -137,6 +138,8 @@ export class EnginePairs implements PairHost {
           `volume ${name} has a standby, and is not mounted here`,
         );
     };
+    if (await this.isExposed(name, signal))
+      await explained(`read volume ${name}`, this.#withdrawIfGone(name, signal));
     await requireWithdrawn();
     const found = await this.#parts.volumes.find(name, signal);
     if (found === undefined || (await linkOf(found)) === undefined) return;
@@ -206,6 +209,14 @@ export class EnginePairs implements PairHost {
     const copy = (await this.kept(signal)).find((one) => one.copyId === copyId);
     if (copy?.name === name)
       await explained(`remove ${copy.path}`, removeDirectory(copy, onlyStale, signal));
+  }
+
+  /** Nothing else withdraws a copy whose files were deleted by hand. */
+  async #withdrawIfGone(name: string, signal: AbortSignal): Promise<void> {
+    const { root } = await this.#engineStorage(signal);
+    const copyId = (await targetOf(copyLinkPath(root, name))) ?? '';
+    if (!(await exists(`${copiesDirectory(root)}/${copyId}`)))
+      await this.withdraw({ name, copyId }, signal);
   }
 
   async #rebind(scope: BindingScope, name: string, nodeId: string): Promise<boolean> {

@@ -4,7 +4,9 @@ import { withDeadline } from '../../../../common/run/deadline.ts';
 import { Lane } from '../../../../common/run/lane.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 
-const lookMs = 5_000;
+/** How long the inventory waits for a pair, and how long other work does. */
+const glanceMs = 3_000;
+const lookMs = 60_000;
 
 type Work<Result> = (signal: AbortSignal) => Promise<Result>;
 type Place = Pick<HostVolume, 'name' | 'directory'>;
@@ -25,12 +27,22 @@ export class PairReads {
   }
 
   /** Runs a few calls. @throws ShoalError `unavailable` if they do not end in time */
-  look<Result>(place: Place, work: Work<Result>, signal: AbortSignal): Promise<Result> {
+  look<Result>(
+    place: Place,
+    work: Work<Result>,
+    signal: AbortSignal,
+    durationMs: number = lookMs,
+  ): Promise<Result> {
     const error = (): Error =>
       new ShoalError('unavailable', `the file system of volume ${place.name} does not respond`);
-    return withDeadline({ clock: this.#clock, durationMs: lookMs, signal, error }, (timed) =>
+    return withDeadline({ clock: this.#clock, durationMs, signal, error }, (timed) =>
       this.#run(this.#looks, place, work, timed),
     );
+  }
+
+  /** Like `look`, for a caller that can do without the result. */
+  glance<Result>(place: Place, work: Work<Result>, signal: AbortSignal): Promise<Result> {
+    return this.look(place, work, signal, glanceMs);
   }
 
   walk<Result>(place: Place, work: Work<Result>, signal: AbortSignal): Promise<Result> {
