@@ -113,7 +113,7 @@ export class VolumeServer implements NodeVolumesServer {
     const { name } = home;
     const unmarked = async (): Promise<HostVolume | undefined> => {
       const volume = await copies.host.find(name, signal);
-      if (volume === undefined || (volume.pairId ?? '') !== home.pairId)
+      if (volume === undefined || volume.pairId !== (home.pairId || undefined))
         throw new ShoalError('notFound', `this node has no volume ${name}`);
       const owner = await copies.formerOwner(volume, home, signal);
       if (owner !== undefined) throw usedBy(name, owner);
@@ -150,7 +150,7 @@ export class VolumeServer implements NodeVolumesServer {
       // A task that has just ended may have written since the first check.
       if (volume && onlyStale) await this.#requireStale(volume, onlyStale, hold.signal);
       const leftovers = isHostPath(name) ? [] : await this.#endedTasks(name, hold.signal);
-      if (pairId !== '') return newRemoveVolumeResponse({});
+      if (pairId) return newRemoveVolumeResponse({});
       const freedBytes = volume && (await this.#sizeOf(volume, onlyStale, hold.signal));
       for (const user of leftovers) await this.#removeContainer(user, hold.signal);
       hold.signal.throwIfAborted();
