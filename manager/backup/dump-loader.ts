@@ -42,6 +42,7 @@ import { NodeJobs, type NodeJobParts } from '../volumes/backup/node-jobs.ts';
 import type { LeaderWriter, Write } from '../leader/leader-writer.ts';
 import { changeRestore, destinationOf } from './restore-steps.ts';
 import { storedError, type ReportedError } from '../volumes/rules/command-output.ts';
+import { hasSurvivingImage } from '../volumes/rules/standby/stray-hold.ts';
 
 /** How long a database may take to start, with the pull of its image. */
 const startMs = 600_000;
@@ -194,6 +195,7 @@ function begin(
     rows.some((row) => newerCopy(view, row) !== undefined || twinsOfLostHome(view, row).length > 0)
   )
     return undefined;
+  if (rows.some((row) => hasSurvivingImage(view, row))) return undefined;
   const node = rows[0] && destinationOf(view, rows[0]);
   if (!isReporting(node)) return undefined;
   const load = {

@@ -69,6 +69,7 @@ export function describeRestore(survey: Survey, setting: RestoreSetting): Cluste
     Warnings: [
       ...stateWarnings(survey),
       ...survey.volumes.flatMap((volume) => volumeWarnings(view, volume, setting)),
+      ...survey.volumes.flatMap((volume) => standbyWarning(volume, setting)),
       ...nodeWarnings(view, setting),
       ...(setting.rehearse ? rehearsalWarnings : survivorWarnings(view, setting)),
     ],
@@ -238,6 +239,15 @@ function volumeWarnings(
         `the snapshot of ${what} is older than the last run of ${job}; to repeat that run, use "shoal job run ${job}" afterwards`,
     ),
   ].filter((line) => line !== false);
+}
+
+function standbyWarning({ row }: SurveyedVolume, { rehearse }: RestoreSetting): readonly string[] {
+  const pair = row.home.standby;
+  if (pair === undefined) return [];
+  if (rehearse) return [`volume ${row.id} has no standby in a rehearsal`];
+  return [
+    `volume ${row.id} comes back without its standby, unless ${row.home.nodeName} or ${pair.nodeName} has survived; with three managers, its label shoal.standby adds one again, or else "shoal volume standby add ${shellQuote(row.id)} --size ${pair.sizeBytes / 2 ** 20}M"`,
+  ];
 }
 
 /** The jobs that the stacks of a volume's services wait for, and whose work a snapshot of that time lacks. */

@@ -56,6 +56,11 @@ export function beginRestore(
   };
   const { location, masterPassword, environment } = order.storage;
   const spec = { ...requireStorage(view), location, masterPassword, environment };
+  // The takeover has changed the rows of pairs.
+  const volumes = order.survey.volumes.map((one) => ({
+    ...one,
+    row: volumeRow(view, one.row.id) ?? one.row,
+  }));
   return [
     [
       putOp(
@@ -71,7 +76,7 @@ export function beginRestore(
       putRestore(recordOf(order, { ...self, wallMs: nowMs })),
       ...noteBackups(view, clusterTarget, order.survey.snapshot, nowMs),
     ],
-    ...order.survey.volumes.map(({ row, chosen }) => [
+    ...volumes.map(({ row, chosen }) => [
       // A change set writes the home only once.
       ...failOperation(
         view,
@@ -87,7 +92,7 @@ export function beginRestore(
 
 /** With the original's lineage, a later cluster would take the copy that a rehearsal has left for its newest data. */
 function ownLineage({ id, home }: VolumeRow, nowMs: number): Op {
-  return putHome(id, { ...home, lineage: `rehearsal-${nowMs}` });
+  return putHome(id, { ...home, standby: undefined, lineage: `rehearsal-${nowMs}` });
 }
 
 function recordOf({ survey, setting }: RestoreOrder, self: Self): ClusterRestore {

@@ -12,7 +12,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import { removeNodeChange } from '../controlapi/nodes/node.ts';
 import { beginSeries } from '../volumes/rules/backups.ts';
-import { activeOperation, beginOperation, readVolume, setHome } from '../volumes/rules/changes.ts';
+import { activeOperation, beginOperation, readVolume } from '../volumes/rules/changes.ts';
 import { homeNode, isReporting, nodeName } from '../volumes/rules/copies.ts';
 import { isBound } from '../volumes/rules/mounts.ts';
 import { attemptsMax, awaitsRestore, successorOf } from '../volumes/rules/unrestored.ts';
@@ -37,6 +37,7 @@ import { reasonWith } from '../reports/timeline/reasons.ts';
 import type { Write } from '../leader/leader-writer.ts';
 import { chooseSuccessors, inheritedSpec } from './successors.ts';
 import { tiedVolumes } from '../volumes/rules/group-volumes.ts';
+import { setPlainHome } from '../volumes/rules/standby/lost.ts';
 
 const retryBackoff = { firstMs: 5000, maxMs: 60_000 };
 /** How long the services may take to start, counted from the last one that was let go. */
@@ -143,7 +144,7 @@ function startEmpty({ view, nowMs }: RestoreScope, { id }: VolumeRow, node: Node
   return {
     reason: reasonWith('volume recover', `${id} on ${nodeName(node)}, empty`),
     reads: [...readVolume(view, id), ...series.reads],
-    ops: [setHome(view, id, node, nowMs), ...series.ops],
+    ops: [setPlainHome(view, id, node, nowMs), ...series.ops],
   };
 }
 

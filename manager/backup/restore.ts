@@ -12,6 +12,7 @@ import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
 import type { AuthorityRow, ClusterRow, NodeRow } from '../store/rows.ts';
 import { SnapshotInstaller } from '../store/snapshot-installer.ts';
 import { Store } from '../store/store.ts';
+import { doubtPairs } from '../volumes/rules/standby/doubt.ts';
 
 /** The state from a backup, loaded into a separate store. */
 export interface BackupState {
@@ -73,9 +74,15 @@ export async function loadBackupState(
  */
 export function takeOver({ store, cluster }: BackupState, self: Restorer): void {
   const others = store.view.nodes().map((row) => changeOfNode(row, cluster, self));
+  const pairs = doubtPairs(store.view).map((ops) => ({ claims: [], ops }));
   applyChanges(
     store,
-    [changeOfCluster(cluster, self), changeOfAddresses(cluster, store.view.nodes()), ...others],
+    [
+      changeOfCluster(cluster, self),
+      changeOfAddresses(cluster, store.view.nodes()),
+      ...others,
+      ...pairs,
+    ],
     self,
   );
 }

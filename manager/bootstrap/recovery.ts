@@ -8,6 +8,7 @@ import { giveBack, homeOf, putOp, readOf, take } from '../store/ops.ts';
 import { givenUpRaftId, raftIdSpace } from '../store/raft-ids.ts';
 import type { NodeRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
+import { doubtPairs } from '../volumes/rules/standby/doubt.ts';
 
 /**
  * The manager that runs a forced recovery (`swarm init --force-new-cluster`), as its node knows it.
@@ -67,6 +68,7 @@ export function recoverySet(view: StoreView, self: Survivor, setId: SetId): SetR
         kind: 'clusterLifecycle',
         value: { ...cluster.lifecycle, incarnation },
       }),
+      ...doubtPairs(view).flat(),
       ...own.flatMap((row) => ownOps(row, self)),
       ...others.flatMap(({ id, spec, lifecycle }) => [
         putOp(

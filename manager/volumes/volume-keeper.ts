@@ -38,6 +38,7 @@ import type { OperationRun, OperationRunners } from './operation.ts';
 import { hasVanished } from './rules/vanished.ts';
 import { isLeaving } from './rules/standby/conversions.ts';
 import { activeStandby } from './rules/standby/pairs.ts';
+import { setPlainHome } from './rules/standby/lost.ts';
 
 /** Volume moves, restores and backups with stopped tasks that the leader runs at once. */
 const maxVolumeOperations = 4;
@@ -158,7 +159,9 @@ export class VolumeKeeper {
     if (toNodeId === '' || isSwap) return done;
     const node = view.node(asId<'node'>(toNodeId));
     if (node === undefined) throw new ShoalError('notFound', 'the destination was removed');
-    return [...done, setHome(view, row.id, node, nowMs)];
+    const isRecovery =
+      kind === VolumeOperationKind.operationRestore && row.home.nodeId !== toNodeId;
+    return [...done, (isRecovery ? setPlainHome : setHome)(view, row.id, node, nowMs)];
   }
 
   async #stopTasks(id: string, signal: AbortSignal): Promise<void> {

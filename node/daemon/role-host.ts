@@ -29,7 +29,7 @@ import { NodeHostFiles } from '../../worker/network/kernel/node-host-files.ts';
 import type { PublishedPorts, RouteCertificates, ServiceNames } from '../../worker/proxy/port.ts';
 import { bindUdp } from '../../worker/network/kernel/node-datagrams.ts';
 import { NodePeerSockets } from '../../worker/probes/sockets/node-peer-sockets.ts';
-import { DrbdHost } from '../../worker/standby/platform/drbd-host.ts';
+import { SnapshottingHost } from './standby-host.ts';
 import type { VolumePorts } from '../../worker/volumes/node-volumes.ts';
 import { hostBackupPorts } from '../../worker/volumes/platform/backup/backup-ports.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
@@ -191,9 +191,14 @@ export async function startHostWorker(
 }
 
 function hostVolumePorts({ engine, paths, clock, log }: HostWorkerParts): VolumePorts {
+  const standbyHost =
+    engine.volumes && new SnapshottingHost({ volumes: engine.volumes, clock, log });
   return {
-    ...(engine.volumes && { standbyHost: new DrbdHost({ volumes: engine.volumes, clock, log }) }),
-    backupPorts: engine.connection && hostBackupPorts(engine.connection, `${paths.worker}/backup`),
+    ...(standbyHost && { standbyHost }),
+    backupPorts: engine.connection && {
+      ...hostBackupPorts(engine.connection, `${paths.worker}/backup`),
+      copySnapshots: standbyHost?.snapshots,
+    },
     volumeHost: engine.volumes && new EngineVolumeHost({ engine, volumes: engine.volumes, clock }),
     treeHost:
       engine.volumes &&

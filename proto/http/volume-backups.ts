@@ -99,7 +99,7 @@ export interface BackupStatus {
 export interface BackupPauseInfo {
   readonly Seconds: number;
   /** What the node did meanwhile. With `clone` and `copy`, the upload came after the pause. */
-  readonly Method: 'clone' | 'copy' | 'upload';
+  readonly Method: 'clone' | 'copy' | 'upload' | 'standby';
   /** Such as `0.3 s to clone the files`. For `upload`, it says why the node used no local copy. */
   readonly Text: string;
 }

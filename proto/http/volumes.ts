@@ -159,6 +159,8 @@ export interface HomeChange extends VolumePlan {
   readonly Tied: readonly string[];
   /** Present if a task fills the volume with a project's files. `only` if the old home last reported no other content. */
   readonly Shipped?: 'only' | 'partly' | undefined;
+  /** Present if the adopted copy is the image of a pair. With `HasCopy`, the newer of the two images counts. */
+  readonly Standby?: { readonly NodeID: string; readonly Node: string; readonly HasCopy: boolean };
 }
 
 /** A volume of the node, and what a drain does with it. */

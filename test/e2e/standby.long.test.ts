@@ -7,6 +7,8 @@ import { Database, deployDatabase } from './standby/database.ts';
 import { diagnose } from './standby/diagnostics.ts';
 import { rowsLostWithoutFencing, soak, survive } from './standby/fault-steps.ts';
 import { faultNames } from './standby/faults.ts';
+import { backUpAndRestore } from './standby/backup-steps.ts';
+import { convertAndRemove } from './standby/conversion-steps.ts';
 
 const seed = Number(process.env['SHOAL_STANDBY_SEED'] ?? Date.now() % 1_000_000);
 const count = Number(process.env['SHOAL_STANDBY_FAULTS'] ?? 8);
@@ -43,10 +45,17 @@ describe(`a database with a standby (seed ${seed})`, { timeout: limitMs }, () =>
       console.log(index + 1, await survive(database, name, random.fork(String(index))));
   });
 
+  test('is backed up on the standby, and restored', async () => {
+    using database = new Database(cluster);
+    await backUpAndRestore(database, console.log);
+  });
+
   test('writes under memory pressure', { timeout: minutes * 60_000 + limitMs }, async () => {
     using database = new Database(cluster);
     await soak(database, minutes, console.log);
   });
+
+  test('converts a volume both ways, and removes it', () => convertAndRemove(cluster));
 
   test('loses rows when fencing is taken out', async () => {
     using database = new Database(cluster);

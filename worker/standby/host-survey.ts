@@ -103,9 +103,10 @@ export class HostSurvey {
   async #kept(signal: AbortSignal): Promise<Partial<StandbyReport>> {
     const { host, volumes } = this.#parts;
     const images: KeptCopy[] = [];
-    for (const { name, copyId, sizeBytes } of this.#holdings?.kept ?? []) {
+    for (const { name, copyId, sizeBytes, pairId, minor, port } of this.#holdings?.kept ?? []) {
       const { image } = await host.paths(copyId, signal);
-      images.push(newKeptCopy({ name, copyId, sizeBytes, path: image, isImage: true }));
+      const pair = { pairId, minor, port };
+      images.push(newKeptCopy({ ...pair, name, copyId, sizeBytes, path: image, isImage: true }));
     }
     return { kept: [...images, ...(await volumes.kept(signal))] };
   }

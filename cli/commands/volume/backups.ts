@@ -55,8 +55,8 @@ export async function runVolumeBackup(
     context.err(`NOTE: old snapshots and unused data were not removed: ${printable(NotPruned)}\n`);
   const stored = `Stored snapshot ${shortSnapshot(Last.Snapshot)} of ${name}`;
   context.out(`${printable(stored)} (${humanBytes(Last.Size)}).\n`);
-  if (Last.Pause !== undefined)
-    context.out(`The containers were paused for ${printable(Last.Pause.Text)}.\n`);
+  const held = Last.Pause?.Method === 'standby' ? 'Writes were held' : 'The containers were paused';
+  if (Last.Pause !== undefined) context.out(`${held} for ${printable(Last.Pause.Text)}.\n`);
   if (Last.Size === 0)
     context.err(
       `WARNING: the snapshot holds no data: check that the service has saved its data to ${printable(name)}, and back up again\n`,

@@ -27,6 +27,7 @@ import { earlierImport, exportNode, importNode, perNodeWarnings } from './archiv
 import { stacksOfVolume } from '../../releases/owners.ts';
 import { hasFeature } from '../../store/levels.ts';
 import { checkMayFill } from '../limits/volumes.ts';
+import { restoredPair } from '../../volumes/backup/pair-restore.ts';
 
 /** How long an export waits for tasks that are stopping, and how often it checks. */
 const taskStopMs = 25_000;
@@ -70,6 +71,7 @@ export class ArchiveControl implements VolumeArchiveApi {
       sizeBytes: query.size ?? 0,
       onlyEmpty: query.overwrite !== true,
       keepsPrivileges: isAdmin,
+      pairId: restoredPair(volumeRow(view, name), node.id)?.pairId ?? '',
     });
     const jobs = this.#jobsOn(node);
     const { onlyDirectory } = await jobs.run(

@@ -32,6 +32,7 @@ import { refused } from './checks.ts';
 import { checkVolumeName, planRestore } from './restore-plan.ts';
 import { databaseAtPath } from '../../../common/pure/databases.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
+import { refuseIfPairSurvives } from '../../volumes/rules/standby/lost.ts';
 
 /**
  * A deploy, and a caller without the admin role, may import only where a seed would be accepted.
@@ -141,6 +142,7 @@ function nodeOfHome(view: StoreView, row: VolumeRow, query: ImportQuery): NodeRo
       `the home of volume ${name} is ${from}: leave out --node, or move the volume first`,
     );
   }
+  refuseIfPairSurvives(view, row);
   if (node === undefined || node.id === home?.id || overwrite !== true)
     throw refused(
       `the home of volume ${name}, ${from}, is not available: bring it back, or make sure that it is off and give up its data with "shoal volume import --overwrite --node NODE"`,

@@ -20,6 +20,9 @@ import { refused } from './checks.ts';
 import { findSnapshot, keepsReplaced, planRestore, restoreOps } from './restore-plan.ts';
 import type { VolumeParts } from './survey.ts';
 import { refuseDamagedNewest } from './damaged-snapshot.ts';
+import { restoredPair } from '../../volumes/backup/pair-restore.ts';
+import { pairReportOf } from '../../volumes/rules/standby/pairs.ts';
+import { requirePairSpace } from '../../../common/pure/pair-space.ts';
 
 /** How long the listing of a dry run serves the request that follows it. */
 const listingKeepMs = 60_000;
@@ -108,6 +111,14 @@ export class RestoreStarter {
     { id, sizeBytes }: BackupSnapshot,
     signal: AbortSignal,
   ): Promise<void> {
+    const row = volumeRow(this.#parts.proposer.view, name);
+    const pair = row && restoredPair(row, node.id) && pairReportOf(node, row);
+    // The reported use may predate a prune, so only the node judges the free part.
+    if (pair?.isServing === true) {
+      const freeBytes = pair.sizeBytes * (1 - pair.usedPercent / 100);
+      if (sizeBytes > pair.sizeBytes) requirePairSpace(name, { ...pair, freeBytes }, sizeBytes);
+      return;
+    }
     let freeBytes;
     try {
       const client = nodeVolumesClient(this.#parts.channelTo(node.id));

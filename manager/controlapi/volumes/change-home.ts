@@ -4,12 +4,7 @@ import type { VolumeRequest } from '../../../proto/ports/volume-api.ts';
 import { CopyState, Table } from '../../../proto/gen/objects.ts';
 import type { HomeChange, VolumeCopyInfo } from '../../../proto/http/volumes.ts';
 import { beginSeries } from '../../volumes/rules/backups.ts';
-import {
-  activeOperation,
-  failOperation,
-  readVolume,
-  setHome,
-} from '../../volumes/rules/changes.ts';
+import { activeOperation, failOperation, readVolume } from '../../volumes/rules/changes.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import { isBound } from '../../volumes/rules/mounts.ts';
 import { describeVolume, isHostPath } from '../../volumes/rules/policy.ts';
@@ -22,6 +17,12 @@ import { findNode } from '../nodes/node.ts';
 import { submitChange, type Change } from '../../proposer/submit.ts';
 import { checkAnswered, checkToken, checkUnchanged, refused } from './checks.ts';
 import { answeredCopy, surveyVolume, type Survey, type VolumeParts } from './survey.ts';
+import {
+  isPairLost,
+  refuseIfPairSurvives,
+  setPlainHome,
+} from '../../volumes/rules/standby/lost.ts';
+import { adoptableImages, adoptImage } from './adopt-image.ts';
 
 /** `from` is absent for an adoption. */
 type HomeRequest = VolumeRequest & { readonly from?: 'stale' | 'empty' };
@@ -41,10 +42,15 @@ export async function changeHome(
 ): Promise<HomeChange> {
   const { name, from } = request;
   const node = findNode(parts.proposer.view, request.node);
+  if (from === undefined && adoptableImages(parts.proposer.view, name, node).length > 0) {
+    const adopted = await adoptImage(parts, context, request);
+    return { ...adopted, Tied: tiedElsewhere(parts.proposer.view, name, node) };
+  }
   const survey = await surveyVolume(parts, { name, measure: true, also: node }, context.signal);
   const { volume } = survey;
   const target = { survey, node, copy: volume.Copies.find(({ NodeID }) => NodeID === node.id) };
-  if (from !== undefined) checkLost(survey);
+  refuseIfPairSurvives(parts.proposer.view, survey.row);
+  if (from !== undefined && !isPairLost(parts.proposer.view, survey.row)) checkLost(survey);
   checkTarget(target);
   checks[from ?? 'adopt'](target);
   const change = {
@@ -146,6 +152,7 @@ function homeChange(
   { from, wallMs }: { readonly from: HomeRequest['from']; readonly wallMs: number },
 ): Change<void> {
   checkUnchanged(view, survey);
+  refuseIfPairSurvives(view, survey.row);
   const name = survey.volume.Name;
   const verb = from === undefined ? 'adopt' : 'recover';
   const nowMs = Math.max(view.clusterMs, wallMs);
@@ -154,7 +161,7 @@ function homeChange(
     .rows(Table.volumes)
     .filter((row) => active !== undefined && activeOperation(row)?.id === active.id);
   const failures = cancelled.flatMap((row) =>
-    // `setHome` raises this volume's generation itself, so only the operation's op is needed.
+    // `setPlainHome` raises this volume's generation itself, so only the operation's op is needed.
     failOperation(
       view,
       row,
@@ -169,7 +176,7 @@ function homeChange(
     reason: reasonWith(`volume ${verb}`, `${name} on ${nodeName(node)}${source}`),
     reads: [...[...names].flatMap((each) => readVolume(view, each)), ...series.reads],
     claims: [],
-    ops: [...failures, setHome(view, name, findNode(view, node.id), nowMs), ...series.ops],
+    ops: [...failures, setPlainHome(view, name, findNode(view, node.id), nowMs), ...series.ops],
     result: undefined,
     needsFreshView: true,
   };

@@ -32,6 +32,12 @@ import type { StoreView } from '../../store/view.ts';
 import { snapshotText } from '../../volumes/backup/shrunk-snapshot.ts';
 import { findNode } from '../nodes/node.ts';
 import { hasVanished } from '../../volumes/rules/vanished.ts';
+import {
+  dropLostPair,
+  isPairLost,
+  refuseIfPairSurvives,
+} from '../../volumes/rules/standby/lost.ts';
+import { pairReportOf } from '../../volumes/rules/standby/pairs.ts';
 
 const keptText = 'The node keeps it until "shoal volume prune".';
 
@@ -69,12 +75,17 @@ export function planRestore(view: StoreView, target: RestoreTarget): RestorePlan
   const holders = row ? [row.home.nodeId] : copiesOf(view, name).map((copy) => copy.node.id);
   const isInPlace = holders.length === 1 && holders[0] === node.id;
   if (isHostPath(name)) return planPath(view, { name, node, isInPlace });
+  if (row && !(isInPlace && pairReportOf(node, row)?.isServing)) refuseIfPairSurvives(view, row);
   const consequences = isInPlace
     ? [
         `The content of volume ${name} on ${nodeName(node)} is replaced. ${fateText(view, node)}`,
         ...(services === '' ? [] : [`The tasks of ${services} stop for a moment.`]),
       ]
     : recoveryConsequences(view, row, { name, node });
+  if (isPairLost(view, row))
+    consequences.push(
+      'The standby is given up. What is left of its two copies is kept as diverged.',
+    );
   if (slots.some(({ uses }) => uses.some((use) => use.name === name && !isBound(use))))
     consequences.push('Per-node tasks on other nodes keep their own copies.');
   return { name, node, isInPlace, consequences };
@@ -128,6 +139,7 @@ function destination(view: StoreView, { name, to, ownNodeId }: RestoreTarget): N
   if (row !== undefined) {
     const home = homeNode(view, row);
     if (isReporting(home)) return home;
+    refuseIfPairSurvives(view, row);
     refuse(`the home of volume ${name}, ${homeName(view, row)}, is not available: ${recover}`);
   }
   const [first, ...others] = copiesOf(view, name);
@@ -151,7 +163,7 @@ function recoveryConsequences(
   }
   const from = homeName(view, row);
   const isGone = hasVanished(view, row);
-  if (isReporting(homeNode(view, row)) && !isGone) {
+  if (isReporting(homeNode(view, row)) && !isGone && !isPairLost(view, row)) {
     refuse(
       `the home of volume ${name}, ${from}, is available: use "shoal volume restore ${shellQuote(name)}" or "shoal volume move ${shellQuote(name)} ${to}"`,
     );
@@ -191,7 +203,10 @@ export function restoreOps(
     state: VolumeOperationState.operationPreparing,
     toNodeId: node.id,
   });
-  if (volumeRow(view, name) !== undefined) return [putOperation(name, operation)];
+  const row = volumeRow(view, name);
+  if (row && isInPlace && isPairLost(view, row))
+    return [dropLostPair(view, row), putOperation(name, operation)];
+  if (row !== undefined) return [putOperation(name, operation)];
   if (isInPlace)
     return [setHome(view, name, node, fields.startedAtMs), putOperation(name, operation)];
   // Until the restore succeeds the home is no node, so that no task starts on an empty volume.

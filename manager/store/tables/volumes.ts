@@ -55,7 +55,10 @@ export const volumes: TableDescription<VolumeRow, Volume> = plainTable({
       levelOf: (value: VolumeHome) =>
         levelNeeded({
           vanishedData: value.hadData,
-          standbys: value.standby !== undefined || value.staleCopyIds.length > 0,
+          standbys:
+            value.standby !== undefined ||
+            value.staleCopyIds.length > 0 ||
+            value.givenUpCopyIds.length > 0,
         }),
     },
     {

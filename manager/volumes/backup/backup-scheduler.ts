@@ -38,6 +38,8 @@ import { backUpCluster, type ClusterBackupParts } from './cluster-backup.ts';
 import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
 import { VolumeBackups } from './volume-backups.ts';
 import { storedError } from '../rules/command-output.ts';
+import { standbyGroup } from '../rules/standby/pairs.ts';
+import { readsStandby, type Batch } from './standby-backups.ts';
 
 /** Backups that the leader runs at once. Fewer than `maxVolumeOperations`, so that a move need not wait for them. */
 const maxVolumeBackups = 3;
@@ -61,6 +63,7 @@ export interface BackupSchedulerParts
 interface Target extends WantedSchedule {
   readonly name: string;
   readonly volume: VolumeRow | undefined;
+  readonly batch?: Batch;
 }
 
 /** Starts the backups that are due or that users have asked for, and stores their results, during one leader term. */
@@ -146,17 +149,33 @@ export class BackupScheduler {
       .toSorted((left, right) => left.atMs - right.atMs);
     for (const { target, atMs } of waiting) {
       if (atMs > this.#writer.nowMs) return atMs;
+      if (this.#running.has(target.name)) continue;
       const isBegun = activeOperation(target.volume) !== undefined;
       // The state does not queue behind the volumes, whose snapshots need it.
       if (!isBegun && target.volume && this.#running.size >= maxVolumeBackups) continue;
-      this.#running.add(target.name);
-      group.spawn('backup', async (signal) => {
-        await this.#attempt(target, signal);
-        this.#running.delete(target.name);
-        this.#changed.notify();
-      });
+      const due = waiting.flatMap((one) => (one.atMs > this.#writer.nowMs ? [] : one.target));
+      for (const member of this.#batchOf(target, due)) {
+        this.#running.add(member.name);
+        group.spawn('backup', async (signal) => {
+          await this.#attempt(member, signal);
+          this.#running.delete(member.name);
+          this.#changed.notify();
+        });
+      }
     }
     return Infinity;
+  }
+
+  /** The target, and the other due volumes of its services that the standby reads at the same instant. */
+  #batchOf(target: Target, due: readonly Target[]): readonly Target[] {
+    const view = this.#view;
+    if (target.volume === undefined || !readsStandby(view, target.volume)) return [target];
+    const tied = standbyGroup(view, target.volume).filter((row) => readsStandby(view, row));
+    const members = due.filter(
+      ({ name }) => !this.#running.has(name) && tied.some(({ id }) => id === name),
+    );
+    const batch = { batchId: this.#parts.newSetId(), batchSize: members.length };
+    return members.map((member) => ({ ...member, batch }));
   }
 
   #startMs({ name, volume }: Target): number {
@@ -207,12 +226,12 @@ export class BackupScheduler {
     await this.#update({ name, action }, change, signal);
   }
 
-  async #take({ name, volume }: Target, signal: AbortSignal): Promise<Taken | ShoalError> {
+  async #take({ name, volume, batch }: Target, signal: AbortSignal): Promise<Taken | ShoalError> {
     const { clock, log } = this.#parts;
     const error = (): Error => new ShoalError('timeout', 'the backup did not end within a day');
     try {
       return await withDeadline({ clock, durationMs: backupRunMs, signal, error }, (inner) =>
-        volume === undefined ? this.#takeCluster(inner) : this.#volumes.take(volume, inner),
+        volume === undefined ? this.#takeCluster(inner) : this.#volumes.take(volume, batch, inner),
       );
     } catch (cause) {
       if (signal.aborted || !isShoalError(cause)) throw cause;

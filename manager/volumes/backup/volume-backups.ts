@@ -26,10 +26,12 @@ import type { OperationRun } from '../operation.ts';
 import type { LeaderWriter, Write } from '../../leader/leader-writer.ts';
 import { runHousekeeping, type HousekeepingOutcome } from './housekeeping.ts';
 import type { CheckScheduler } from './check-scheduler.ts';
-import { NodeJobs, type NodeJobParts } from './node-jobs.ts';
+import { NodeJobs, type JobNode, type NodeJobParts } from './node-jobs.ts';
 import { isUp } from '../../store/task-state.ts';
 import { whichVanished } from '../rules/vanished.ts';
 import { pauseOf } from './pauses.ts';
+import { activeStandby } from '../rules/standby/pairs.ts';
+import { backUpPair, type Batch } from './standby-backups.ts';
 
 /** How long the tasks may be stopped for a backup. */
 const backupStoppedMs = 3_600_000;
@@ -55,18 +57,20 @@ export class VolumeBackups {
   }
 
   /** Takes a backup, or waits for the one with stopped tasks that an earlier leader began. Then runs the housekeeping. */
-  async take(volume: VolumeRow, signal: AbortSignal): Promise<Taken> {
+  async take(volume: VolumeRow, batch: Batch | undefined, signal: AbortSignal): Promise<Taken> {
     if (awaitsLoad(this.#view, volume))
       throw new ShoalError(
         'failedPrecondition',
         'its dump is not loaded yet, so the backup would lack the data',
       );
     const isManual = this.#isManual(volume);
-    const result = await this.#backUpChecked(volume, signal).catch(async (error: unknown) => {
-      if (!signal.aborted && leavesGarbage(volume, error))
-        await this.#tidy(volume.id, { expires: false }, signal);
-      throw error;
-    });
+    const result = await this.#backUpChecked(volume, batch, signal).catch(
+      async (error: unknown) => {
+        if (!signal.aborted && leavesGarbage(volume, error))
+          await this.#tidy(volume.id, { expires: false }, signal);
+        throw error;
+      },
+    );
     const [snapshot] = result.snapshots;
     if (snapshot === undefined) throw new ShoalError('internal', 'the node stored no snapshot');
     const pause = pauseOf(this.#view, result);
@@ -104,15 +108,29 @@ export class VolumeBackups {
   }
 
   /** The check comes before the retention, so that a snapshot which lacks data pushes no other out. */
-  #backUpChecked(volume: VolumeRow, signal: AbortSignal): Promise<BackupResult> {
+  #backUpChecked(
+    volume: VolumeRow,
+    batch: Batch | undefined,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
+    // A repetition does not wait for the batch.
+    const batches = [batch];
     const take = async (): Promise<BackupResult & Pick<Taken, 'snapshot'>> => {
-      const result = await this.#backUp(volumeRow(this.#view, volume.id) ?? volume, signal);
+      const result = await this.#backUp(
+        volumeRow(this.#view, volume.id) ?? volume,
+        batches.pop(),
+        signal,
+      );
       return { ...result, snapshot: result.snapshots[0]?.id ?? '' };
     };
     return this.#parts.checks.checked(volume.id, take, signal);
   }
 
-  async #backUp(volume: VolumeRow, signal: AbortSignal): Promise<BackupResult> {
+  async #backUp(
+    volume: VolumeRow,
+    shared: Batch | undefined,
+    signal: AbortSignal,
+  ): Promise<BackupResult> {
     const begun = activeOperation(volume);
     if (begun !== undefined) return await this.#awaitOperation(volume.id, begun.id, signal);
     const vanished = whichVanished(this.#view, [volume]);
@@ -120,28 +138,34 @@ export class VolumeBackups {
     const [source] = backupSources(this.#view).get(volume.id) ?? [];
     if (source?.mode === 'stop')
       return await this.#awaitOperation(volume.id, await this.#begin(volume.id, signal), signal);
-    const job =
-      source?.mode === 'command'
-        ? commandJob(this.#view, volume, source)
-        : { pass: BackupPass.passPause };
-    return await this.#pass(volume, job, signal);
+    if (source?.mode === 'command')
+      return await this.#pass(volume, commandJob(this.#view, volume, source), signal);
+    if (activeStandby(volume) === undefined)
+      return await this.#pass(volume, { pass: BackupPass.passPause }, signal);
+    const batch = shared ?? { batchId: volume.id, batchSize: 1 };
+    return await backUpPair(
+      this.#parts,
+      { volume, batch, pass: (node, fields, inner) => this.#pass(volume, fields, inner, node) },
+      signal,
+    );
   }
 
   #pass(
     volume: VolumeRow,
     fields: Partial<BackUpVolumeJob>,
     signal: AbortSignal,
+    node: JobNode = volume.home,
   ): Promise<BackupResult> {
     const { id: name, home } = volume;
     const { lineage, generation, hadData } = home;
     const [series, isManual] = [seriesOf(volume), this.#isManual(volume)];
     const job = { name, lineage, generation, hadData, series, isManual, ...fields };
-    const jobs = NodeJobs.ofVolume(this.#parts, home, name);
+    const jobs = NodeJobs.ofVolume(this.#parts, node, name);
     const withoutParent = distrustsParent(volume.backups);
     return jobs.run(
       (client) => client.backUp({ ...job, withoutParent }, signal),
       signal,
-      retryForMs,
+      node === home ? retryForMs : 0,
     );
   }
 

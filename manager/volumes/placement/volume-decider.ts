@@ -31,6 +31,7 @@ import { planEviction } from './eviction.ts';
 import { planFailover } from './failover.ts';
 import { dataChange, hasVanished } from '../rules/vanished.ts';
 import { isPaired } from '../rules/standby/pairs.ts';
+import { setPlainHome } from '../rules/standby/lost.ts';
 
 const volumePrefix = 'volume/';
 const servicePrefix = serviceKey('');
@@ -148,7 +149,8 @@ function followNewest(view: StoreView, volume: VolumeRow, now: DecideTime): Draf
   const newer = newerCopy(view, volume);
   if (newer?.copy.foreignContainer !== '') return undefined;
   const [{ id: name }, { node }] = [volume, newer];
-  const ops = [setHome(view, name, node, now.clusterMs)];
+  const endsPair = volume.home.standby !== undefined && !newer.copy.isPair;
+  const ops = [(endsPair ? setPlainHome : setHome)(view, name, node, now.clusterMs)];
   const operation = activeOperation(volume);
   if (operation !== undefined) {
     const state = VolumeOperationState.operationFailed;

@@ -16,6 +16,7 @@ import {
 import { needsHome, usesOfTask } from './mounts.ts';
 import { isHostPath } from './policy.ts';
 import { possibleUsers } from './users.ts';
+import { strayImages } from './standby/stray.ts';
 
 /** Where a volume without a home gets one. */
 export type Adoption =
@@ -54,6 +55,9 @@ export function adoptionOf(view: StoreView, name: string): Adoption {
     return { kind: 'choose', why: `has a copy on ${namesOf(absent)}, which cannot be reached` };
   const filled = holders.filter(({ hasData }) => hasData);
   const [only] = filled;
+  const images = only === undefined ? strayImages(view, name) : [];
+  if (images.length > 0)
+    return { kind: 'choose', why: `has the data of a former standby on ${namesOf(images)}` };
   if (only === undefined)
     return { kind: 'new', preferred: holders.length === 1 ? holders[0]?.node : undefined };
   if (filled.length > 1) return { kind: 'choose', why: `has data on ${namesOf(filled)}` };
@@ -89,10 +93,14 @@ export function twinsOfLostHome(view: StoreView, volume: VolumeRow): readonly Re
   );
 }
 
-/** Only a promotion gives a volume with a standby another home, so no other node's copy counts for it. */
+/** Only a promotion gives a pair another home. A plain copy of a later generation shows that the pair has ended. */
 function liveCopies(view: StoreView, { id, home }: VolumeRow): readonly ReportedCopy[] {
   return copiesOf(view, id)
-    .filter(({ node }) => home.standby === undefined || node.id === home.nodeId)
+    .filter((one) =>
+      one.copy.isPair
+        ? home.standby !== undefined && one.node.id === home.nodeId
+        : home.standby === undefined || generationOf(one) > home.generation,
+    )
     .filter(({ copy: { record } }) => record?.lineage === home.lineage && isLive(record));
 }
 
@@ -144,7 +152,7 @@ function withoutSuperseded(holders: readonly Holder[]): readonly Holder[] {
   );
 }
 
-function namesOf(holders: readonly Holder[]): string {
+function namesOf(holders: readonly Pick<Holder, 'node'>[]): string {
   return holders
     .map(({ node }) => nodeName(node))
     .toSorted()

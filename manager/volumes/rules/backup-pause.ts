@@ -5,6 +5,7 @@ const purposes = {
   clone: 'to clone the files',
   copy: 'to update a local copy',
   upload: 'to upload the changed files',
+  standby: 'to take a snapshot on the standby',
 } as const;
 
 export function describePause({ durationMs, method, reason }: BackupPause): BackupPauseInfo {
@@ -15,6 +16,7 @@ export function describePause({ durationMs, method, reason }: BackupPause): Back
 }
 
 function methodName(method: PauseMethod): BackupPauseInfo['Method'] {
+  if (method === PauseMethod.pauseStandby) return 'standby';
   if (method === PauseMethod.pauseClone) return 'clone';
   return method === PauseMethod.pauseCopy ? 'copy' : 'upload';
 }

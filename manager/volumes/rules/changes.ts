@@ -76,6 +76,7 @@ export function plainHome(
     lineage,
     sinceMs: before?.nodeId === node.id ? before.sinceMs : clusterMs,
     established: copy !== undefined,
+    givenUpCopyIds: before?.givenUpCopyIds ?? [],
     staleCopyIds: before?.staleCopyIds ?? [],
     discardedCopyIds: before?.discardedCopyIds ?? [],
   });

@@ -37,6 +37,9 @@ import { awaitsRestore, restoreGap, successorOf, unrestored } from './unrestored
 import { lostBackupNote } from './lost-backup.ts';
 import { pairHold } from './standby/hold.ts';
 import { isPaired } from './standby/pairs.ts';
+import { survivorOf } from './standby/lost.ts';
+import { isOnlyInImages } from './standby/stray.ts';
+import { hasSurvivingImage, strayHold } from './standby/stray-hold.ts';
 
 /** Why a volume keeps a task from running. */
 export interface VolumeHold {
@@ -96,6 +99,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
   const ofRestore = clusterRestoreHold(view, row);
   if (ofRestore !== undefined) return ofRestore;
   if (row.home.nodeId === '') return unrestoredHold(row);
+  if (isOnlyInImages(view, row)) return operationHold(view, row) ?? strayHold(view, row);
   if (isPaired(row)) return pairHold(view, row);
   if (node === undefined) return hold('which was removed', `join ${name} again`);
   if (node.status.state !== NodeState.nodeReady) {
@@ -151,7 +155,8 @@ function clusterRestoreHold(view: StoreView, row: VolumeRow): VolumeHold | undef
   const entry = unrestored(view, row);
   if (entry === undefined) return undefined;
   if (activeOperation(row) !== undefined) return operationHold(view, row);
-  if (twinsOfLostHome(view, row).length > 0) return undefined;
+  if (twinsOfLostHome(view, row).length > 0 || survivorOf(view, row)) return undefined;
+  if (hasSurvivingImage(view, row)) return strayHold(view, row);
   const dump = pendingDumpOf(view, row.id);
   if (dump !== undefined) {
     const stuck = dumpGap(view, dump);

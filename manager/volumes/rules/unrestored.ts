@@ -10,6 +10,7 @@ import { newerCopy, twinsOfLostHome } from './adoption.ts';
 import { failureCode, activeOperation } from './changes.ts';
 import { homeNode, isReporting } from './copies.ts';
 import { describeVolume, isHostPath } from './policy.ts';
+import { hasSurvivingImage } from './standby/stray-hold.ts';
 
 /** A restart of a node's daemon or an outage of the storage fails an attempt too. */
 export const attemptsMax = 4;
@@ -34,6 +35,7 @@ export function awaitsRestore(view: StoreView, row: VolumeRow): boolean {
   const entry = isRestoring(view) ? unrestored(view, row) : undefined;
   if (entry === undefined || activeOperation(row) !== undefined) return false;
   if (newerCopy(view, row) !== undefined || twinsOfLostHome(view, row).length > 0) return false;
+  if (hasSurvivingImage(view, row)) return false;
   if (entry.attempts === 0) return entry.wasEmpty || isRestorable(entry);
   const { operation } = row;
   return (

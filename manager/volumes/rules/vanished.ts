@@ -19,6 +19,7 @@ import { describeVolume } from './policy.ts';
 import { isBound } from './mounts.ts';
 import { slotsBoundTo, slotsUsing } from './users.ts';
 import { isPaired, pairReportOf } from './standby/pairs.ts';
+import { allGivenUp, isOnlyInImages } from './standby/stray.ts';
 
 /** Host paths that a reboot may clear. */
 export const temporaryPath: RegExp = /^\/(?:tmp|dev\/shm)(?:\/|$)/;
@@ -26,6 +27,7 @@ const notVanished = { vanishedAtMs: 0, vanishedUnused: false };
 
 /** True from the node's report on, before the row records it. */
 export function hasVanished(view: StoreView, row: VolumeRow): boolean {
+  if (isOnlyInImages(view, row)) return true;
   if (!row.home.hadData) return false;
   if (row.home.vanishedAtMs > 0) return true;
   const node = homeNode(view, row);
@@ -58,6 +60,7 @@ export function dataChange(
   clusterMs: number,
 ): { readonly action: string; readonly home: VolumeHome } | undefined {
   if (!hasFeature(view, 'vanishedData') || activeOperation(row) !== undefined) return undefined;
+  if (isOnlyInImages(view, row)) return undefined;
   const { id, home } = row;
   const copy = copyOn(homeNode(view, row), id);
   if (home.vanishedAtMs > 0) {
@@ -111,7 +114,14 @@ export function giveUpData(
 ): { readonly reads: readonly Read[]; readonly ops: readonly Op[] } {
   const series = beginSeries(view, id, view.clusterMs);
   const risks = endAcceptances(view, id);
-  const next = { ...home, ...notVanished, hadData: false, generation: home.generation + 1 };
+  const givenUpCopyIds = home.standby ? home.givenUpCopyIds : allGivenUp(view, id);
+  const next = {
+    ...home,
+    ...notVanished,
+    givenUpCopyIds,
+    hadData: false,
+    generation: home.generation + 1,
+  };
   return {
     reads: [...readVolume(view, id), ...series.reads, ...risks.reads],
     ops: [putHome(id, next), ...series.ops, ...risks.ops],

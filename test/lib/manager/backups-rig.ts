@@ -24,7 +24,14 @@ import { VirtualClock } from '../fakes/virtual-clock.ts';
 export const admin = { ...context, role: 'admin' };
 export const operator = { ...context, role: 'operator' };
 
-const passNames = ['pause', 'warm', 'stopped', 'command'];
+const passNames = {
+  0: 'pause',
+  1: 'warm',
+  2: 'stopped',
+  3: 'command',
+  330: 'flush',
+  331: 'standby',
+};
 
 /** Housekeeping is `forget` with a retention, and else `prune`, which only the hooks see. */
 function stepOf({ kind, value }) {
@@ -196,6 +203,7 @@ export class BackupsRig extends HomesRig {
     if (kind === 'check' || kind === 'backUp') this.repositories.set(location, stored);
     if (kind === 'inspect') return { inspection: fakeInspection(stored, value) };
     if (kind !== 'backUp' && kind !== 'storeFile') return { snapshots: stored.snapshots };
+    if (value.pass === BackupPass.passFlush) return { ...this.reported, repositoryId: 'repo' };
     if (value.pass === BackupPass.passWarm) return { warmSnapshotId: 'warm' };
     const snapshot = newBackupSnapshot({
       id: `${stored.snapshots.length + 1}`.padEnd(64, 'a'),

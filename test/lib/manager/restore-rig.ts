@@ -14,7 +14,6 @@ import {
   activeOperation,
   failOperation,
   putOperation,
-  setHome,
 } from '../../../manager/volumes/rules/changes.ts';
 import { volumeRow } from '../../../manager/volumes/rules/users.ts';
 import { createOp } from '../../../manager/store/ops.ts';
@@ -40,6 +39,7 @@ import {
 import { VirtualClock } from '../fakes/virtual-clock.ts';
 import { volumeSpec } from './homes-rig.ts';
 import { ReleasesRig } from './releases-rig.ts';
+import { setPlainHome } from '../../../manager/volumes/rules/standby/lost.ts';
 
 const { signal } = new AbortController();
 const storage = { location: '/moved', masterPassword: 'pw', environment: new Map() };
@@ -204,7 +204,10 @@ export class RestoreRig extends ReleasesRig {
     const done = { ...row.operation, state: VolumeOperationState.operationDone };
     const ops = error
       ? failOperation(this.view, row, { code: operationErrorCode(error), error }, wallMs)
-      : [putOperation(name, done), setHome(this.view, name, this.view.node(done.toNodeId), wallMs)];
+      : [
+          putOperation(name, done),
+          setPlainHome(this.view, name, this.view.node(done.toNodeId), wallMs),
+        ];
     this.fixture.change({ ops });
     await this.pass();
   }

@@ -3,6 +3,7 @@ import type { Log } from '../../../common/ports/log.ts';
 import type { ByteStream, StreamHandler } from '../../../common/ports/streams.ts';
 import { isShoalError, ShoalError } from '../../../common/pure/errors.ts';
 import {
+  BackupPass,
   decodeBackupJob,
   encodeBackupResult,
   newBackupResult,
@@ -29,6 +30,7 @@ import {
 import { VolumeArchives } from './volume-archives.ts';
 import { VolumeBackup, type VolumeBackupParts } from './volume-backup.ts';
 import { VolumeRestore } from './volume-restore.ts';
+import { StandbyBackup } from './standby-backup.ts';
 
 const engineRetryMs = 2000;
 const sweepMs = 300_000;
@@ -46,6 +48,7 @@ export class BackupServer implements StreamHandler {
   readonly #parts: BackupServerParts;
   readonly #housekeeper: Housekeeper;
   readonly #backup: VolumeBackup;
+  readonly #standby: StandbyBackup;
   readonly #restore: VolumeRestore;
   readonly #archives: VolumeArchives;
 
@@ -53,12 +56,14 @@ export class BackupServer implements StreamHandler {
     this.#parts = parts;
     this.#housekeeper = new Housekeeper(parts);
     this.#backup = new VolumeBackup(parts);
+    this.#standby = new StandbyBackup(parts);
     this.#restore = new VolumeRestore(parts);
     this.#archives = new VolumeArchives(parts);
   }
 
   /** Ends the pauses of an earlier daemon, and cleans up after its restores. */
   async cleanUp(signal: AbortSignal): Promise<void> {
+    await this.#removeSnapshots(signal);
     await this.#withEngine(() => this.#parts.containers.resumeLeftovers(signal), signal);
     await this.#withEngine(() => this.#parts.shadows.removeLeftovers(), signal);
     await this.#removeLeftovers(signal);
@@ -68,8 +73,13 @@ export class BackupServer implements StreamHandler {
   async sweep(signal: AbortSignal): Promise<void> {
     for (;;) {
       await this.#parts.clock.sleep(sweepMs, signal);
+      await this.#removeSnapshots(signal);
       await this.#removeLeftovers(signal);
     }
+  }
+
+  async #removeSnapshots(signal: AbortSignal): Promise<void> {
+    await this.#withEngine(async () => this.#parts.copySnapshots?.removeLeftovers(), signal);
   }
 
   async #removeLeftovers(signal: AbortSignal): Promise<void> {
@@ -88,7 +98,9 @@ export class BackupServer implements StreamHandler {
       : this.#run(access, job, stream));
     if (result === undefined) return;
     const hasStored = ['backUp', 'storeFile'].includes(job.kind) && result.snapshots.length > 0;
-    const storageHost = hasStored ? await this.#parts.storageHostOf(access.location) : '';
+    const storageHost = hasStored
+      ? await this.#parts.storageHostOf(access.location)
+      : result.storageHost;
     await stream.write(encodeBackupResult({ ...result, storageHost }));
   }
 
@@ -122,7 +134,11 @@ export class BackupServer implements StreamHandler {
       case 'list':
         return await list(repository, signal);
       case 'backUp':
-        return await this.#backup.run(repository, job.value, signal);
+        return await (job.value.pass === BackupPass.passStandby ? this.#standby : this.#backup).run(
+          access,
+          job.value,
+          signal,
+        );
       case 'forget':
       case 'housekeeping': {
         const timed = {

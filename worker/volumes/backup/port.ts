@@ -3,6 +3,8 @@ import type { HostVolume } from '../../../proto/ports/volume-host.ts';
 import type { ResticRepository } from '../../../proto/gen/backups.ts';
 import type { RepositoryChecker } from './check-port.ts';
 import type { ShadowCopies } from './shadow-port.ts';
+import type { CopySnapshots } from '../../../proto/ports/copy-snapshots.ts';
+import type { PairSpace } from '../../../common/pure/pair-space.ts';
 
 export interface BackupPorts {
   /** Nothing is contacted until a method of the result is called. */
@@ -16,6 +18,8 @@ export interface BackupPorts {
   readonly files: BackupFiles;
   readonly archives: Archives;
   readonly shadows: ShadowCopies;
+  /** Absent on a node that holds no standbys. */
+  readonly copySnapshots?: CopySnapshots | undefined;
   readonly paths: PathFiles;
   /** Runs `sh -c command` in a container. Throws unless it has read all of `input` and exited with 0. */
   readonly feed: (feeding: Feeding, signal: AbortSignal) => Promise<void>;
@@ -159,6 +163,8 @@ export interface StagedRestore {
 export interface BackupFiles {
   /** Creates an empty directory as the only entry of `target`. */
   fillEmpty(target: string): Promise<void>;
+  /** Measures the file system that holds the volume. */
+  space(volume: HostVolume): Promise<PairSpace>;
   /** Gives each file whose ctime is at least `sinceMs` a new one, and returns false if it may have missed any. */
   renewChangeTimes(volume: HostVolume, sinceMs: number, signal: AbortSignal): Promise<boolean>;
   /** Also after its swap, until `discard`. */

@@ -2,6 +2,11 @@
 import type { StoredSnapshot } from './port.ts';
 
 const manualTag = 'manual';
+/**
+ * The snapshot was read from a standby's disk, which gets a file's data and its timestamps at
+ * different times. Equal timestamps then prove nothing, so it has no parent and is none.
+ */
+export const standbyTag = 'standby';
 /** The most that one gap between snapshots adds to `elapsed`, and so the most that a jump of the clock does. */
 const stepMaxMs = 172_800_000;
 

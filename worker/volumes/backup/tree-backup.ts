@@ -14,7 +14,7 @@ import type { Hold, LocalCopies } from '../local-copies.ts';
 import { isWorthCopying, pauseLimitMs } from './pause-plan.ts';
 import type { BackupPorts, Repository, SavedSnapshot, TreeSource } from './port.ts';
 import type { ShadowCopy, TreeSurvey } from './shadow-port.ts';
-import { manualTags } from './snapshot-tags.ts';
+import { manualTags, standbyTag } from './snapshot-tags.ts';
 import {
   commitSnapshot,
   factOf,
@@ -44,6 +44,15 @@ export interface BackupRun {
   readonly hold: Hold;
 }
 
+export async function treeTags(
+  { host }: LocalCopies,
+  job: BackUpVolumeJob,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { idMapping } = await host.storage(signal);
+  return [...factTags('ids', idMapping), ...factTags('series', job.series), ...manualTags(job)];
+}
+
 /** One job that backs up a volume's files, from a shadow copy or in two passes over the volume itself. */
 export class TreeBackup {
   readonly #parts: TreeBackupParts;
@@ -68,7 +77,9 @@ export class TreeBackup {
     const signal = this.#signal;
     const all = await openOrCreate(repository, signal);
     // A pending snapshot of an earlier run may have missed writes through `mmap`, so it is no parent.
-    const parents = validOnly(job.withoutParent ? [] : all);
+    const parents = validOnly(job.withoutParent ? [] : all).filter(
+      ({ tags }) => !tags.includes(standbyTag),
+    );
     const lastId = parents.findLast((each) => factOf(each, 'file') === '')?.id ?? '';
     if (job.pass === BackupPass.passWarm)
       return newBackupResult({ warmSnapshotId: await this.#warmPass(lastId) });
@@ -83,12 +94,7 @@ export class TreeBackup {
   }
 
   async #commit(job: BackUpVolumeJob, save: () => Promise<SavedSnapshot>): Promise<BackupSnapshot> {
-    const { idMapping } = await this.#parts.copies.host.storage(this.#signal);
-    const tags = [
-      ...factTags('ids', idMapping),
-      ...factTags('series', job.series),
-      ...manualTags(job),
-    ];
+    const tags = await treeTags(this.#parts.copies, job, this.#signal);
     try {
       const snapshot = await commitSnapshot(this.#run.repository, tags, this.#signal, save);
       await this.#shadow?.remember(snapshot.id);

@@ -13,12 +13,15 @@ import { usedBy, type LocalCopies } from '../local-copies.ts';
 import { isHostPath } from '../users.ts';
 import { noSnapshot, type BackupPorts } from './port.ts';
 import { requireEmpty } from './volume-restore.ts';
+import { fillWithin, requirePair, whileItFits } from './pair-filling.ts';
+import type { Clock } from '../../../common/ports/clock.ts';
 
 /** Marks an engine volume that an import has created, so that it goes again if the import breaks off. */
 const createdLabel = 'shoal.created-by-import';
 
 interface VolumeArchivesParts extends Pick<BackupPorts, 'files' | 'archives'> {
   readonly copies: LocalCopies;
+  readonly clock: Clock;
 }
 
 /** The node's side of imports and exports. An import only stages its files: `VolumeRestore` swaps them in. */
@@ -32,17 +35,21 @@ export class VolumeArchives {
   /** Returns what `Archives.unpack` does. */
   stage(job: ImportVolumeJob, stream: ByteStream): Promise<string> {
     const { copies, files, archives } = this.#parts;
-    const { name, operationId, keepsPrivileges } = job;
+    const { name, operationId, keepsPrivileges, sizeBytes } = job;
     const options = { activity: 'importing', preempt: false };
     return copies.hold(name, options, stream.signal, async ({ signal }) => {
       await this.#prepare(job, signal);
       const labels = { ...Object.fromEntries(job.labels), [createdLabel]: 'true' };
       const volume = await copies.host.create(name, labels, signal);
       try {
+        requirePair(volume, job);
+        const archive = whileItFits(this.#parts, volume, piecesOf(stream));
         let onlyDirectory = '';
         await files.stage(volume, { operationId, snapshotId: noSnapshot }, async (target) => {
-          const unpacking = { volume, target, keepsPrivileges, archive: piecesOf(stream) };
-          onlyDirectory = await archives.unpack(unpacking, signal);
+          const unpacking = { volume, target, keepsPrivileges, archive };
+          await fillWithin(this.#parts, { volume, sizeBytes }, signal, async (inner) => {
+            onlyDirectory = await archives.unpack(unpacking, inner);
+          });
         });
         signal.throwIfAborted();
         return onlyDirectory;
@@ -96,18 +103,19 @@ export class VolumeArchives {
   }
 
   async #prepare(
-    { name, onlyEmpty, sizeBytes }: ImportVolumeJob,
+    { name, onlyEmpty, sizeBytes, pairId }: ImportVolumeJob,
     signal: AbortSignal,
   ): Promise<void> {
     const { copies, files } = this.#parts;
     if (isHostPath(name)) throw lastingRefusal('Shoal never overwrites a host path');
     const existing = await copies.host.find(name, signal);
+    requirePair(existing, { name, pairId });
     if (existing !== undefined) await files.discard(existing);
     if (onlyEmpty) await requireEmpty(copies, name, signal);
     const foreign = await copies.foreignUser(name, signal);
     if (foreign !== undefined) throw usedBy(name, foreign);
     const { freeBytes } = await copies.host.storage(signal);
-    if (sizeBytes > freeBytes)
+    if (sizeBytes > freeBytes && existing?.pairId === undefined)
       throw new ShoalError(
         'diskFull',
         `the import needs ${humanBytes(sizeBytes)} beside the volume's current content, and the node has ${humanBytes(freeBytes)} free`,

@@ -5,10 +5,11 @@ import {
   newBackupResult,
   type BackupResult,
   type BackUpVolumeJob,
+  type ResticRepository,
 } from '../../../proto/gen/backups.ts';
 import { isLiveAt } from '../local-copies.ts';
 import { isHostPath } from '../users.ts';
-import type { BackupPorts, Repository } from './port.ts';
+import type { BackupPorts } from './port.ts';
 import { manualTags } from './snapshot-tags.ts';
 import { factTags, openOrCreate, storeFile } from './snapshots.ts';
 import { TreeBackup, type BackupRun } from './tree-backup.ts';
@@ -29,7 +30,7 @@ export class VolumeBackup {
     this.#writers = new VolumeWriters(parts);
   }
 
-  run(repository: Repository, job: BackUpVolumeJob, signal: AbortSignal): Promise<BackupResult> {
+  run(access: ResticRepository, job: BackUpVolumeJob, signal: AbortSignal): Promise<BackupResult> {
     const { copies, files } = this.#parts;
     const options = { activity: 'backing up', preempt: false };
     return copies.hold(job.name, options, signal, async (hold) => {
@@ -39,11 +40,28 @@ export class VolumeBackup {
       // Throws for an outdated home. A copy that is not marked yet may be backed up.
       isLiveAt(volume, job);
       if (!isHostPath(job.name)) await files.settle(volume);
-      const run = { repository, volume, hold };
+      const run = { repository: this.#parts.repository(access), volume, hold };
+      if (job.pass === BackupPass.passFlush) return await this.#flush(access, run);
       return await (job.pass === BackupPass.passCommand
         ? this.#storeOutput(run, job)
         : new TreeBackup({ ...this.#parts, writers: this.#writers }, run).store(job));
     });
+  }
+
+  /** The standby lacks what is only in the home's page cache. */
+  async #flush(
+    access: ResticRepository,
+    { repository, volume, hold: { signal } }: BackupRun,
+  ): Promise<BackupResult> {
+    const { checker, copies, storageHostOf } = this.#parts;
+    let repositoryId = await checker(access).identify(signal);
+    if (repositoryId === '') {
+      await openOrCreate(repository, signal);
+      repositoryId = await checker(access).identify(signal);
+    }
+    const storageHost = await storageHostOf(access.location);
+    await copies.host.flush(volume, signal);
+    return newBackupResult({ repositoryId, storageHost });
   }
 
   async #storeOutput(

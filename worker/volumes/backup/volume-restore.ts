@@ -8,6 +8,7 @@ import { isHostPath } from '../users.ts';
 import type { BackupFiles, PathFiles, Repository, StoredSnapshot } from './port.ts';
 import { asTagValue, describeSnapshot, factOf, findSnapshot, validTag } from './snapshots.ts';
 import { RestoreSpace } from './restore-space.ts';
+import { fillWithin, requirePair } from './pair-filling.ts';
 
 /** A staged tree that no swap has claimed for this long belongs to an operation whose end the node has missed. */
 const abandonedMs = 1_800_000;
@@ -60,14 +61,20 @@ export class VolumeRestore {
       const snapshot = await readSnapshot(repository, job.snapshot, signal);
       if (existing !== undefined) await files.discard(existing);
       if (!job.asEmpty) await this.#checkFits(snapshot, signal);
-      using _ = await this.#space.reserve(describeSnapshot(snapshot).sizeBytes, signal);
+      const { sizeBytes } = describeSnapshot(snapshot);
+      using _ =
+        existing?.pairId === undefined ? await this.#space.reserve(sizeBytes, signal) : undefined;
       const volume = existing ?? (await this.#create(job, signal));
       // A swap marks a stale copy as incoming, so the mark says nothing after an earlier attempt.
       const replacesPartial =
         job.recover && staged === undefined && volume.record?.state === CopyState.copyIncoming;
       const restore = { operationId: job.operationId, snapshotId: snapshot.id, replacesPartial };
       await files.stage(volume, restore, (target) =>
-        job.asEmpty ? files.fillEmpty(target) : repository.restore(snapshot.id, target, signal),
+        job.asEmpty
+          ? files.fillEmpty(target)
+          : fillWithin(this.#parts, { volume, sizeBytes }, signal, (inner) =>
+              repository.restore(snapshot.id, target, inner),
+            ),
       );
       return describeSnapshot(snapshot);
     });
@@ -187,6 +194,7 @@ export class VolumeRestore {
         `Shoal never overwrites a host path, so ${name} has no replaced content`,
       );
     const volume = await this.#parts.copies.host.find(name, signal);
+    requirePair(volume, job);
     if (volume?.record === undefined) return volume;
     const isRelated = volume.record.lineage === lineage;
     if (isRelated && volume.record.generation > generation)

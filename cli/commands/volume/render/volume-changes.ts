@@ -71,17 +71,18 @@ export function removalConsequences(
 
 /** What `volume adopt` or `volume recover` is about to do, with the age of the data that will count. */
 export function homeConsequences(
-  { Volume: volume, NodeID, Node, Tied, Shipped }: HomeChange,
+  { Volume: volume, NodeID, Node, Tied, Shipped, Standby }: HomeChange,
   { from, nowMs }: { readonly from: 'stale' | 'empty' | undefined; readonly nowMs: number },
 ): readonly string[] {
   const { Name, Home, Copies, Services, Operation } = volume;
   const chosen = Copies.find((copy) => copy.NodeID === NodeID);
-  const others = Copies.filter((copy) => copy !== chosen && copy.State !== 'partial').map(
-    (copy) => {
-      const newer = changedMs(copy) > changedMs(chosen) ? ': newer than the chosen copy' : '';
-      return `${copy.Node} (${copy.State}, ${copyFacts(copy, nowMs)})${newer}`;
-    },
-  );
+  const twinId = Standby?.HasCopy === true ? Standby.NodeID : undefined;
+  const others = Copies.filter(
+    (copy) => copy !== chosen && copy.NodeID !== twinId && copy.State !== 'partial',
+  ).map((copy) => {
+    const newer = changedMs(copy) > changedMs(chosen) ? ': newer than the chosen copy' : '';
+    return `${copy.Node} (${copy.State}, ${copyFacts(copy, nowMs)})${newer}`;
+  });
   const lines = [
     Home &&
       Home.State !== 'ready' &&
@@ -92,6 +93,13 @@ export function homeConsequences(
     chosen?.State === 'stale' &&
       from !== 'empty' &&
       'Every write since that copy was left behind is given up.',
+    Standby &&
+      (Standby.HasCopy
+        ? `${Standby.Node} has the other copy of that standby. The newer of the two counts, and updates the other.`
+        : `${Standby.Node} gets a new standby. Any write that only another copy has is given up.`),
+    volume.Standby &&
+      !Standby &&
+      'The standby is given up. What is left of its two copies is kept as diverged.',
     ...section('These copies are given up, but not deleted:', others),
     isOperating(volume) && `The running ${Operation?.Kind ?? ''} is cancelled.`,
     Services.length > 0 && Home?.NodeID !== NodeID && `Affected services: ${Services.join(', ')}.`,

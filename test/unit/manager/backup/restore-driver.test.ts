@@ -13,6 +13,7 @@ import {
 } from '../../../../proto/gen/specs.ts';
 import { volumeSpec } from '../../../lib/manager/homes-rig.ts';
 import { RestoreRig } from '../../../lib/manager/restore-rig.ts';
+import { givePairs } from '../../../lib/manager/give-pairs.ts';
 
 const db = { volumes: ['data'], on: 'node.hostname==n2' };
 const after = (name, condition) => ({ depends_on: { [name]: { condition, required: true } } });
@@ -288,3 +289,30 @@ test.for([
     expect((await rig.progress())['service writer']).toBe('done: running');
   },
 );
+
+test.each([false, true])(
+  'a pair comes back as a plain volume on one machine (rehearsal: %s)',
+  async (rehearse) => {
+    const rig = await backedUp();
+    givePairs(rig, ['data'], { nodeId: 'n1' });
+    await rig.backUpState();
+    expect((await rig.planRestore({ rehearse })).Warnings.join()).toMatch(
+      /(no|without its) standby/,
+    );
+    await rig.restore({ rehearse });
+    await rig.end('data');
+    expect(rig.volume('data').home).toMatchObject({ nodeId: 'new', standby: undefined });
+    expect(rig.started).toEqual(['db db:1']);
+  },
+);
+
+test('a standby that has survived goes before the snapshot, but not by itself', async () => {
+  const rig = await backedUp();
+  rig.join('n3');
+  givePairs(rig, ['data'], { nodeId: 'n3' });
+  await rig.restore({ nodes: 2 });
+  rig.nodeState('n3', NodeState.nodeReady);
+  await rig.pass();
+  expect([rig.restoring(), rig.started]).toEqual([[], []]);
+  expect((await rig.progress())['volume data']).toContain('standby promote data n3');
+});

@@ -1,4 +1,13 @@
-import { chmod, lstat, mkdir, readdir, readFile, rename, writeFile } from 'node:fs/promises';
+import {
+  chmod,
+  lstat,
+  mkdir,
+  readdir,
+  readFile,
+  rename,
+  statfs,
+  writeFile,
+} from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { member } from '../../../../common/platform/engine/parse.ts';
 import { syncDirectory } from '../../../../common/platform/host-files.ts';
@@ -10,6 +19,7 @@ import { noSnapshot, type BackupFiles, type StagedRestore } from '../../backup/p
 import { explained, unless } from '../file-errors.ts';
 import { hasNoEntry } from '../engine-volume-host.ts';
 import { replacedIds, replacedPath } from '../replaced-trees.ts';
+import type { PairSpace } from '../../../../common/pure/pair-space.ts';
 
 const renewAttempts = 3;
 
@@ -53,6 +63,16 @@ export class HostBackupFiles implements BackupFiles {
   async fillEmpty(target: string): Promise<void> {
     await mkdir(join(target, 'empty'));
     await chmod(join(target, 'empty'), 0o755);
+  }
+
+  async space({ name, directory }: HostVolume): Promise<PairSpace> {
+    const { bsize, blocks, bavail, files, ffree } = await explained(
+      `read volume ${name}`,
+      statfs(directory),
+    );
+    // Many small files use up the inodes first.
+    const freeBlocks = files === 0 ? bavail : Math.min(bavail, (blocks * ffree) / files);
+    return { sizeBytes: blocks * bsize, freeBytes: freeBlocks * bsize };
   }
 
   async renewChangeTimes(

@@ -157,8 +157,11 @@ export class ResticChecker implements RepositoryChecker {
     volume: HostVolume | undefined,
     signal: AbortSignal,
   ): Promise<TreeDifference | undefined> {
-    // The disk of the volumes is the one that a real restore needs. The parent of a host path is the user's.
-    const parent = volume && !isHostPath(volume.name) ? dirname(volume.directory) : undefined;
+    // The disk of the volumes is the one that a real restore needs. The parent of a host path is the user's, and a pair has a fixed size.
+    const parent =
+      volume && !isHostPath(volume.name) && volume.pairId === undefined
+        ? dirname(volume.directory)
+        : undefined;
     await using scratch = await this.#parts.scratch.take(sizeBytes, parent);
     const [target, cache] = [join(scratch.path, 'files'), join(scratch.path, 'cache')];
     await restoreSnapshot(

@@ -18,8 +18,9 @@ const listingAgeMaxMs = 40 * 86_400_000;
 
 /**
  * Each copy has an entry in the daemon's directory `shadows`, where the next daemon finds it. That
- * entry holds the copy of a host path. For a volume it is a link to a directory beside `_data`,
- * because reflinks work only within one file system.
+ * entry holds the copy of a host path, or of a pair, whose file system has a fixed size. For any
+ * other volume it is a link to a directory beside `_data`, because reflinks work only within one
+ * file system.
  */
 export class HostShadowCopies implements ShadowCopies {
   readonly #entries: string;
@@ -51,11 +52,12 @@ export class HostShadowCopies implements ShadowCopies {
     return this.#cleaned;
   }
 
-  async #open({ name, directory }: HostVolume, signal: AbortSignal): Promise<ShadowCopy> {
+  async #open({ name, directory, pairId }: HostVolume, signal: AbortSignal): Promise<ShadowCopy> {
     const key = hash('sha256', name);
     await mkdir(this.#entries, { recursive: true, mode: 0o700 });
     const entry = join(await realpath(this.#entries), key);
-    const work = isHostPath(name) ? entry : join(dirname(directory), workName);
+    const work =
+      isHostPath(name) || pairId !== undefined ? entry : join(dirname(directory), workName);
     const source = await realpath(directory);
     await checkSource(source, work);
     const remove = async (): Promise<void> => {

@@ -49,7 +49,10 @@ export class ShadowSpace {
 }
 
 /** What is free beyond the reserve. */
-async function spareAt({ work, isClone }: Place): Promise<Record<'bytes' | 'inodes', number>> {
+export async function spareAt({
+  work,
+  isClone,
+}: Place): Promise<Record<'bytes' | 'inodes', number>> {
   const { bsize, blocks, bfree, bavail, files, ffree } = await statfs(work);
   const share = isClone ? reserveShare.clone : reserveShare.copy;
   const reserve = Math.max(reserveBytesMin, (blocks - bfree + bavail) * bsize * share);

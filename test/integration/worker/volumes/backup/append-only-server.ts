@@ -1,33 +1,11 @@
 import { once } from 'node:events';
-import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
-import { buffer } from 'node:stream/consumers';
 import { onTestFinished } from 'vitest';
+import { restServer } from '../../../lib/rest-server.ts';
 
 /** Serves restic's REST protocol from memory until the test ends, and deletes only locks. Returns the location, and logs to `requests`. */
 export async function startAppendOnlyServer(requests: string[] = []): Promise<string> {
-  const files = new Map<string, Buffer>();
-  const serve = async (request: IncomingMessage, response: ServerResponse): Promise<unknown> => {
-    const [path = ''] = (request.url ?? '').split('?');
-    requests.push(`${request.method} ${path}`);
-    if (request.method === 'POST') {
-      files.set(path, await buffer(request));
-      return response.end();
-    }
-    if (request.method === 'DELETE')
-      return response.writeHead(path.startsWith('/locks/') && files.delete(path) ? 200 : 403).end();
-    if (path.endsWith('/')) {
-      const names = [...files.keys()].filter((name) => name.startsWith(path) && name !== path);
-      return response.end(JSON.stringify(names.map((name) => name.slice(path.length))));
-    }
-    const [, first, last] = /(\d+)-(\d*)/.exec(request.headers.range ?? '') ?? [];
-    const bytes = files
-      .get(path)
-      ?.subarray(Number(first ?? 0), last ? Number(last) + 1 : undefined);
-    if (bytes === undefined) return response.writeHead(404).end();
-    return response.writeHead(first ? 206 : 200, { 'content-length': bytes.length }).end(bytes);
-  };
-  const server = createServer((request, response) => void serve(request, response));
+  const server = restServer(requests);
   await once(server.listen(0, '127.0.0.1'), 'listening');
   onTestFinished(() => server.close().closeAllConnections());
   return `rest:http://127.0.0.1:${(server.address() as AddressInfo).port}/`;
