@@ -9,6 +9,7 @@ import { rowsLostWithoutFencing, soak, survive } from './standby/fault-steps.ts'
 import { faultNames } from './standby/faults.ts';
 import { backUpAndRestore } from './standby/backup-steps.ts';
 import { convertAndRemove } from './standby/conversion-steps.ts';
+import { removeAddAndGrow } from './standby/command-steps.ts';
 
 const seed = Number(process.env['SHOAL_STANDBY_SEED'] ?? Date.now() % 1_000_000);
 const count = Number(process.env['SHOAL_STANDBY_FAULTS'] ?? 8);
@@ -35,6 +36,12 @@ describe(`a database with a standby (seed ${seed})`, { timeout: limitMs }, () =>
   test('is deployed from a Compose file', async () => {
     await deployDatabase(cluster);
     using database = new Database(cluster);
+    expect(await database.missingRows()).toEqual([]);
+  });
+
+  test('keeps every row while its standby is removed, added and grown', async () => {
+    using database = new Database(cluster);
+    await removeAddAndGrow(database);
     expect(await database.missingRows()).toEqual([]);
   });
 
