@@ -31,6 +31,21 @@ const power =
     await scene[role].powerOn({ isCold });
   };
 
+/** An ordinary `poweroff` must not hang, even if the peer goes at the same time. */
+const shutdown =
+  (...roles: readonly Role[]): Fault =>
+  async (scene) => {
+    const sinceMs = Date.now();
+    const machines = roles.map((role) => scene[role]);
+    for (const machine of machines) await machine.sh('systemctl poweroff');
+    for (const machine of machines) {
+      await until('the machine is off', () => loggedAtMs(machine, /reboot: Power down/, sinceMs));
+      await machine.powerOff();
+    }
+    if (roles.length === 1) await scene.database.assertIntact();
+    await Promise.all(machines.map((machine) => machine.powerOn()));
+  };
+
 const powerOfBoth =
   (isCold: boolean): Fault =>
   async ({ home, standby, random }) => {
@@ -168,6 +183,8 @@ export const faults: Readonly<Record<string, Fault>> = {
   'both-from-managers': cutFromManagers('home', 'standby'),
   'restart-home-daemon': daemon('home', 'restart'),
   'resync-power-standby': duringResync(power('standby')),
+  'poweroff-home': shutdown('home'),
+  'poweroff-both': shutdown('standby', 'home'),
   'cold-home': power('home', true),
   'cold-standby': power('standby', true),
 };
