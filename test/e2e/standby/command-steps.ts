@@ -16,7 +16,7 @@ export async function removeAddAndGrow(database: Database): Promise<void> {
   const [labelled, plain] = [join(directory, 'compose.yaml'), join(directory, 'plain.yaml')];
   await writeFile(plain, (await readFile(labelled, 'utf8')).replace(/shoal\.standby: \w+/, ''));
   await database.untilInSync();
-  await shoal('stack', 'deploy', '-c', plain, 'shop');
+  await shoal('deploy', '--yes', '-f', plain, 'shop');
   assert.match(await standby('rm', '--yes'), /is a plain volume/);
   await database.assertIntact();
   await shoal('volume', 'prune', '--yes');
@@ -24,7 +24,7 @@ export async function removeAddAndGrow(database: Database): Promise<void> {
   await database.assertIntact();
   const tasks = await shoal('service', 'ps', '-q', 'shop_db');
   assert.match(await standby('grow', '448M'), /has 448MiB now/);
-  await shoal('stack', 'deploy', '-c', labelled, 'shop');
+  await shoal('deploy', '--yes', '-f', labelled, 'shop');
   assert.match(await shoal('volume', 'inspect', 'shop_pgdata'), /512MiB on each node/);
   assert.equal(await shoal('service', 'ps', '-q', 'shop_db'), tasks);
   await shoal('volume', 'prune', '--yes');
