@@ -58,7 +58,9 @@ export class SimNode {
       session: () => ({ client: managers.client(this), signal }),
       reportChanged: () => (this.hasNews = true),
     });
-    this.daemon.run(signal).catch((error) => checks.fail(`the daemon crashed: ${error.stack}`));
+    this.daemon
+      .run(signal)
+      .catch((error: unknown) => checks.fail(`the daemon crashed: ${error.stack}`));
   }
 
   kill(): void {
