@@ -20,6 +20,7 @@ export async function releaseAtShutdown(directory: string, signal: AbortSignal):
   const properties = [
     'Description=Shoal standby volumes',
     'RemainAfterExit=yes',
+    'TimeoutStopSec=300',
     'Before=shoal.service docker.service containerd.service snap.docker.dockerd.service',
     'After=network.target network-online.target',
     `RequiresMountsFor=${JSON.stringify(directory)}`,
