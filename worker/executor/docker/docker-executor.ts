@@ -140,8 +140,8 @@ export class DockerExecutor implements Executor {
       await awaitWithin(deadline, this.#describing);
     } catch (error) {
       if (!isShoalError(error)) throw error;
-      const isOnlySlow = error.code === 'timeout' && !this.#isEngineLost;
-      if (!isOnlySlow || (isFirstCaller && !this.#description.engineAvailable))
+      if (this.#isEngineLost) this.#description = { ...this.#description, engineAvailable: false };
+      if (error.code !== 'timeout' || (isFirstCaller && !this.#description.engineAvailable))
         await this.#describeBriefly(signal);
     }
     return this.#description;
