@@ -45,7 +45,7 @@ volumes:
 export async function deployDatabase(cluster: MachineCluster): Promise<void> {
   const file = join(cluster.manager.node.directory, 'compose.yaml');
   await writeFile(file, composeFile);
-  outputOf(await cluster.shoal('stack', 'deploy', '-c', file, 'shop'));
+  outputOf(await cluster.shoal('deploy', '--yes', '-f', file, 'shop'));
 }
 
 export const seconds = (durationMs: number): string => `${(durationMs / 1000).toFixed(1)} s`;
