@@ -30,11 +30,13 @@ export interface Pair {
 const composeFile = `services:
   db:
     image: ${postgresImage}
+    restart: always
     network_mode: host
     stop_signal: SIGINT
     stop_grace_period: 60s
     volumes: ["pgdata:${postgresData}"]
     deploy:
+      labels: { shoal.placement.sticky: "false" }
       placement: { constraints: [node.role == worker] }
 volumes:
   pgdata:
