@@ -7,6 +7,7 @@ import { Database, deployDatabase } from './standby/database.ts';
 import { diagnose } from './standby/diagnostics.ts';
 import { rowsLostWithoutFencing, soak, survive } from './standby/fault-steps.ts';
 import { faultNames } from './standby/faults.ts';
+import { guardedLink } from './standby/link-steps.ts';
 import { backUpAndRestore } from './standby/backup-steps.ts';
 import { convertAndRemove } from './standby/conversion-steps.ts';
 import { removeAddAndGrow } from './standby/command-steps.ts';
@@ -55,6 +56,11 @@ describe(`a database with a standby (seed ${seed})`, { timeout: limitMs }, () =>
   test('is backed up on the standby, and restored', async () => {
     using database = new Database(cluster);
     await backUpAndRestore(database, console.log);
+  });
+
+  test('replicates through ufw, on a port that no process reaches', async () => {
+    using database = new Database(cluster);
+    await guardedLink(database);
   });
 
   test('writes under memory pressure', { timeout: minutes * 60_000 + limitMs }, async () => {

@@ -270,3 +270,21 @@ test.each([
   await follow(page, 'Secrets');
   await page.getByText(secretsText).waitFor();
 });
+
+test('a standby shows its node, its resync and the copy that it has replaced', async () => {
+  const json = volumeNamed('paired');
+  const figures = { Size: 2 ** 30, UsedPercent: 25, ResyncPercent: 40 };
+  json.Standby = { NodeID: 'n3', Node: 'three', State: 'resyncing', Reason: markup, ...figures };
+  const Kept = { ID: 'a', Path: `/var/lib/docker/shoal/standby/${'a'.repeat(25)}/image` };
+  json.Copies.push({ ...json.Copies[0], State: 'stale', Kept });
+  await answer('/shoal/volumes', () => ({ json: [json] }));
+  await answer('/shoal/volumes/inspect', () => ({ json }));
+  await answer('/shoal/volumes/snapshots', () => ({ json: [] }));
+  await answer('/shoal/volumes/backup', () => ({ json: { Requested: 0, Served: 0 } }));
+  await follow(page, 'Volumes');
+  await row('standby on three (resyncing 40%)').waitFor();
+  await follow(page, 'paired');
+  await card('Standby').getByText('Resyncing 40%').waitFor();
+  await card('Copies').getByText(Kept.Path).waitFor();
+  await expectFinished();
+});
