@@ -39,7 +39,7 @@ const shutdown =
     const machines = roles.map((role) => scene[role]);
     for (const machine of machines) await machine.sh('systemctl poweroff');
     for (const machine of machines) {
-      await until('the machine is off', () => loggedAtMs(machine, /reboot: Power down/, sinceMs));
+      await until('the machine is off', () => loggedAtMs(machine, /: Powering off\./, sinceMs));
       await machine.powerOff();
     }
     if (roles.length === 1) await scene.database.assertIntact();
