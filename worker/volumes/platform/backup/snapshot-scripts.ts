@@ -6,7 +6,7 @@ const prelude = `set -e
 trap '' HUP INT TERM PIPE
 exec 9< .
 flock 9
-dm() { dmsetup --noudevsync --noudevrules "$@"; }
+dm() { dmsetup --noudevsync "$@"; }
 fail() { echo "$1" >&2; exit 1; }
 `;
 
