@@ -81,7 +81,9 @@ function obstaclesOf(view: StoreView, spec: ServiceSpec): readonly string[] {
   const paired = names.find((name) => reservedBytes(view, name) > 0);
   const start = `service ${spec.name} could not fail over, because`;
   if ((paired !== undefined || own.size > 0) && hasBehaviour(spec, ComposeLabel.sticky))
-    found.push(`${start} a device or the label ${ComposeLabel.sticky} keeps it on its node`);
+    found.push(
+      `${start} the host's network, a device or the label ${ComposeLabel.sticky} keeps it on its node: set that label to false if it also works on another`,
+    );
   if (paired === undefined) return found;
   const { nodeId, standby } = volumeRow(view, paired)?.home ?? {};
   const able = view
