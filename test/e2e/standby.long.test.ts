@@ -7,6 +7,7 @@ import { Database, deployDatabase } from './standby/database.ts';
 import { diagnose } from './standby/diagnostics.ts';
 import { rowsLostWithoutFencing, soak, survive } from './standby/fault-steps.ts';
 import { faultNames } from './standby/faults.ts';
+import { swapRoles } from './standby/swap-steps.ts';
 import { guardedLink } from './standby/link-steps.ts';
 import { backUpAndRestore } from './standby/backup-steps.ts';
 import { convertAndRemove } from './standby/conversion-steps.ts';
@@ -61,6 +62,11 @@ describe(`a database with a standby (seed ${seed})`, { timeout: limitMs }, () =>
   test('replicates through ufw, on a port that no process reaches', async () => {
     using database = new Database(cluster);
     await guardedLink(database);
+  });
+
+  test('swaps the roles of its nodes', async () => {
+    using database = new Database(cluster);
+    await swapRoles(database);
   });
 
   test('writes under memory pressure', { timeout: minutes * 60_000 + limitMs }, async () => {
