@@ -1,4 +1,5 @@
 import { JsonFields } from '../../../common/pure/json-fields.ts';
+import type { JsonValue } from '../../../common/pure/json.ts';
 import { standbyLabel } from '../../../common/pure/labels.ts';
 import type { ReleaseRequest } from '../../../proto/http/release-request.ts';
 import type { StackPlan } from '../../../proto/http/stacks.ts';
@@ -10,7 +11,10 @@ export function checkStandbySupport({ Services }: ReleaseRequest, plan: StackPla
   if (plan.Standbys !== undefined || plan.Denied === true) return;
   const labelled = Services.flatMap(
     ({ Spec }) =>
-      new JsonFields(Spec).child('TaskTemplate')?.child('ContainerSpec')?.children('Mounts') ?? [],
+      new JsonFields(Spec as JsonValue)
+        .child('TaskTemplate')
+        ?.child('ContainerSpec')
+        ?.children('Mounts') ?? [],
   ).find((mount) => mount.child('VolumeOptions')?.textMap('Labels').has(standbyLabel));
   if (labelled === undefined) return;
   throw new CliError(

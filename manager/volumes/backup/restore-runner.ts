@@ -38,7 +38,7 @@ export function restoreRunner(parts: RestoreParts, leadership: AbortSignal): Ope
     const isImport = run.operation.importSource !== '';
     const onlyEmpty = isImport && !overwrite;
     for (const row of run.volumes) {
- const { id: name, home } = row;
+      const { id: name, home } = row;
       const { view } = parts.proposer;
       const node = { nodeId, nodeName: nodeNameOf(view, nodeId) };
       const jobs =
