@@ -35,6 +35,7 @@ import {
 import { whichVanished } from '../../volumes/rules/vanished.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
 import { isPastCancel } from '../../volumes/rules/standby/conversions.ts';
+import { standbyName } from '../../volumes/rules/standby/pairs.ts';
 
 /** The use cases of `shoal volume move`. */
 export class VolumeMoveControl implements VolumeMoveApi {
@@ -52,7 +53,7 @@ export class VolumeMoveControl implements VolumeMoveApi {
     const { proposer } = this.#parts;
     const id = order.isDryRun ? '' : this.#newId();
     const compute = (view: StoreView): Change<VolumeMove> =>
-      beginChange(view, order, { id, startedAtMs: this.#nowMs(view) });
+      beginChange(view, order, { id, startedAtMs: this.#nowMs(view) }, context);
     await proposer.barrier(context.signal);
     const { ops, result } = compute(proposer.view);
     if (order.isDryRun || ops.length === 0) return result;
@@ -97,6 +98,7 @@ function beginChange(
   view: StoreView,
   { name, nodeRef, overwrite }: MoveOrder,
   start: { readonly id: string; readonly startedAtMs: number },
+  { role }: RequestContext,
 ): Change<VolumeMove> {
   const volume = findVolume(view, name);
   const node = findNode(view, nodeRef);
@@ -115,6 +117,12 @@ function beginChange(
     const what = `${describeVolume(volume.id)} to node ${nodeName(node)}`;
     throw new ShoalError('failedPrecondition', `cannot move ${what}: ${obstacle}`);
   }
+  const apart = volumes.find(({ home }) => (home.standby?.nodeId ?? node.id) !== node.id);
+  if (apart !== undefined && role !== 'admin')
+    throw new ShoalError(
+      'permissionDenied',
+      `moving volume ${apart.id} to ${nodeName(node)} replaces its standby and reserves disk space, which needs the admin role: move it to ${standbyName(view, apart)}, or ask an admin`,
+    );
   const operation = { ...start, kind, toNodeId: node.id, overwrite };
   const result = describeMove(view, volumes, operation);
   return { ...change, ops: beginOperation(volumes, operation), result };

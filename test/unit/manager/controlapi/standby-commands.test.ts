@@ -101,6 +101,19 @@ describe('add', () => {
   });
 });
 
+it('an operator moves a volume only to its standby', async () => {
+  const rig = await paired();
+  rig.host('n1', { error: '', freeBytes: 50 * gib });
+  const move = (role, nodeRef) =>
+    rig.api.volumeMoves.begin(
+      { ...rig.caller.context, role },
+      { name: 'shop_data', nodeRef, overwrite: false, isDryRun: true },
+    );
+  await expect(move('operator', 'n1')).rejects.toThrow('needs the admin role');
+  expect((await move('operator', 'n3')).To).toBe('n3');
+  expect((await move('admin', 'n1')).To).toBe('n1');
+});
+
 it('grow waits for the file system, and never shrinks', async () => {
   const rig = await paired();
   expect(await rig.shoal('grow', { size: '2G' }, () => rig.reportPairs())).toMatch(
