@@ -39,7 +39,7 @@ import { pairHold } from './standby/hold.ts';
 import { isPaired } from './standby/pairs.ts';
 import { survivorOf } from './standby/lost.ts';
 import { isOnlyInImages } from './standby/stray.ts';
-import { hasSurvivingImage, strayHold } from './standby/stray-hold.ts';
+import { hasSurvivingImage, laterPairHold, strayHold } from './standby/stray-hold.ts';
 
 /** Why a volume keeps a task from running. */
 export interface VolumeHold {
@@ -109,7 +109,7 @@ export function lostHomeHold(view: StoreView, row: VolumeRow): VolumeHold | unde
     return hold('whose Docker Engine does not respond', 'start the engine');
   return isMovedAway(row, copyOn(node, volume))
     ? hold('but was moved away from there', 'bring back the node that it was moved to')
-    : undefined;
+    : laterPairHold(view, row);
 }
 
 /** Returns the hold of a home that has lost its data, with the ways out that exist. */

@@ -1,5 +1,5 @@
 // Images of pairs that a volume's row does not know, as after the restore of a state from before the pair.
-import type { VolumeHome } from '../../../../proto/gen/objects.ts';
+import type { KeptCopy, VolumeHome } from '../../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
@@ -33,6 +33,22 @@ export function isOnlyInImages(view: StoreView, row: VolumeRow): boolean {
   const node = homeNode(view, row);
   if (row.home.standby !== undefined || !isReporting(node)) return false;
   return copyOn(node, row.id) === undefined && strayImages(view, row.id).length > 0;
+}
+
+/** The nodes with an image of a pair that began elsewhere after the plain volume got its home, and that the row never knew. */
+export function nodesOfLaterPair(view: StoreView, row: VolumeRow): readonly NodeRow[] {
+  const { id, home } = row;
+  if (home.standby !== undefined) return [];
+  const imagesOn = (node: NodeRow | undefined): readonly KeptCopy[] =>
+    node?.status.description?.standby?.kept.filter((one) => one.isImage && one.name === id) ?? [];
+  // `newPair` builds the ids: the start time and the minor, and then `a` for the first home's copy.
+  const isLater = ({ pairId, minor, copyId }: KeptCopy): boolean =>
+    Number.parseInt(pairId.slice(0, -String(minor).length), 36) > home.sinceMs &&
+    ![...home.staleCopyIds, ...home.givenUpCopyIds].some(
+      (one) => one === copyId || one.startsWith(pairId),
+    ) &&
+    !imagesOn(homeNode(view, row)).some((one) => one.copyId === `${pairId}a`);
+  return view.nodes().filter((node) => imagesOn(node).some(isLater));
 }
 
 /** `VolumeHome.givenUpCopyIds` for a volume that continues without its pair and its stray images. */

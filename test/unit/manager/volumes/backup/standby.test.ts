@@ -153,6 +153,28 @@ describe('a state that went back in time', () => {
     });
   });
 
+  test('starts on a plain copy beside a later pair only after a choice', async () => {
+    const rig = await setUp();
+    const { home } = rig.volume();
+    rig.fixture.change({ ops: [putHome('data', { ...home, standby: undefined })] });
+    rig.nodeDescription('n2', { standby: newStandbyReport() });
+    const deployBeside = async (startMs) => {
+      const pairId = `${startMs.toString(36)}7800`;
+      const image = { name: 'data', pairId, minor: 7800, copyId: `${pairId}a`, isImage: true };
+      rig.nodeDescription('n3', { standby: newStandbyReport({ kept: [newKeptCopy(image)] }) });
+      await rig.deploy({}, { image: `db:${startMs}` });
+      return rig.running('db');
+    };
+    expect(await deployBeside(home.sinceMs - 1)).toEqual(['1@n2']);
+    expect(await deployBeside(home.sinceMs + 1)).toEqual([]);
+    expect(rig.error('db')).toContain('"shoal volume adopt data n3"');
+    const [copy] = rig.view.node('n2').status.description.volumes.copies;
+    rig.onCall = () => ({ copies: [{ copy, replaced: [] }] });
+    await rig.api.volumes.adopt(admin, on('n2'));
+    await rig.pass();
+    expect(rig.running('db')).toEqual(['1@n2']);
+  });
+
   test('starts empty only once they are given up', async () => {
     const rig = await beforeCommit();
     await rig.api.volumes.recover(admin, { ...on('n2'), from: 'empty' });
