@@ -24,6 +24,7 @@ import { whyBlocked } from '../volumes/drained-volumes.ts';
 import { lostBackupNote } from '../../volumes/rules/lost-backup.ts';
 import { pickTarget } from '../../volumes/placement/standby-swap.ts';
 import { holdText } from '../../volumes/rules/holds.ts';
+import { leftCopies, type LeftCopy } from '../../volumes/rules/standby/figures.ts';
 import { pairHold } from '../../volumes/rules/standby/hold.ts';
 import { isPaired } from '../../volumes/rules/standby/pairs.ts';
 import { leavingStandbys } from './leaving-pairs.ts';
@@ -45,11 +46,24 @@ export function leavingVolumes(view: StoreView, node: NodeRow): readonly Leaving
     const users = slotsUsing(view, Name).map(({ service }) => service.current.spec.name);
     return verdict ? [{ Name, Services: [...new Set(users)].toSorted(), ...verdict }] : [];
   };
-  return [
+  const listed = [
     ...homes.flatMap((row) => describe(row.id, judgeHome(view, node, row))),
     ...standbys,
     ...copies.flatMap((copy) => describe(copy.name, judgeCopy(view, node, copy))),
-  ].toSorted((left, right) => compareText(left.Name, right.Name));
+  ];
+  for (const left of leftCopies(view))
+    if (left.node.id === node.id && !listed.some(({ Name }) => Name === left.copy.name))
+      listed.push(...describe(left.copy.name, judgeLeft(view, left)));
+  return listed.toSorted((left, right) => compareText(left.Name, right.Name));
+}
+
+/** Judges what a pair has left on the node, which is no volume of its engine. */
+function judgeLeft(view: StoreView, { copy, standing }: LeftCopy): Verdict | undefined {
+  const row = volumeRow(view, copy.name);
+  if (row === undefined || isDown(homeNode(view, row)) || hasVanished(view, row))
+    return blocked(`${copy.path} may be its last copy. See "shoal status"`);
+  const Reason = `the copy on ${homeName(view, row)} counts, though ${copy.path} may differ`;
+  return standing === 'stale' ? undefined : { Fate: 'stays', Reason };
 }
 
 function blocked(Reason: string): Verdict {

@@ -64,7 +64,7 @@ function led() {
     await pass();
   };
   const moves = new VolumeMoveControl(parts, newSetId, () => 1);
-  const context = { actor: { kind: 'node', nodeId: 'n1' }, traceId: '', signal };
+  const context = { actor: { kind: 'node', nodeId: 'n1' }, role: 'admin', traceId: '', signal };
   const move = (nodeRef) => moves.begin(context, { name: 'data', nodeRef, overwrite: false });
   return { rig, pass, handOver, move, fetched };
 }
@@ -175,4 +175,15 @@ test("the standby's node fetches each new image, and one that it lacks is named"
   expect(await gapWith('db:gone')).toContain('cannot get the image of service db: No such image');
   expect(await gapWith('db:2')).toBeUndefined();
   expect(fetched).toEqual(['db:1@n2', 'db:2@n2']);
+});
+
+test('the removal of a node names a kept image, and waits if that may be the last copy', () => {
+  const rig = new PairsRig();
+  const kept = [newKeptCopy({ name: 'data', copyId: 'x', path: '/image', isImage: true })];
+  const fates = (one) => {
+    one.reportHost('n3', { kept });
+    return leavingVolumes(one.view, one.view.node('n3')).map(({ Fate }) => Fate);
+  };
+  expect(fates(rig)).toEqual(['blocked']);
+  expect(fates(led().rig)).toEqual(['stays']);
 });
