@@ -25,9 +25,9 @@ import {
   isStranded,
   lostHomeHold,
   orMove,
-  type VolumeHold,
   vanishedHold,
 } from '../../volumes/rules/holds.ts';
+import type { VolumeHold } from '../../volumes/rules/volume-hold.ts';
 import { mayHaveHomes, isBound, needsHome } from '../../volumes/rules/mounts.ts';
 import {
   describeVolume,

@@ -16,9 +16,9 @@ import {
   lostHomeHold,
   operationHold,
   transientHold,
-  type VolumeHold,
   vanishedHold,
 } from './holds.ts';
+import type { VolumeHold } from './volume-hold.ts';
 import {
   boundUses,
   firstSlotOf,

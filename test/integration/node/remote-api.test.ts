@@ -38,9 +38,7 @@ async function ask(method, path, options) {
 }
 
 async function statusOf(method, path, options) {
-  const response = await open(method, path, options);
-  response.destroy();
-  return response.statusCode;
+  return (await open(method, path, options)).destroy().statusCode;
 }
 
 const as = (role) => (method, path, body?) => ask(method, path, { token: tokens[role], body });

@@ -2,7 +2,7 @@ import { shellQuote } from '../../../../common/pure/shell-quote.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { homeName, homeNode, isReporting } from '../copies.ts';
-import type { VolumeHold } from '../holds.ts';
+import type { VolumeHold } from '../volume-hold.ts';
 import { isInSync, standbyName, standbyNode } from './pairs.ts';
 import { standbyState } from './state.ts';
 

@@ -77,7 +77,7 @@ describe('add', () => {
       [['shop_data'], {}, 'shop_logs at /logs has no standby'],
       [['data'], {}, 'volume data not found'],
       [['/srv'], {}, 'host path /srv'],
-    ])
+    ] as const)
       await expect(rig.shoal('add', { size: '5G', ...flags }, undefined, names)).rejects.toThrow(
         text,
       );

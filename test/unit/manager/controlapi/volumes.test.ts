@@ -513,7 +513,7 @@ describe('a volume with a standby', () => {
     const removed = () =>
       rig.nodes.removals
         .filter(({ copyId }) => copyId)
-        .map(({ node, copyId }) => `${node}/${copyId}`);
+        .map(({ node, copyId }) => [node, copyId].join('/'));
     return { ...rig, removed };
   }
 
