@@ -78,6 +78,25 @@ test('a home that was writing alone restarts alone', async () => {
   }
 });
 
+test.for([0, 1])(
+  'a home whose disk missed the end of a resync waits, if node %i restarts first',
+  async (first) => {
+    const world = await pair(0);
+    const repair = await suffer(world, 'disk');
+    world.copyOn(world.home).meta.isPeerOutdated = true;
+    const restarts = world.nodes.map((node) => faults.power(world, node));
+    repair();
+    const { host } = world.standby;
+    const read = host.generationIds.bind(host);
+    host.generationIds = (spec, signal) =>
+      world.clock.sleep(8_000, signal).then(() => read(spec, signal));
+    restarts[first]();
+    await world.clock.advance(3_000);
+    await heal(world, ...restarts);
+    expect(world.home.id).toBe('n1');
+  },
+);
+
 test('without managers, writes wait for the link', async () => {
   const world = await pair();
   faults.quorum(world);

@@ -106,7 +106,9 @@ function isCurrent(member: Member): boolean {
   if (resource.peerDisk !== 'Outdated' || isLinked(resource)) return true;
   // A failing disk may have missed the end of that state.
   if (role.row.isInSync) return false;
-  if ((role.peer?.generationIds ?? '') === '') return true;
+  // The `rejoin` of a restarted standby also makes the row say `behind`, before it reports its ids.
+  if ((role.peer?.generationIds ?? '') === '')
+    return memory.isContradicted !== true && role.peer?.disk !== 'Consistent';
   return memory.ids !== undefined && compared(member) !== 'older';
 }
 

@@ -46,6 +46,11 @@ function idsKey({ role, copy }: Situation): string {
   return [role?.row.epoch, resource?.disk, resource?.isPrimary, isLinked(resource)].join();
 }
 
+function isContradicted({ role, copy, memory }: Situation): boolean {
+  if (copy?.resource?.peerDisk !== 'Outdated' || copy.resource.isPrimary) return false;
+  return memory.isContradicted === true || role?.row.isInSync === true;
+}
+
 /** The memory after a reading. */
 export function observed(situation: Situation): Memory {
   const { role, copy, memory, nowMs } = situation;
@@ -72,6 +77,7 @@ export function observed(situation: Situation): Memory {
       isInSync &&
       (memory.owesRejoin === true || isOld || resource.peerDisk === 'Outdated'),
     isUnproven: !isProven && (memory.isUnproven === true || isOld),
+    isContradicted: isContradicted(situation),
     areUsersKilled: memory.areUsersKilled === true && isInUse(situation),
     exposedGeneration: isMounted ? memory.exposedGeneration : undefined,
     grownBytes: isMounted ? memory.grownBytes : undefined,

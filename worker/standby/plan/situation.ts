@@ -80,6 +80,8 @@ export interface Memory {
   readonly owesRejoin?: boolean;
   /** The copy was seen not to be current, and has not met a peer with a disk since. */
   readonly isUnproven?: boolean;
+  /** The copy's metadata calls the peer outdated, although the row was seen to say `in-sync`. */
+  readonly isContradicted?: boolean;
   readonly areUsersKilled?: boolean;
   readonly isWithdrawn?: boolean;
   readonly exposedGeneration?: number | undefined;

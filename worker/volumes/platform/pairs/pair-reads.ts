@@ -12,7 +12,7 @@ type Work<Result> = (signal: AbortSignal) => Promise<Result>;
 type Place = Pick<HostVolume, 'name' | 'directory'>;
 
 /**
- * Limits the work in the file systems of pairs to two of the daemon's four threads. A call blocks
+ * Limits the work in the file systems of pairs to two of the daemon's threads. A call blocks
  * while DRBD holds writes, and the request that releases them needs a thread too.
  */
 export class PairReads {
