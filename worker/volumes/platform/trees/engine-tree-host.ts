@@ -127,7 +127,8 @@ export class EngineTreeHost implements TreeHost {
     const fill = async (): Promise<void> => {
       await rm(staged, { recursive: true, force: true });
       try {
-        await unpack(staged, owned, signal);
+        // A pair may hold writes, and releasing them needs a free thread.
+        await unpack(staged, owned, signal, volume.pairId === undefined ? undefined : 2);
         // The kernel replaces a directory only if it is empty.
         await rename(staged, directory);
         await syncDirectory(dirname(directory));

@@ -11,12 +11,13 @@ export async function unpack(
   root: string,
   entries: readonly TreeEntry[],
   signal: AbortSignal,
+  atOnce: number = filesAtOnce,
 ): Promise<void> {
   const directories = entries.filter(({ kind }) => kind === 'directory');
   for (const { path } of directories) await mkdir(join(root, path), { mode: 0o700 });
   const leaves = entries.filter(({ kind }) => kind !== 'directory');
-  await inBatches(leaves, signal, (entry) => writeLeaf(join(root, entry.path), entry));
-  await inBatches(directories.toReversed(), signal, async (entry) => {
+  await inBatches(leaves, atOnce, signal, (entry) => writeLeaf(join(root, entry.path), entry));
+  await inBatches(directories.toReversed(), atOnce, signal, async (entry) => {
     await using directory = await open(join(root, entry.path), 'r');
     await settle(directory, entry);
   });
@@ -51,12 +52,13 @@ function isRoot(): boolean {
 /** A batch has ended before its error is thrown, so the caller can remove what was written. */
 async function inBatches(
   entries: readonly TreeEntry[],
+  atOnce: number,
   signal: AbortSignal,
   write: (entry: TreeEntry) => Promise<void>,
 ): Promise<void> {
-  for (let start = 0; start < entries.length; start += filesAtOnce) {
+  for (let start = 0; start < entries.length; start += atOnce) {
     signal.throwIfAborted();
-    const writes = entries.slice(start, start + filesAtOnce).map(write);
+    const writes = entries.slice(start, start + atOnce).map(write);
     await Promise.allSettled(writes);
     await Promise.all(writes);
   }
