@@ -2,7 +2,6 @@
 import type { Release } from '../../proto/gen/objects.ts';
 import type { ServiceRow } from '../store/rows.ts';
 import type { StoreView } from '../store/view.ts';
-import { offerPairs } from '../volumes/placement/pair-offer.ts';
 import { activeOperation } from '../volumes/rules/changes.ts';
 import { homeNode } from '../volumes/rules/copies.ts';
 import { blockedMoveHold } from '../volumes/rules/holds.ts';
@@ -20,7 +19,6 @@ import {
   sizesIn,
   standbyGaps,
   tiedNames,
-  wantedSizes,
 } from '../volumes/rules/standby/wanted.ts';
 import { volumeRow } from '../volumes/rules/users.ts';
 import { failed, type Condition } from './condition.ts';
@@ -63,9 +61,10 @@ export function standbyCondition(
 function waitOf(view: StoreView, name: string, bytes: number, sinceMs: number): Wait | undefined {
   const row = volumeRow(view, name);
   if (row === undefined || reservedBytes(view, name) < bytes) {
-    const offer = offerPairs(view, { names: tiedNames(view, [name]), sizes: wantedSizes(view) });
-    if (typeof offer === 'string') return { message: offer };
-    return { message: `volume ${name} waits for its standby`, willStop: offer.added.size > 0 };
+    const willStop = [name, ...tiedNames(view, [name])].some(
+      (one) => reservedBytes(view, one) === 0,
+    );
+    return { message: `volume ${name} waits for its standby: see "shoal status"`, willStop };
   }
   const report = pairReportOf(homeNode(view, row), row);
   const why =

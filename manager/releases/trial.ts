@@ -27,8 +27,8 @@ import { homesAround, writingNodes } from './host-paths.ts';
 import { nodesForPaths, nodesWithData, splitText, type PathSurvey } from './path-survey.ts';
 import { withDemand } from '../scheduler/fit-together.ts';
 import { optOutText } from '../volumes/rules/group-splits.ts';
-import { whyNoCopy } from '../volumes/placement/standby-node.ts';
 import { sizesIn } from '../volumes/rules/standby/wanted.ts';
+import { whyNoCopy } from '../volumes/rules/standby/room.ts';
 
 /** Replicas of one service that the trial places. */
 const replicasMax = 1000;

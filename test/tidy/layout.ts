@@ -52,6 +52,7 @@ const reports = [
   'manager/releases',
   'manager/mesh',
 ];
+/** Each may import those before it. */
 const aboveReports = ['manager/volumes/placement', 'manager/reports/problems'];
 const managerPure = [
   ...model,
@@ -189,10 +190,16 @@ function pureManager(): Folder[] {
     ]),
     folder('pure', 'manager/reports/timeline', [...shapes, ...model]),
     folder('pure', 'manager/mesh', [...shapes, ...model, 'manager/reports/timeline']),
-    ...aboveReports.map((path) =>
-      folder('pure', path, [...shapes, ...model, ...deciders, ...reports]),
+    ...aboveReports.map((path, index) =>
+      folder('pure', path, [
+        ...shapes,
+        ...model,
+        ...deciders,
+        ...reports,
+        ...aboveReports.slice(0, index),
+      ]),
     ),
-    folder('pure', 'manager/reports/risks', [...shapes, ...model, 'manager/reports/problems']),
+    folder('pure', 'manager/reports/risks', [...shapes, ...model, ...aboveReports]),
     folder('pure', 'manager/controlapi/validate', [...shapes, ...managerPure]),
   ];
 }

@@ -10,7 +10,6 @@ import { reasonWith } from '../../reports/timeline/reasons.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { offerPairs, offerReason } from '../../volumes/placement/pair-offer.ts';
-import { whyNoCopy } from '../../volumes/placement/standby-node.ts';
 import { activeOperation, beginOperation, readVolume } from '../../volumes/rules/changes.ts';
 import { homeName, homeNode } from '../../volumes/rules/copies.ts';
 import { beginPairs } from '../../volumes/rules/standby/begin.ts';
@@ -22,6 +21,7 @@ import { findNode } from '../nodes/node.ts';
 import { isPreview } from '../services/standbys.ts';
 import { refused } from './checks.ts';
 import { describeOffer, describePair, groupWarnings } from './standby-plans.ts';
+import { whyNoCopy } from '../../volumes/rules/standby/room.ts';
 
 /** An order with the rows of its volumes, and the operation that it may begin. */
 export interface FoundOrder extends StandbyOrder {

@@ -22,6 +22,7 @@ import { findNode } from '../nodes/node.ts';
 import { refused } from './checks.ts';
 import type { FoundOrder } from './standby-changes.ts';
 import { describePair } from './standby-plans.ts';
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 
 /** DRBD's states of a disk that holds a whole file system, however old. */
 const wholeDisks: ReadonlySet<string> = new Set(['UpToDate', 'Consistent', 'Outdated']);
@@ -79,7 +80,7 @@ function checkWaits(view: StoreView, row: VolumeRow, node: NodeRow): void {
       `the standby of volume ${row.id} is being added or removed, so only the data on ${homeName(view, row)} counts`,
     );
   if (standbyGroup(view, row).some((one) => isWaiting(view, one))) return;
-  const move = `; to change its home without a loss, run "shoal volume move ${row.id} ${nodeName(node)}"`;
+  const move = `; to change its home without a loss, run "shoal volume move ${shellQuote(row.id)} ${nodeName(node)}"`;
   throw refused(
     `${homeName(view, row)} serves volume ${row.id}, so there is nothing to override${node.id === row.home.nodeId ? '' : move}`,
   );

@@ -44,3 +44,7 @@ export function nodeSubject(node: NodeRow): ProblemSubject {
 export function serviceSubject({ id, current }: ServiceRow): ProblemSubject {
   return { Type: 'service', ID: id, Name: current.spec.name };
 }
+
+export function volumeSubject(name: string): ProblemSubject {
+  return { Type: 'volume', ID: name, Name: name };
+}

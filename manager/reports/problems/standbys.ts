@@ -11,8 +11,7 @@ import { pairFigures } from '../../volumes/rules/standby/figures.ts';
 import { activeStandby, liveReports, standbyName } from '../../volumes/rules/standby/pairs.ts';
 import { standbyState, type StandbyState } from '../../volumes/rules/standby/state.ts';
 import { volumeRow } from '../../volumes/rules/users.ts';
-import { volumeSubject } from '../risks/finding.ts';
-import type { Finding, ProblemSources } from './finding.ts';
+import { volumeSubject, type Finding, type ProblemSources } from './finding.ts';
 import { takeoverObstacles } from './takeover.ts';
 
 const nearlyFullPercent = 85;

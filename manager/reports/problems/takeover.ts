@@ -6,13 +6,14 @@ import { whyNotTogether } from '../../scheduler/fit-together.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { followersOf, whyNoCopy, whyOtherOwners } from '../../volumes/placement/standby-node.ts';
+import { followersOf, whyOtherOwners } from '../../volumes/placement/standby-node.ts';
 import { homeName, homeNode, isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { standbyGroup, standbyName, standbyNode } from '../../volumes/rules/standby/pairs.ts';
 import type { StandbyState } from '../../volumes/rules/standby/state.ts';
-import { managersMin } from '../risks/managers.ts';
 import type { Finding } from './finding.ts';
 import { volumeGroup } from '../../volumes/rules/users.ts';
+import { whyNoCopy } from '../../volumes/rules/standby/room.ts';
+import { managersMin } from '../../volumes/placement/pair-offer.ts';
 
 interface Obstacle {
   readonly why: string;

@@ -125,7 +125,7 @@ function failedOperation({ id, operation }: VolumeRow, nowMs: number): readonly 
   if (operation.conversion !== Conversion.conversionNone) {
     const isAdd = operation.conversion === Conversion.conversionToPair;
     const Message = `the standby of volume ${id} could not be ${isAdd ? 'added' : 'removed'}: ${error}`;
-    const Remedy = `the data is unchanged; remove the cause, and repeat "shoal volume standby ${isAdd ? 'add' : 'rm'}"`;
+    const Remedy = `the data is unchanged; remove the cause, and repeat "shoal volume ${isAdd ? 'standby add' : 'standby rm'}"`;
     return [{ Kind: 'operation-failed', Volume: id, Message, Remedy }];
   }
   const refill = operation.importSource === '' ? 'restore' : 'import';
@@ -160,12 +160,12 @@ function diverged(view: StoreView, row: VolumeRow): readonly Finding[] {
 /** A pair's former copy with writes of its own. */
 function givenUp({ node, copy, standing }: LeftCopy): readonly Finding[] {
   if (standing !== 'diverged' || !isReporting(node)) return [];
-  const [name, path] = [shellQuote(copy.name), shellQuote(copy.path)];
+  const path = shellQuote(copy.path);
   const read = copy.isImage
     ? ` after "mount -o loop,ro,noload ${path} /mnt" there, unmount it`
     : '';
   const Message = `volume ${copy.name} has a diverged copy on ${nodeName(node)}, in ${copy.path}, which may hold writes that no other copy has`;
-  const Remedy = `save what you need from it${read}, then run "shoal volume rm ${name} --node ${nodeName(node)}"`;
+  const Remedy = `save what you need from it${read}, then run "shoal volume rm ${shellQuote(copy.name)} --node ${nodeName(node)}"`;
   return [{ Kind: 'diverged', Volume: copy.name, Message, Remedy }];
 }
 

@@ -3,6 +3,7 @@ import type { RiskKind } from '../../../proto/http/risks.ts';
 import type { Coverage } from '../../volumes/rules/backup-coverage.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
+import { volumeSubject } from '../problems/finding.ts';
 
 /** Everything that risks are computed from. */
 export interface RiskSources {
@@ -20,10 +21,6 @@ export interface RiskFinding {
   readonly instance: string;
   readonly cause: string;
   readonly remedy: string;
-}
-
-export function volumeSubject(name: string): ProblemSubject {
-  return { Type: 'volume', ID: name, Name: name };
 }
 
 export function aboutVolume(volume: VolumeRow): Pick<RiskFinding, 'subject' | 'instance'> {

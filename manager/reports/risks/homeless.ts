@@ -20,8 +20,9 @@ import { commonMounts, replicasAtMost, volumeOf } from '../../volumes/rules/writ
 import type { ServiceRow } from '../../store/rows.ts';
 import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
-import { volumeSubject, type RiskFinding, type RiskSources } from './finding.ts';
+import type { RiskFinding, RiskSources } from './finding.ts';
 import { labelRemedy } from './remedies.ts';
+import { volumeSubject } from '../problems/finding.ts';
 
 interface Homeless extends Pick<RiskFinding, 'remedy'> {
   readonly name: string;

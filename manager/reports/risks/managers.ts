@@ -8,7 +8,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
 
 /** The fewest managers whose quorum survives the loss of one. */
-export const managersMin = 3;
+const managersMin = 3;
 
 /** A cluster with two managers, or with one although it has enough nodes for three. */
 export function managerRisks({ view }: RiskSources): readonly RiskFinding[] {

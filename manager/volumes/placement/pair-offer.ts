@@ -30,10 +30,11 @@ import {
 import { slotsBoundTo, slotsUsing, volumeRow } from '../rules/users.ts';
 import { loadOf } from './destination.ts';
 import { whyImmovable } from './eviction.ts';
-import { pickStandby, whyNoCopy, whyNotStandby } from './standby-node.ts';
+import { pickStandby, whyNotStandby } from './standby-node.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
+import { whyNoCopy } from '../rules/standby/room.ts';
 
-const managersMin = 3;
+export const managersMin = 3;
 const nodesShownMax = 5;
 
 export interface PairRequest {

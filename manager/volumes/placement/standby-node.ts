@@ -1,20 +1,15 @@
 // Chooses the node for the standby of volumes that share a home.
-import { humanBytes } from '../../../common/pure/byte-size.ts';
-import { Capability } from '../../../common/pure/capabilities.ts';
-import { Table } from '../../../proto/gen/objects.ts';
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { whyNotTogether } from '../../scheduler/fit-together.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeNode, isDown, isReporting, nodeName } from '../rules/copies.ts';
+import { homeNode, nodeName } from '../rules/copies.ts';
 import { companionsOf, usersOf } from '../rules/group-volumes.ts';
-import { pairReportOf } from '../rules/standby/pairs.ts';
 import { loadOf, whyNotDestination, whyOccupied } from './destination.ts';
+import { pairsOn, unreservedBytes, whyNoCopy } from '../rules/standby/room.ts';
 
-/** What stays free beside the copies, for DRBD's metadata and the engine. */
-const spareBytes = 128 * 1024 * 1024;
 const nodesShownMax = 5;
 
 /**
@@ -71,40 +66,12 @@ export function whyNotStandby(
   );
 }
 
-/** Returns why the node, be it the home or the standby, cannot reserve `bytes` more. The text does not name the node. */
-export function whyNoCopy(view: StoreView, node: NodeRow, bytes: number): string | undefined {
-  const { capabilities = [], standby } = node.status.description ?? {};
-  if (isDown(node)) return 'it is down';
-  if (!isReporting(node)) return 'it or its Docker Engine does not respond';
-  if (!capabilities.includes(Capability.standbys)) return 'it runs an older release of Shoal';
-  if (standby === undefined) return 'it has not reported yet whether it has DRBD';
-  if (standby.error !== '') return standby.error;
-  const free = unreservedBytes(view, node);
-  if (bytes === 0 || bytes + spareBytes <= free) return undefined;
-  return `it has ${humanBytes(free)} of free disk space, and needs ${humanBytes(bytes + spareBytes)}`;
-}
-
-/** The volumes of which the node has, or is to get, one copy of a pair. */
-export function pairsOn(view: StoreView, nodeId: string): readonly VolumeRow[] {
-  return view
-    .rows(Table.volumes)
-    .filter(({ home }) => home.standby && [home.nodeId, home.standby.nodeId].includes(nodeId));
-}
-
 /** The services that run wherever the volumes are. */
 export function followersOf(view: StoreView, volumes: readonly VolumeRow[]): readonly ServiceRow[] {
   const companions = companionsOf(view, volumes).map(({ service }) => service);
   return [...new Set([...usersOf(view, volumes), ...companions])].filter(
     ({ current }) => current.spec.oneOff === undefined,
   );
-}
-
-/** The node's free disk space, less what it has still to reserve. */
-function unreservedBytes(view: StoreView, node: NodeRow): number {
-  const owed = (row: VolumeRow): number =>
-    Math.max(0, (row.home.standby?.sizeBytes ?? 0) - (pairReportOf(node, row)?.sizeBytes ?? 0));
-  const pending = pairsOn(view, node.id).reduce((sum, row) => sum + owed(row), 0);
-  return Math.max(0, (node.status.description?.standby?.freeBytes ?? 0) - pending);
 }
 
 export function whyOtherOwners(home: NodeRow | undefined, node: NodeRow): string | undefined {

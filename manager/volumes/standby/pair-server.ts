@@ -21,10 +21,10 @@ import { hasQuorum, type Subscribe } from '../../leader/jobs.ts';
 import type { ProposerPort } from '../../proposer/port.ts';
 import { submitAnyway } from '../../proposer/submit.ts';
 import type { StoreEvent } from '../../store/events.ts';
-import { pairsOn } from '../placement/standby-node.ts';
 import { homeNode, isDown } from '../rules/copies.ts';
 import { pairReportOf, standbyGroup, standbyNode } from '../rules/standby/pairs.ts';
 import { changePairs } from '../rules/standby/transitions.ts';
+import { pairsOn } from '../rules/standby/room.ts';
 
 /** How long a home must be down, while the managers have a quorum, before its standby cuts a link that stands. */
 const abandonMs = 60_000;

@@ -34,7 +34,7 @@ export function refuseIfPairSurvives(view: StoreView, row: VolumeRow | undefined
   const [name, where] = [shellQuote(row.id), nodeName(node)];
   const text =
     pairReportOf(node, row)?.isServing === true
-      ? `${where} serves it: use "shoal volume restore ${name}" or "shoal volume move", or first run "shoal volume standby rm ${name}"`
+      ? `${where} serves it: use "shoal volume restore ${shellQuote(row.id)}" or "shoal volume move", or first run "shoal volume standby rm ${name}"`
       : `its copy on ${where} has survived: if "shoal status" says that it waits, run "shoal volume standby promote ${name} ${where}"`;
   throw new ShoalError('failedPrecondition', `volume ${row.id} has a standby, and ${text}`);
 }

@@ -35,11 +35,10 @@ export function strayHold(view: StoreView, { id: volume }: VolumeRow): AdoptionH
   const nodes = [
     ...new Set(strayImages(view, volume).map(({ node }) => nodeName(node))),
   ].toSorted();
-  const name = shellQuote(volume);
   return {
     volume,
     kind: 'needs-adoption',
     reason: `volume ${volume} has its data on ${nodes.join(', ')}, in a standby that the cluster's state does not know`,
-    remedy: `use it with "shoal volume adopt ${name} ${nodes[0] ?? 'NODE'}", or give it up with "shoal volume recover ${name} --to NODE --from backup|empty"`,
+    remedy: `use it with "shoal volume adopt ${shellQuote(volume)} ${nodes[0] ?? 'NODE'}", or give it up with "shoal volume recover ${shellQuote(volume)} --to NODE --from backup|empty"`,
   };
 }

@@ -6,7 +6,6 @@ import { leavingVolumes } from '../../../../../manager/controlapi/nodes/leaving-
 import { removeNodeChange } from '../../../../../manager/controlapi/nodes/node.ts';
 import { VolumeMoveControl } from '../../../../../manager/controlapi/volumes/volume-move-control.ts';
 import { takeoverObstacles } from '../../../../../manager/reports/problems/takeover.ts';
-import { whyNoCopy } from '../../../../../manager/volumes/placement/standby-node.ts';
 import { careForPairs } from '../../../../../manager/volumes/standby/care-job.ts';
 import { keepStandbyImages } from '../../../../../manager/volumes/standby/image-job.ts';
 import { withSwaps } from '../../../../../manager/volumes/standby/swap-runner.ts';
@@ -17,6 +16,7 @@ import { PairChange } from '../../../../../proto/gen/standby.ts';
 import { VirtualClock } from '../../../../lib/fakes/virtual-clock.ts';
 import { gib, PairsRig } from '../../../../lib/manager/pairs-rig.ts';
 import { StoreProposer } from '../../../../lib/manager/store-proposer.ts';
+import { whyNoCopy } from '../../../../../manager/volumes/rules/standby/room.ts';
 
 const drain = { availability: NodeAvailability.drain };
 
