@@ -85,8 +85,7 @@ test('a link that fails at the end of a resync does not let the standby take ove
   const script = [
     'daemon n1',
     'cut the next resync',
-    'power n2',
-    'end power n2',
+    'politeDisconnect n2',
     'daemon n2',
     'end daemon n2',
   ];

@@ -97,6 +97,54 @@ test.for([0, 1])(
   },
 );
 
+test('a home whose disk failed as a resync ended waits for a silent standby', async () => {
+  const world = await pair(0);
+  const { home, standby, clock } = world;
+  const copy = world.copyOn(home);
+  (await suffer(world, 'link'))();
+  await clock.advanceUntil(() => copy.kernel.connection === 'SyncSource', 20_000);
+  home.kill();
+  const meta = { ...copy.meta };
+  await clock.advanceUntil(() => copy.kernel.connection === 'Connected', 20_000);
+  (await suffer(world, 'disk'))();
+  copy.meta = meta;
+  expect(world.row.isInSync).toBe(false);
+  const restart = faults.power(world, standby);
+  faults.power(world, home)();
+  await clock.advance(30_000);
+  world.verify();
+  expect(world.managers.reportOf('n1')).toMatchObject({ wait: 'peer', isServing: false });
+  await heal(world, restart);
+});
+
+test('a home that lost its standby during a resync restarts alone', async () => {
+  const world = await pair(0);
+  const { kernel } = world.copyOn(world.home);
+  (await suffer(world, 'link'))();
+  await world.clock.advanceUntil(() => kernel.connection === 'SyncSource', 20_000);
+  kernel.session.resyncedAtMs = Infinity;
+  await world.clock.advance(3_000);
+  const restart = await suffer(world, 'power', world.standby);
+  faults.power(world, world.home)();
+  await expect(world.untilWritten(10_000)).resolves.toBeUndefined();
+  await heal(world, restart);
+});
+
+test('a standby that lost a cached write does not serve a home without a disk', async () => {
+  const world = await pair(0);
+  const { home, standby } = world;
+  const restart = faults.daemon(world, home);
+  faults.power(world, standby)();
+  expect(world.copyOn(standby).data).not.toContain(world.checks.writes.get('data').at(-1));
+  const reconnect = await suffer(world, 'link');
+  const repair = await suffer(world, 'disk');
+  reconnect();
+  await world.clock.advance(20_000);
+  world.verify();
+  expect(world.managers.reportOf('n2')).toMatchObject({ wait: 'peer', isConnected: false });
+  await heal(world, repair, restart);
+});
+
 test('without managers, writes wait for the link', async () => {
   const world = await pair();
   faults.quorum(world);

@@ -6,6 +6,7 @@ import {
   isInUse,
   isLinked,
   isMirrored,
+  mayHaveCaughtUp,
   type Action,
   type Member,
   type Plan,
@@ -34,7 +35,7 @@ export function planHome(member: Member, group: readonly Member[] | undefined): 
   if (role.row.isDoubted) return planDoubted(member);
   if (!resource.isPrimary) return planStart(member);
   return {
-    actions: [...record(member), ...keepLink(member), ...serve(member)],
+    actions: [...record(member), ...keepLink(member), ...outdateReport(member), ...serve(member)],
     wait: resource.isSuspended && !copy.mayWriteAlone ? 'managers' : undefined,
   };
 }
@@ -66,6 +67,14 @@ function record(member: Member): readonly Action[] {
   const isConfirmed = peer?.epoch === row.epoch && peer.isConnected && peer.disk === 'UpToDate';
   if (row.isInSync || !isLinked(resource) || !isConfirmed) return [];
   return [{ kind: copy.mayWriteAlone ? 'forbid-alone' : 'in-sync' }];
+}
+
+/** After a resync broke off, the standby's last report would keep this copy from restarting alone. */
+function outdateReport({ resource, copy, role }: Member): readonly Action[] {
+  const isAlone = copy.mayWriteAlone && !resource.isSuspended && !isLinked(resource);
+  return isAlone && resource.disk === 'UpToDate' && mayHaveCaughtUp(role)
+    ? [{ kind: 'behind' }]
+    : [];
 }
 
 /** Connects only to the copy that the row names: a former one on that node must not be overwritten. */

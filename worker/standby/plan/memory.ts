@@ -6,6 +6,7 @@ import {
   isLinked,
   isMirrored,
   laneOf,
+  mayHaveCaughtUp,
   type ActionKind,
   type Attempts,
   type Memory,
@@ -48,7 +49,8 @@ function idsKey({ role, copy }: Situation): string {
 
 function isContradicted({ role, copy, memory }: Situation): boolean {
   if (copy?.resource?.peerDisk !== 'Outdated' || copy.resource.isPrimary) return false;
-  return memory.isContradicted === true || role?.row.isInSync === true;
+  if (memory.isContradicted === true) return true;
+  return role !== undefined && (role.row.isInSync || mayHaveCaughtUp(role));
 }
 
 /** The memory after a reading. */

@@ -25,7 +25,19 @@ export function planStandby(member: Member, group: readonly Member[] | undefined
   // The row must say `behind` during a resync: if the link fails at its very end, this
   // copy is `UpToDate` while the home writes on, and DRBD calls no handler.
   if (memory.mayConnect !== true) return { actions: [{ kind: 'rejoin' }], wait: 'managers' };
+  if (resource.disk === 'Consistent' && !hasHomeMovedOn(member))
+    return { actions: [], wait: 'peer' };
   return { actions: connect(member, !role.row.isDoubted), wait: 'peer' };
+}
+
+/**
+ * A restarted copy may have lost cached writes, yet it has the generation of a home that still holds
+ * its writes. If that home's disk fails, the ids let it go on with this copy. So the home must first
+ * have begun a new generation, or have stopped.
+ */
+function hasHomeMovedOn({ role: { row, peer } }: Member): boolean {
+  if (peer?.epoch !== row.epoch) return false;
+  return !peer.isConnected && !peer.holdsWrites && peer.disk !== 'Diskless';
 }
 
 function isPromotable(member: Member): boolean {

@@ -67,6 +67,9 @@ export function handshake(one: ModelCopy, other: ModelCopy, resyncMs: number): b
     source.peer.data = new Set();
   }
   for (const end of ends) end.set({ peerDisk: end.peer.kernel.disk });
+  // A copy that meets a primary without a disk begins a generation (`after_state_ch` in the kernel).
+  const bare = ends.find((end) => end.kernel.isPrimary && !end.hasDisk);
+  if (bare?.peer.kernel.disk === 'UpToDate') bare.peer.diverge();
   frozen?.release();
   return true;
 }
