@@ -53,6 +53,11 @@ function isContradicted({ role, copy, memory }: Situation): boolean {
   return role !== undefined && (role.row.isInSync || mayHaveCaughtUp(role));
 }
 
+/** New users may start, as after a cancelled hand-over whose `kill-users` ended last. */
+function isExposed({ exposedGeneration, running }: Memory): boolean {
+  return exposedGeneration !== undefined && running.engine === undefined;
+}
+
 /** The memory after a reading. */
 export function observed(situation: Situation): Memory {
   const { role, copy, memory, nowMs } = situation;
@@ -80,7 +85,7 @@ export function observed(situation: Situation): Memory {
       (memory.owesRejoin === true || isOld || resource.peerDisk === 'Outdated'),
     isUnproven: !isProven && (memory.isUnproven === true || isOld),
     isContradicted: isContradicted(situation),
-    areUsersKilled: memory.areUsersKilled === true && isInUse(situation),
+    areUsersKilled: memory.areUsersKilled === true && isInUse(situation) && !isExposed(memory),
     exposedGeneration: isMounted ? memory.exposedGeneration : undefined,
     grownBytes: isMounted ? memory.grownBytes : undefined,
     unlinkedAtMs: since(!isLinked(resource), memory.unlinkedAtMs),
