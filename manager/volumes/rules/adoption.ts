@@ -93,13 +93,14 @@ export function twinsOfLostHome(view: StoreView, volume: VolumeRow): readonly Re
   );
 }
 
-/** Only a promotion gives a pair another home. A plain copy of a later generation shows that the pair has ended. */
+/** Only a promotion gives a pair another home. If the row is doubted, a plain copy of a later generation shows that the pair has ended. */
 function liveCopies(view: StoreView, { id, home }: VolumeRow): readonly ReportedCopy[] {
   return copiesOf(view, id)
     .filter((one) =>
       one.copy.isPair
         ? home.standby !== undefined && one.node.id === home.nodeId
-        : home.standby === undefined || generationOf(one) > home.generation,
+        : home.standby === undefined ||
+          (home.standby.isDoubted && generationOf(one) > home.generation),
     )
     .filter(({ copy: { record } }) => record?.lineage === home.lineage && isLive(record));
 }
