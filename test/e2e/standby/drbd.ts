@@ -32,7 +32,7 @@ export async function failDisk(machine: WorkerMachine): Promise<void> {
     done </run/sound-tables`);
 }
 
-/** Undoes `failDisk`, unless Shoal has removed the device or made it anew. */
+/** Undoes `failDisk`, unless Shoal has removed or recreated the device. */
 export async function repairDisk(machine: WorkerMachine): Promise<void> {
   await machine.must(`while IFS=': ' read -r name table; do
       dmsetup table "$name" | grep -q error && dmsetup reload "$name" --table "$table" && dmsetup resume --nolockfs "$name" || true
