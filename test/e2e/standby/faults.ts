@@ -107,6 +107,19 @@ const diskError =
     await repairDisk(scene[role]);
   };
 
+/** The disk of a home that writes alone fails. Without the daemon, the kernel must not reconnect to the old copy. */
+const diskOfLoneHome: Fault = async ({ bed, database, ...pair }) => {
+  await bed.part([pair.home], [pair.standby]);
+  const home = await database.untilWritable();
+  await home.must('systemctl kill --kill-whom=main --signal STOP shoal');
+  const sinceMs = Date.now();
+  await failDisk(home);
+  await until('the handler disconnects', () => loggedAtMs(home, /-> StandAlone/, sinceMs));
+  await repairDisk(home);
+  await bed.lose([]);
+  await home.must('systemctl kill --kill-whom=main --signal CONT shoal');
+};
+
 const duringResync =
   (fault: Fault): Fault =>
   async (scene) => {
@@ -187,6 +200,7 @@ export const faults: Readonly<Record<string, Fault>> = {
   'poweroff-both': shutdown('standby', 'home'),
   'cold-home': power('home', true),
   'cold-standby': power('standby', true),
+  'disk-lone-home': diskOfLoneHome,
 };
 
 /** Every kind once, and then random kinds. Those that take longest are drawn less often. */

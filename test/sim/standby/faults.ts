@@ -4,7 +4,7 @@ import {
   forcePromotion,
   replaceStandby,
 } from '../../../manager/volumes/rules/standby/transitions.ts';
-import { disconnectPolitely } from '../../lib/fakes/drbd/steps.ts';
+import { disconnectPolitely, failDisk } from '../../lib/fakes/drbd/steps.ts';
 import type { SimNode } from './node.ts';
 import type { World } from './world.ts';
 
@@ -39,8 +39,7 @@ export const faults: Record<string, Fault> = {
   disk(world, node) {
     const copy = world.copyOn(node);
     if (copy === undefined) return nothing;
-    copy.isBroken = true;
-    copy.detach();
+    failDisk(copy);
     return () => (copy.isBroken = false);
   },
   quorum({ managers }) {

@@ -97,3 +97,14 @@ test('a link that fails at the end of a resync does not let the standby take ove
   expect(world.home.id).toBe('n1');
   await world.untilWritten(1_000);
 });
+
+test('a home without a disk does not resume on a standby that missed the end of a resync', async () => {
+  const world = new World(0);
+  const stale = ['daemon n1', 'cut the next resync', 'politeDisconnect n2'];
+  expect(await play(world, [...stale, 'disk n1', 'end link n1'])).toBe('');
+  expect(world.copyOn(world.standby).kernel.disk).toBe('UpToDate');
+  world.copyOn(world.home).isBroken = false;
+  world.network.beforeResyncEnds = () => undefined;
+  world.home.start();
+  await world.untilHealthy();
+});

@@ -104,6 +104,7 @@ test('a home whose disk failed as a resync ended waits for a silent standby', as
   (await suffer(world, 'link'))();
   await clock.advanceUntil(() => copy.kernel.connection === 'SyncSource', 20_000);
   home.kill();
+  standby.kill();
   const meta = { ...copy.meta };
   await clock.advanceUntil(() => copy.kernel.connection === 'Connected', 20_000);
   (await suffer(world, 'disk'))();

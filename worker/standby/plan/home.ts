@@ -6,7 +6,6 @@ import {
   isInUse,
   isLinked,
   isMirrored,
-  mayHaveCaughtUp,
   type Action,
   type Member,
   type Plan,
@@ -35,7 +34,7 @@ export function planHome(member: Member, group: readonly Member[] | undefined): 
   if (role.row.isDoubted) return planDoubted(member);
   if (!resource.isPrimary) return planStart(member);
   return {
-    actions: [...record(member), ...keepLink(member), ...outdateReport(member), ...serve(member)],
+    actions: [...record(member), ...keepLink(member), ...serve(member)],
     wait: resource.isSuspended && !copy.mayWriteAlone ? 'managers' : undefined,
   };
 }
@@ -69,14 +68,6 @@ function record(member: Member): readonly Action[] {
   return [{ kind: copy.mayWriteAlone ? 'forbid-alone' : 'in-sync' }];
 }
 
-/** After a resync broke off, the standby's last report would keep this copy from restarting alone. */
-function outdateReport({ resource, copy, role }: Member): readonly Action[] {
-  const isAlone = copy.mayWriteAlone && !resource.isSuspended && !isLinked(resource);
-  return isAlone && resource.disk === 'UpToDate' && mayHaveCaughtUp(role)
-    ? [{ kind: 'behind' }]
-    : [];
-}
-
 /** Connects only to the copy that the row names: a former one on that node must not be overwritten. */
 function keepLink(member: Member): readonly Action[] {
   const { resource, role } = member;
@@ -88,12 +79,20 @@ function keepLink(member: Member): readonly Action[] {
   return resource.isPrimary || peer.epoch === row.epoch ? connect(member, false) : [];
 }
 
+/**
+ * A restarted copy is only `Consistent`, and may have missed writes after a disk error whatever the row says.
+ * The exception is one that was writing without a link: it comes up as `UpToDate` with an `Outdated` peer.
+ */
 function planStart(member: Member): Plan {
   const { resource, role, copy } = member;
   const primary: Action = { kind: 'primary', isForced: false };
   if (resource.isPeerPrimary) return { actions: [], wait: 'peer' };
   if (isMirrored(resource)) return { actions: [primary] };
-  if (isCurrent(member)) {
+  const wasAlone = resource.peerDisk === 'Outdated' && !isLinked(resource);
+  if (resource.disk === 'UpToDate' && !(wasAlone && role.row.isInSync)) {
+    if (wasAlone && member.memory.ids === undefined) return { actions: [] };
+    // The peer claims later writes, and connecting would overwrite those that this copy took alone.
+    if (wasAlone && compared(member) === 'older') return { actions: [], wait: 'split-brain' };
     if (!copy.mayWriteAlone) return { actions: goAlone(member), wait: 'managers' };
     return { actions: [...goAlone(member), primary] };
   }
@@ -103,22 +102,6 @@ function planStart(member: Member): Plan {
     return { actions: [{ kind: 'skip-sync' }] };
   const mayBeCurrent = isNew || resource.disk === 'Consistent' || resource.disk === 'UpToDate';
   return { actions: keepLink(member), wait: mayBeCurrent ? 'peer' : 'not-current' };
-}
-
-/**
- * A restarted copy is only `Consistent`, and may have missed writes after a disk error whatever the row says.
- * The exception is one that was writing alone: it comes up as `UpToDate` with an `Outdated` peer.
- */
-function isCurrent(member: Member): boolean {
-  const { resource, role, memory } = member;
-  if (resource.disk !== 'UpToDate') return false;
-  if (resource.peerDisk !== 'Outdated' || isLinked(resource)) return true;
-  // A failing disk may have missed the end of that state.
-  if (role.row.isInSync) return false;
-  // The `rejoin` of a restarted standby also makes the row say `behind`, before it reports its ids.
-  if ((role.peer?.generationIds ?? '') === '')
-    return memory.isContradicted !== true && role.peer?.disk !== 'Consistent';
-  return memory.ids !== undefined && compared(member) !== 'older';
 }
 
 function compared({ memory, role }: Member): ReturnType<typeof compareGenerations> {

@@ -6,7 +6,6 @@ import {
   isLinked,
   isMirrored,
   laneOf,
-  mayHaveCaughtUp,
   type ActionKind,
   type Attempts,
   type Memory,
@@ -47,12 +46,6 @@ function idsKey({ role, copy }: Situation): string {
   return [role?.row.epoch, resource?.disk, resource?.isPrimary, isLinked(resource)].join();
 }
 
-function isContradicted({ role, copy, memory }: Situation): boolean {
-  if (copy?.resource?.peerDisk !== 'Outdated' || copy.resource.isPrimary) return false;
-  if (memory.isContradicted === true) return true;
-  return role !== undefined && (role.row.isInSync || mayHaveCaughtUp(role));
-}
-
 /** New users may start, as after a cancelled hand-over whose `kill-users` ended last. */
 function isExposed({ exposedGeneration, running }: Memory): boolean {
   return exposedGeneration !== undefined && running.engine === undefined;
@@ -84,7 +77,6 @@ export function observed(situation: Situation): Memory {
       isInSync &&
       (memory.owesRejoin === true || isOld || resource.peerDisk === 'Outdated'),
     isUnproven: !isProven && (memory.isUnproven === true || isOld),
-    isContradicted: isContradicted(situation),
     areUsersKilled: memory.areUsersKilled === true && isInUse(situation) && !isExposed(memory),
     exposedGeneration: isMounted ? memory.exposedGeneration : undefined,
     grownBytes: isMounted ? memory.grownBytes : undefined,

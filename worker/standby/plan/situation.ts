@@ -80,8 +80,6 @@ export interface Memory {
   readonly owesRejoin?: boolean;
   /** The copy was seen not to be current, and has not met a peer with a disk since. */
   readonly isUnproven?: boolean;
-  /** The copy's metadata calls the peer outdated, although the row was seen to say `in-sync`, or `mayHaveCaughtUp` held. */
-  readonly isContradicted?: boolean;
   readonly areUsersKilled?: boolean;
   readonly isWithdrawn?: boolean;
   readonly exposedGeneration?: number | undefined;
@@ -137,11 +135,6 @@ export function isMirrored(resource: ResourceState | undefined): boolean {
     resource.disk === 'UpToDate' &&
     resource.peerDisk === 'UpToDate'
   );
-}
-
-/** The peer last reported a link and a disk, and the row has not changed since. */
-export function mayHaveCaughtUp({ row, peer }: Role): boolean {
-  return peer?.epoch === row.epoch && peer.isConnected && peer.disk !== 'Diskless';
 }
 
 /** True while the copy may have writers, or may get some from a step that still runs. */

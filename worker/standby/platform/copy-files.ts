@@ -12,6 +12,9 @@ import { runTool } from './tools.ts';
 const mebibyte = 2 ** 20;
 /** ext4's limit for a file. */
 const maxCopyBytes = 2 ** 44 - mebibyte;
+/** Positions in the output of `get-gi`. */
+const connectedField = 7;
+const peerOutdatedField = 9;
 const idPattern = /^[a-z0-9]{1,63}$/;
 /** Marks the directory of a copy that is being created or deleted. */
 const unfinished = '.partial';
@@ -115,6 +118,19 @@ export class CopyFiles {
   /** Reads the metadata of a copy that is not attached. */
   generationIds(copyId: string, signal: AbortSignal): Promise<string> {
     return runTool('drbdmeta', metaArguments(this.path(copyId, 'meta'), 'get-gi'), signal);
+  }
+
+  /**
+   * Makes a copy that was the source of a resync attach as `Consistent`, so that it waits for its peer.
+   * DRBD would call it current. But its disk may have failed before it could record the end of the
+   * resync, and the peer then took further writes.
+   */
+  async doubtResync(copyId: string, signal: AbortSignal): Promise<void> {
+    const flags = (await this.generationIds(copyId, signal)).split(':');
+    if (flags[connectedField] !== '1' || flags[peerOutdatedField] !== '1') return;
+    const command = metaArguments(this.path(copyId, 'meta'), 'set-gi');
+    // Empty fields keep their values.
+    await runTool('drbdmeta', [...command, `${':'.repeat(peerOutdatedField)}0`], signal);
   }
 
   async remove(copyId: string): Promise<void> {

@@ -121,6 +121,7 @@ async function up(context: StepContext): Promise<void> {
     await drbdadm(context, 'new-resource');
     await drbdadm(context, 'new-minor');
   }
+  await files.doubtResync(copyId, signal);
   await drbdadm(context, 'attach');
 }
 

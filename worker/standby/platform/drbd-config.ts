@@ -14,6 +14,8 @@ const noLink: PairLink = { address: '127.0.0.1', peerAddress: '127.0.0.2' };
  * - The shared secret is no secret. It keeps a copy from connecting to another pair that had the port.
  * - DRBD does not fence a primary without a disk. Only `suspend-io` keeps it from acknowledging a
  *   write that reached its failed disk alone.
+ * - `call-local-io-error` also detaches the disk.
+ * - A home that crashed must resync all its recently active extents, up to 5 GB. Checksums skip the equal blocks.
  * - With a timeout, drbdadm would stop waiting for the handler.
  */
 export function drbdConfig(copy: CopySpec, metaDevice: string, link: PairLink = noLink): string {
@@ -27,13 +29,17 @@ resource ${name} {
   options { on-no-data-accessible suspend-io; }
   net {
     protocol C; ping-int 3; ping-timeout 20; timeout 25; connect-int 3; ko-count 8;
+    csums-alg sha256; csums-after-crash-only yes;
     verify-alg crc32c; cram-hmac-alg sha256; shared-secret "${copy.pairId}";
   }
   disk {
-    fencing resource-and-stonith; on-io-error detach;
+    fencing resource-and-stonith; on-io-error call-local-io-error;
     c-plan-ahead 10; c-fill-target 1M; c-min-rate 10M; c-max-rate 100M;
   }
-  handlers { fence-peer "exec /bin/sh ${scriptPath} fence-peer ${copy.copyId}"; }
+  handlers {
+    fence-peer "exec /bin/sh ${scriptPath} fence-peer ${copy.copyId}";
+    local-io-error "exec /bin/sh ${scriptPath} disk-failed ${copy.copyId}";
+  }
   _this_host { address ${endpoint(link.address)}:${copy.port}; }
   _remote_host { address ${endpoint(link.peerAddress)}:${copy.port}; }
 }

@@ -58,6 +58,19 @@ await_permit() {
   done
 }
 
+# A home that has lost its only current disk must not reconnect: DRBD would resume on any copy of the
+# same generation, which an old standby can have. The kernel thread that resumes waits for this handler.
+# So does the end of the disconnect, which therefore runs in the background.
+stay_apart() {
+  holds_writes || return 0
+  disconnect >/dev/null 2>&1 &
+  for _ in $(seq 40); do
+    if is_alone || has_state 'Disconnecting *'; then return 0; fi
+    sleep 0.25
+  done
+  kill_users
+}
+
 # Discards, and the zeroing of inode tables and extents, would punch holes into both reserved files.
 mount_copy() {
   echo 0 >"/sys/block/drbd$minor/queue/discard_max_bytes"
@@ -130,6 +143,7 @@ release_all() {
 case $1 in
   # The exit codes 3, 5 and 7 would release writes too.
   fence-peer) if (select_copy "$2" && await_permit); then exit 4; else exit 1; fi ;;
+  disk-failed) select_copy "$2" && stay_apart ;;
   mount) select_copy "$2" && mount_copy ;;
   kill-users) select_copy "$2" && kill_users ;;
   secondary) select_copy "$2" && unmount && adm secondary ;;

@@ -15,6 +15,7 @@ export class ModelCopy {
     disk: 'Inconsistent',
     isPeerOutdated: false,
     wasPrimary: false,
+    wasLinked: false,
     ids: [justCreated, 0, 0, 0],
   };
   isFormatted = false;
@@ -81,6 +82,7 @@ export class ModelCopy {
   set(fields): void {
     const kernel = Object.assign(this.kernel, fields);
     if (this.hasDisk) {
+      this.meta.wasLinked = kernel.session !== undefined;
       this.meta.disk = kernel.disk === 'UpToDate' ? 'Consistent' : kernel.disk;
       this.meta.isPeerOutdated = ['Outdated', 'Inconsistent'].includes(kernel.peerDisk);
       this.meta.wasPrimary = kernel.isPrimary || kernel.hasCrashed === true;
@@ -99,7 +101,7 @@ export class ModelCopy {
     if (this.peer && !this.peer.hasDisk) this.peer.kernel.exposedId = this.meta.ids[0];
   }
 
-  /** A disk error or a forced detach. It calls no handler, and writes go on with the other disk. */
+  /** A disk error or a forced detach. It fences nobody, and writes go on with the other disk. */
   detach(): void {
     if (!this.hasDisk) return;
     const { kernel, peer } = this;

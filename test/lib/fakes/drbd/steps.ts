@@ -14,6 +14,8 @@ function up(copy: ModelCopy): void {
   const { kernel, meta, peer } = copy;
   demand(!copy.isBroken, 'cannot read the metadata');
   demand(peer || !(kernel.session || kernel.isPrimary), 'can only attach to current data');
+  // See `CopyFiles.doubtResync`.
+  if (meta.wasLinked) meta.isPeerOutdated = false;
   Object.assign(kernel, { disk: meta.disk, hasCrashed: meta.wasPrimary });
   if (peer) {
     if (!copy.host.network.meet(copy, peer)) kernel.disk = 'Diskless';
@@ -47,6 +49,14 @@ function disconnect(copy: ModelCopy): void {
   const { peer } = copy;
   copy.loseLink('StandAlone');
   peer?.loseLink('Connecting');
+}
+
+/** A disk error, with the handler `stay_apart` of the host's script. */
+export function failDisk(copy: ModelCopy): void {
+  copy.isBroken = true;
+  if (!copy.hasDisk) return;
+  copy.detach();
+  if (copy.kernel.isSuspended) disconnect(copy);
 }
 
 /** `drbdadm disconnect` without `--force`: the secondary becomes outdated, and no handler runs. */
