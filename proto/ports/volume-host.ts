@@ -19,6 +19,8 @@ export interface HostVolume {
   readonly record: StoredRecord | undefined;
   /** Present if the directory lies in the mounted file system of this pair. */
   readonly pairId?: string;
+  /** What is allocated in the pair's file system, replaced contents included. */
+  readonly usedBytes?: number;
   /** False if in doubt. */
   readonly isEmpty: boolean;
   /** True when the daemon has no access to the engine's directories, so it cannot keep a record. */

@@ -226,6 +226,9 @@ export class VolumeServer implements NodeVolumesServer {
   ): Promise<ReadonlyMap<string, CopyUsage>> {
     const { copies, clock } = this.#parts;
     const usages = new Map<string, CopyUsage>();
+    // A pair has a size even without a walk.
+    for (const { name, usedBytes } of volumes)
+      if (usedBytes !== undefined) usages.set(name, newCopyUsage({ sizeBytes: usedBytes }));
     const waiting = volumes.values();
     const walk = async (inner: AbortSignal): Promise<void> => {
       for (const volume of waiting) {

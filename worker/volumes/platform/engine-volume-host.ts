@@ -290,7 +290,8 @@ export class EngineVolumeHost implements VolumeHost {
       if (note?.name !== name) return undefined;
       const { pairId, labels = {} } = note;
       const plain = { name, labels, mountpoint: directory, driver: 'local', options: {} };
-      return { ...(await describe(plain)), pairId };
+      const { blocks, bfree, bsize } = await statfs(dirname(directory));
+      return { ...(await describe(plain)), pairId, usedBytes: (blocks - bfree) * bsize };
     };
     return await explained(
       `read volume ${name}`,

@@ -68,6 +68,14 @@ describe('inspecting', () => {
     expect(await hasChanged()).toBe(true);
   });
 
+  test("shows what a pair's file system uses if its walk takes too long", async () => {
+    await using rig = new Rig();
+    const find = rig.host.find.bind(rig.host);
+    rig.host.find = async (name, inner) => ({ ...(await find(name, inner)), usedBytes: 4096 });
+    rig.host.measure = (_, inner) => rig.clock.sleep(3_600_000, inner);
+    expect((await rig.inspect('db')).copies[0]?.usage?.sizeBytes).toBe(4096);
+  });
+
   test('answers in time without the size of a volume that takes too long, and has it later', async () => {
     await using rig = new Rig();
     rig.host.write('small', 'rows', 'x');
