@@ -87,11 +87,23 @@ await_containers() {
   done
 }
 
+# The engine still counts on a bind that is taken from it, and would start containers on the empty
+# directory below. This makes the directory below the bind $1 immutable.
+# It must not be removed instead, because the engine's own unmount has to find it.
+guard_bind() {
+  grep -qs /shoal/pairs/ "\${1%/_data}/opts.json" || return 0
+  unshare -m sh -c 'mount -n --bind "$1" "$1" && chattr +i "$1/_data"' sh "\${1%/_data}"
+}
+
 # Removes every mount. The one at $mountpoint goes last, so that it shows while another is left.
 unmount_all() {
   await_containers 3 || fail "a container still uses it (process$contained)"
+  # The engine usually removes its bind a moment after the last container.
+  if echo "$seen" | grep -q '^host .*/_data$'; then sleep 1; survey; fi
+  [ -z "$contained" ] || fail "a container has just started on it (process$contained)"
   while read -r kind _ _ path; do
     [ "$kind" = host ] && [ "$path" != "$mountpoint" ] || continue
+    guard_bind "$path" || fail "the engine still has it mounted at $path"
     # The engine may be removing its bind at the same time.
     umount -c "$path" || ! grep -qF " $path " /proc/self/mountinfo || exit 1
   done <<END

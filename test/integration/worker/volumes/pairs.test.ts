@@ -10,6 +10,7 @@ import { taskLabels } from '../../../../common/pure/task-labels.ts';
 import { beginOperation, putHome } from '../../../../manager/volumes/rules/changes.ts';
 import { homeOf, putOp } from '../../../../manager/store/ops.ts';
 import * as objects from '../../../../proto/gen/objects.ts';
+import { mountFunctions } from '../../../../worker/standby/platform/mount-script.ts';
 import { moveConversion } from '../../../../worker/volumes/move/conversion.ts';
 import { NodePairs } from '../../../../worker/volumes/node-pairs.ts';
 import { EngineVolumeHost } from '../../../../worker/volumes/platform/engine-volume-host.ts';
@@ -25,7 +26,7 @@ const signal = new AbortController().signal;
 const clock = new NodeClock();
 const slow = { timeout: 60_000, interval: 50 };
 const asTask = `--label=${taskLabels.nodeId}=a --label=${taskLabels.taskId}=t`;
-const copyIds = ['db', 'logs', 'big', 'fresh', 'held'];
+const copyIds = ['db', 'logs', 'big', 'fresh', 'held', 'raced'];
 
 let dockerd: Dockerd;
 let engine: EngineClient;
@@ -141,6 +142,9 @@ test('converts tied volumes and back, with their labels, owners and last writes'
   expect(await converted).toBe('');
   await rig.expose();
   expect(await host.find('db', signal)).toMatchObject({ pairId: 'db' });
+  const listed = (await host.list(signal)).find(({ name }) => name === 'db');
+  expect(listed.usedBytes).toBeGreaterThan(3e6);
+  expect((await host.measure(listed, signal)).sizeBytes).toBeGreaterThan(3e6);
   expect((await engine.volumes.find('db', signal))?.labels).toEqual({ stack: 'shop' });
   expect([await host.deviceVolumes(signal), await host.mapsHostPath('db', signal)]).toEqual([
     [],
@@ -234,4 +238,25 @@ test("a failover sets aside a plain volume that a stranger's container runs on",
   await rig.pairs.withdraw({ name: 'held', copyId: 'held' }, signal);
   expect(() => run('held', 'true')).toThrow('no such file');
   expect((await host.create('held', {}, signal)).isEmpty).toBe(true);
+});
+
+test('a container cannot write below a bind that was taken from the engine', async () => {
+  await using rig = new Rig('raced');
+  await rig.convert(toPair);
+  await rig.expose();
+  // Like a start in progress, this container makes the engine count on its bind.
+  run('raced', 'sleep 600', '-d --name=starting');
+  const { mountpoint } = await engine.volumes.find('raced', signal);
+  const script = `${mountFunctions}
+    mounts() { echo "host self 1 ${mountpoint}"; }
+    unmount_all`;
+  execFileSync('nsenter', [`--mount=${dirname(dockerd.netns)}/mnt`, 'sh', '-c', script]);
+  expect(() => run('raced', 'echo lost > /v/rows')).toThrow('not permitted');
+  docker('rm -f starting');
+  expect(() => docker('volume rm raced')).toThrow('not permitted');
+  run('raced', 'echo kept > /v/rows');
+  expect(fs.readFileSync(join(scratch, 'raced/_data/rows'), 'utf8')).toBe('kept\n');
+  await rig.pairs.withdraw({ name: 'raced', copyId: 'raced' }, signal);
+  await host.pairs.release('raced', signal);
+  expect(fs.existsSync(mountpoint)).toBe(false);
 });

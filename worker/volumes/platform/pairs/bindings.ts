@@ -4,6 +4,7 @@ import type {
   EngineVolume,
   EngineVolumeClient,
 } from '../../../../common/platform/engine/volume-client.ts';
+import { runProgram } from '../../../../common/platform/programs.ts';
 import type { EngineApi, VolumeUser } from '../../../../common/ports/engine-api.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
@@ -13,7 +14,7 @@ import { isTaskOf, mounts } from '../../users.ts';
 import { recordBeside } from '../record-file.ts';
 import { setAside } from './kept-directories.ts';
 import type { VolumeNote } from './note-file.ts';
-import { linkOf, linkPath, removeLink, setLink } from './pair-links.ts';
+import { bindsLink, linkOf, linkPath, removeLink, setLink } from './pair-links.ts';
 
 export interface BindingScope {
   readonly engine: Pick<EngineApi, 'removeContainer'>;
@@ -43,7 +44,7 @@ export async function bind(
       await rm(recordBeside(found.mountpoint), { force: true });
       return await setLink(found.mountpoint, device);
     }
-    await removeWithUsers(scope, name, users);
+    await removeWithUsers(scope, found, users);
   }
   const options = { type: 'none', o: 'bind', device };
   if ((await linkOf(await volumes.create({ name, labels, options }, signal))) === undefined)
@@ -65,7 +66,13 @@ export async function unbind(scope: BindingScope, name: string): Promise<void> {
     await removeLink(found.mountpoint);
     await makeDirectory(found.mountpoint, 0o755);
   }
-  await removeWithUsers(scope, name, users);
+  await removeWithUsers(scope, found, users);
+}
+
+/** Undoes the standby script's `guard_bind`. After a failure, the engine's removal names the directory. */
+async function makeRemovable(volume: EngineVolume, signal: AbortSignal): Promise<void> {
+  if (bindsLink(volume))
+    await runProgram('chattr', ['-i', volume.mountpoint], { signal }).catch(() => undefined);
 }
 
 export async function usersOf(
@@ -89,7 +96,7 @@ export function requirePlain({ name, driver, options }: EngineVolume): void {
 
 async function removeWithUsers(
   { engine, volumes, signal }: BindingScope,
-  name: string,
+  volume: EngineVolume,
   users: readonly VolumeUser[],
 ): Promise<void> {
   for (const { containerId, labels } of users) {
@@ -98,5 +105,6 @@ async function removeWithUsers(
       if (!isShoalError(error, 'notFound')) throw error;
     });
   }
-  await volumes.remove(name, signal);
+  await makeRemovable(volume, signal);
+  await volumes.remove(volume.name, signal);
 }
