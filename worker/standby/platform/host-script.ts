@@ -1,6 +1,7 @@
 import { copyDeviceName, pairMountPoint } from '../../../common/pure/standby-paths.ts';
 import { mountFunctions } from './mount-script.ts';
 import { drbdMajor } from './proc-files.ts';
+import { repairFunction } from './repair-script.ts';
 import { registeredConfig, runFiles } from './run-files.ts';
 
 const files = runFiles('$copy');
@@ -12,7 +13,7 @@ const files = runFiles('$copy');
 export const hostScript: string = `
 export PATH="$PATH:/usr/sbin:/usr/bin:/sbin:/bin" LC_ALL=C
 cd /
-${mountFunctions}
+${mountFunctions}${repairFunction}
 select_copy() {
   copy=$1
   read -r minor pair <"${files.ids}" || exit 1
@@ -74,6 +75,7 @@ stay_apart() {
 # Discards, and the zeroing of inode tables and extents, would punch holes into both reserved files.
 mount_copy() {
   echo 0 >"/sys/block/drbd$minor/queue/discard_max_bytes"
+  repair "/dev/drbd$minor" "${files.repairLog}" || exit 1
   mkdir -p "$mountpoint" &&
     mount -t ext4 -o noatime,nodiscard,noinit_itable,errors=remount-ro "/dev/drbd$minor" "$mountpoint" || exit 1
   echo 0 >"$ext4/extent_max_zeroout_kb"

@@ -25,6 +25,8 @@ interface RunFiles {
   readonly blocks: string;
   /** ext4's error count at the time of the mount. */
   readonly errors: string;
+  /** The output of e2fsck. */
+  readonly repairLog: string;
 }
 
 export function runFiles(copyId: string): RunFiles {
@@ -38,6 +40,7 @@ export function runFiles(copyId: string): RunFiles {
     releasing: `${directory}/releasing`,
     blocks: `${directory}/blocks`,
     errors: `${directory}/errors`,
+    repairLog: `${directory}/e2fsck.log`,
   };
 }
 
