@@ -6,7 +6,7 @@ import { ShoalError } from '../../../../common/pure/errors.ts';
 import { remappedRoot } from '../../../../common/pure/id-mapping.ts';
 import { replacedCopyId } from '../../../../common/pure/kept-copies.ts';
 import { copiesDirectory } from '../../../../common/pure/standby-paths.ts';
-import { Lane } from '../../../../common/run/lane.ts';
+import { Lanes } from '../../../../common/run/lanes.ts';
 import { CopyState, type KeptCopy, type VolumeHome } from '../../../../proto/gen/objects.ts';
 import type {
   ConversionTarget,
@@ -55,7 +55,7 @@ type Named = Pick<KeptCopy, 'name' | 'copyId'>;
 /** Swaps the volumes of the node's Docker Engine between plain directories and pairs. */
 export class EnginePairs implements PairHost {
   readonly #parts: EnginePairsParts;
-  readonly #changes = new Lane();
+  readonly #changes = new Lanes(Infinity);
   /** Kept for good, because a pair is also withdrawn from a dead engine. */
   #storage: EngineStorage | undefined;
 
@@ -262,7 +262,7 @@ export class EnginePairs implements PairHost {
     const scope = { ...this.#parts, root: (await this.#engineStorage(signal)).root, signal };
     return await explained(
       `set up volume ${name}`,
-      this.#changes.run(() => work(scope), signal),
+      this.#changes.run(name, () => work(scope), signal),
     );
   }
 

@@ -1,7 +1,7 @@
 import type { Clock } from '../../../../common/ports/clock.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { withDeadline } from '../../../../common/run/deadline.ts';
-import { Lane } from '../../../../common/run/lane.ts';
+import { Lanes } from '../../../../common/run/lanes.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 
 /** How long the inventory waits for a pair, and how long other work does. */
@@ -12,13 +12,15 @@ type Work<Result> = (signal: AbortSignal) => Promise<Result>;
 type Place = Pick<HostVolume, 'name' | 'directory'>;
 
 /**
- * Limits the work in the file systems of pairs to two of the daemon's threads. A call blocks
+ * Limits the work in the file systems of pairs to 8 of the daemon's 16 threads. A call blocks
  * while DRBD holds writes, and the request that releases them needs a thread too.
+ * The inventory enters every pair, so its glances have lanes of their own.
  */
 export class PairReads {
   readonly #clock: Clock;
-  readonly #looks = new Lane();
-  readonly #walks = new Lane();
+  readonly #glances = new Lanes(2);
+  readonly #looks = new Lanes(4);
+  readonly #walks = new Lanes(2);
   /** The directory of each piece of work. */
   readonly #running = new Map<AbortController, string>();
 
@@ -27,22 +29,13 @@ export class PairReads {
   }
 
   /** Runs a few calls. @throws ShoalError `unavailable` if they do not end in time */
-  look<Result>(
-    place: Place,
-    work: Work<Result>,
-    signal: AbortSignal,
-    durationMs: number = lookMs,
-  ): Promise<Result> {
-    const error = (): Error =>
-      new ShoalError('unavailable', `the file system of volume ${place.name} does not respond`);
-    return withDeadline({ clock: this.#clock, durationMs, signal, error }, (timed) =>
-      this.#run(this.#looks, place, work, timed),
-    );
+  look<Result>(place: Place, work: Work<Result>, signal: AbortSignal): Promise<Result> {
+    return this.#timed(this.#looks, lookMs, place, work, signal);
   }
 
   /** Like `look`, for a caller that can do without the result. */
   glance<Result>(place: Place, work: Work<Result>, signal: AbortSignal): Promise<Result> {
-    return this.look(place, work, signal, glanceMs);
+    return this.#timed(this.#glances, glanceMs, place, work, signal);
   }
 
   walk<Result>(place: Place, work: Work<Result>, signal: AbortSignal): Promise<Result> {
@@ -56,17 +49,33 @@ export class PairReads {
         own.abort(new ShoalError('unavailable', `volume ${name} is leaving this node`));
   }
 
+  #timed<Result>(
+    lanes: Lanes,
+    durationMs: number,
+    place: Place,
+    work: Work<Result>,
+    signal: AbortSignal,
+  ): Promise<Result> {
+    const error = (): Error =>
+      new ShoalError('unavailable', `the file system of volume ${place.name} does not respond`);
+    return withDeadline({ clock: this.#clock, durationMs, signal, error }, (timed) =>
+      this.#run(lanes, place, work, timed),
+    );
+  }
+
   async #run<Result>(
-    lane: Lane,
-    { directory }: Place,
+    lanes: Lanes,
+    { name, directory }: Place,
     work: Work<Result>,
     signal: AbortSignal,
   ): Promise<Result> {
     const own = new AbortController();
     const inner = AbortSignal.any([signal, own.signal]);
     this.#running.set(own, directory);
+    // Replaced content is named VOLUME/ID.
+    const [volume = name] = name.split('/');
     try {
-      return await lane.run(() => work(inner), inner);
+      return await lanes.run(volume, () => work(inner), inner);
     } finally {
       this.#running.delete(own);
     }
