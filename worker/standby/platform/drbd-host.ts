@@ -57,7 +57,7 @@ interface DrbdHostParts {
 /** Drives DRBD 8.4. All state is in the kernel, in /run and in the copies' files, so the daemon may end at any time. */
 export class DrbdHost implements StandbyHost {
   readonly #parts: DrbdHostParts;
-  readonly #probe: HostProbe;
+  readonly #probe = new HostProbe();
   readonly #blocking: BlockingSteps;
   readonly #loading = new SingleFlight<CopyFiles>();
   readonly #installing = new SingleFlight<void>();
@@ -65,7 +65,6 @@ export class DrbdHost implements StandbyHost {
 
   constructor(parts: DrbdHostParts) {
     this.#parts = parts;
-    this.#probe = new HostProbe(parts.clock);
     this.#blocking = new BlockingSteps(
       parts.clock,
       async (copy) => (await readState(copy))?.isSuspended === true,
@@ -131,6 +130,7 @@ export class DrbdHost implements StandbyHost {
   async #run(copy: CopySpec, step: CopyStep, signal: AbortSignal): Promise<void> {
     const files = await this.#files(signal);
     if (step.kind === 'create' || step.kind === 'up') {
+      this.#probe.forgetFailure();
       const error =
         step.kind === 'up'
           ? await this.#probe.driverError(signal)

@@ -2,7 +2,6 @@ import type { StatsFs } from 'node:fs';
 import { readdir, stat, statfs } from 'node:fs/promises';
 import { release } from 'node:os';
 import { dirname } from 'node:path';
-import type { Clock } from '../../../common/ports/clock.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { standbyRunDirectory } from '../../../common/pure/standby-paths.ts';
 import type { StandbySupport } from '../../../proto/ports/standby-host.ts';
@@ -14,20 +13,16 @@ import { readText, unlessAbsent } from './run-files.ts';
 import { runTool, toolEnvironment } from './tools.ts';
 
 const helperPath = '/sys/module/drbd/parameters/usermode_helper';
-/** A module that exists, but did not load, is tried again after this time. */
-const reloadMs = 60_000;
 
 /** Finds out whether the host can hold copies. It starts a program only after something has changed. */
 export class HostProbe {
-  readonly #clock: Clock;
   readonly #toolPaths = new Map<string, string>();
-  #failedLoad:
-    | { readonly indexMs: number | undefined; readonly untilMs: number; readonly error: string }
-    | undefined;
+  #failedLoad: { readonly stamp: string; readonly error: string } | undefined;
   #shown = { minors: '', text: '' };
 
-  constructor(clock: Clock) {
-    this.#clock = clock;
+  /** Has the next check run modprobe even if nothing has changed. */
+  forgetFailure(): void {
+    this.#failedLoad = undefined;
   }
 
   /** Why DRBD cannot be used, or empty. Loads the module. */
@@ -74,30 +69,11 @@ export class HostProbe {
   }
 
   async #load(signal: AbortSignal): Promise<string> {
-    // Installing a module rewrites this index.
-    const indexMs = (await unlessAbsent(stat(`/lib/modules/${release()}/modules.dep`)))?.mtimeMs;
-    const failed = this.#failedLoad;
-    if (failed !== undefined && failed.indexMs === indexMs && this.#clock.nowMs() < failed.untilMs)
-      return failed.error;
-    try {
-      await runTool('modprobe', ['drbd'], signal);
-      const isLoaded = (await readText('/proc/drbd')) !== '';
-      return isLoaded
-        ? ''
-        : 'modprobe does not load the drbd module: remove its line from /etc/modprobe.d';
-    } catch (cause) {
-      if (signal.aborted || !isShoalError(cause)) throw cause;
-      const isMissing = cause.message.includes('not found');
-      const error = isMissing
-        ? missingModule(release(), await readText('/etc/os-release'))
-        : `the drbd module does not load: ${cause.message}`;
-      this.#failedLoad = {
-        indexMs,
-        untilMs: isMissing ? Infinity : this.#clock.nowMs() + reloadMs,
-        error,
-      };
-      return error;
-    }
+    const stamp = await moduleStamp();
+    if (this.#failedLoad?.stamp === stamp) return this.#failedLoad.error;
+    const error = await loadModule(signal);
+    this.#failedLoad = error === '' ? undefined : { stamp, error };
+    return error;
   }
 
   /** The output of `drbdsetup show`, if resources of others are up. */
@@ -113,6 +89,33 @@ export class HostProbe {
       };
     return this.#shown.text;
   }
+}
+
+/** Returns why the module does not load, or nothing. */
+async function loadModule(signal: AbortSignal): Promise<string> {
+  try {
+    await runTool('modprobe', ['drbd'], signal);
+    const isLoaded = (await readText('/proc/drbd')) !== '';
+    return isLoaded
+      ? ''
+      : 'modprobe does not load the drbd module: remove its line from /etc/modprobe.d';
+  } catch (cause) {
+    if (signal.aborted || !isShoalError(cause)) throw cause;
+    return cause.message.includes('not found')
+      ? missingModule(release(), await readText('/etc/os-release'))
+      : `the drbd module does not load: ${cause.message}; fix that, and run "modprobe drbd"`;
+  }
+}
+
+/** Differs after a module has been installed, or modprobe's configuration edited. */
+async function moduleStamp(): Promise<string> {
+  const names = (await unlessAbsent(readdir('/etc/modprobe.d'))) ?? [];
+  const paths = [
+    `/lib/modules/${release()}/modules.dep`,
+    ...names.map((name) => `/etc/modprobe.d/${name}`),
+  ];
+  const stats = await Promise.all(paths.map((path) => unlessAbsent(stat(path))));
+  return stats.map((one) => one?.ctimeMs ?? 0).join();
 }
 
 /** A resource that is down needs its minor and port later. */
