@@ -15,6 +15,7 @@ import { runProgram } from '../../../../common/platform/programs.ts';
 import type { HostVolume } from '../../../../proto/ports/volume-host.ts';
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { nextReplacedId } from '../../../../common/pure/replaced-content.ts';
+import { Lanes } from '../../../../common/run/lanes.ts';
 import { noSnapshot, type BackupFiles, type StagedRestore } from '../../backup/port.ts';
 import { explained, unless } from '../file-errors.ts';
 import { hasNoEntry } from '../engine-volume-host.ts';
@@ -60,6 +61,9 @@ function pathsOf({ directory }: HostVolume): Readonly<Record<PathName, string>> 
 
 /** Each step of a swap is one `rename`, so the names in the work directory tell how far it got. */
 export class HostBackupFiles implements BackupFiles {
+  readonly #reads = new Lanes(2);
+  readonly #changes = new Lanes(2);
+
   async fillEmpty(target: string): Promise<void> {
     await mkdir(join(target, 'empty'));
     await chmod(join(target, 'empty'), 0o755);
@@ -96,14 +100,8 @@ export class HostBackupFiles implements BackupFiles {
     return false;
   }
 
-  async staged(
-    volume: HostVolume,
-  ): Promise<(StagedRestore & { readonly isSwapped: boolean }) | undefined> {
-    const { note } = pathsOf(volume);
-    const text = await readFile(note, 'utf8').catch(() => '');
-    const [, snapshotId, operationId] = /^([0-9a-f]{64}) (.*)\n$/s.exec(text) ?? [];
-    if (snapshotId === undefined || operationId === undefined) return undefined;
-    return { operationId, snapshotId, isSwapped: !(await exists(await sourceOf(volume))) };
+  staged(volume: HostVolume): ReturnType<BackupFiles['staged']> {
+    return limited(this.#reads, volume, () => staged(volume));
   }
 
   async stage(
@@ -111,78 +109,128 @@ export class HostBackupFiles implements BackupFiles {
     restore: Parameters<BackupFiles['stage']>[1],
     fill: (target: string) => Promise<void>,
   ): Promise<void> {
+    const write = async (): Promise<void> => {
+      await limited(this.#changes, volume, () =>
+        beginFilling(volume, restore.replacesPartial === true),
+      );
+      await fill(pathsOf(volume).filling);
+      await limited(this.#changes, volume, () => finishFilling(volume, restore));
+    };
     try {
-      await explained('write the restored files', fillDurably(volume, restore, fill));
+      await explained('write the restored files', write());
     } catch (error) {
       await this.discard(volume);
       throw error;
     }
   }
 
-  async stageReplaced(volume: HostVolume, operationId: string, id: string): Promise<void> {
-    const write = async (): Promise<void> => {
-      const { work, undo } = pathsOf(volume);
-      await makeWorkDirectory(volume);
-      await writeFile(undo, id, { flush: true });
-      await syncDirectory(work);
-      await syncDirectory(dirname(work));
-      await writeNote(volume, { operationId, snapshotId: noSnapshot });
-    };
-    await explained('prepare the swap', write());
+  stageReplaced(volume: HostVolume, operationId: string, id: string): Promise<void> {
+    return limited(this.#changes, volume, () => stageReplaced(volume, operationId, id));
   }
 
-  async removeReplaced(volume: HostVolume, id: string): Promise<void> {
-    // An undo whose content is gone would pass for swapped.
-    if ((await undoneId(volume)) === id) await this.discard(volume);
-    // A partly removed tree must not pass for a whole one.
-    await emptyTrash(volume);
-    const path = replacedPath(volume.directory, id);
-    await explained(`remove ${path}`, renameDurably(path, pathsOf(volume).pruned));
-    await emptyTrash(volume);
+  removeReplaced(volume: HostVolume, id: string): Promise<void> {
+    return limited(this.#changes, volume, () => removeReplaced(volume, id));
   }
 
-  async swap(volume: HostVolume): Promise<void> {
-    const [{ old }, fresh] = [pathsOf(volume), await sourceOf(volume)];
-    await explained('set the old content aside', renameDurably(volume.directory, old));
-    await explained('put the new content in place', renameDurably(fresh, volume.directory));
+  swap(volume: HostVolume): Promise<void> {
+    return limited(this.#changes, volume, () => swap(volume));
   }
 
   isUnsettled(volume: HostVolume): Promise<boolean> {
-    return exists(pathsOf(volume).old);
+    return limited(this.#reads, volume, () => exists(pathsOf(volume).old));
   }
 
-  async settle(volume: HostVolume): Promise<void> {
-    const { old } = pathsOf(volume);
-    if (await exists(old)) {
-      if (await exists(await sourceOf(volume))) {
-        // This replaces an empty directory that the engine may have created meanwhile, and no other.
-        const action = `bring back the content that an interrupted restore left in ${old}`;
-        return await explained(action, renameDurably(old, volume.directory));
-      }
-      await explained('flush the swap', syncDirectory(dirname(volume.directory)));
-      await explained('keep the old content', keepOld(volume));
+  settle(volume: HostVolume): Promise<void> {
+    return limited(this.#changes, volume, () => settle(volume));
+  }
+
+  hasLeftovers(volume: HostVolume): Promise<boolean> {
+    return limited(this.#reads, volume, () => hasLeftovers(volume));
+  }
+
+  discard(volume: HostVolume): Promise<void> {
+    return limited(this.#changes, volume, () => discard(volume));
+  }
+}
+
+/** Each call in a pair that holds writes blocks one of the daemon's threads. See `PairReads`. */
+function limited<Result>(
+  lanes: Lanes,
+  { pairId }: HostVolume,
+  work: () => Promise<Result>,
+): Promise<Result> {
+  return pairId === undefined ? work() : lanes.run(pairId, work);
+}
+
+async function staged(
+  volume: HostVolume,
+): Promise<(StagedRestore & { readonly isSwapped: boolean }) | undefined> {
+  const { note } = pathsOf(volume);
+  const text = await readFile(note, 'utf8').catch(() => '');
+  const [, snapshotId, operationId] = /^([0-9a-f]{64}) (.*)\n$/s.exec(text) ?? [];
+  if (snapshotId === undefined || operationId === undefined) return undefined;
+  return { operationId, snapshotId, isSwapped: !(await exists(await sourceOf(volume))) };
+}
+
+async function stageReplaced(volume: HostVolume, operationId: string, id: string): Promise<void> {
+  const write = async (): Promise<void> => {
+    const { work, undo } = pathsOf(volume);
+    await makeWorkDirectory(volume);
+    await writeFile(undo, id, { flush: true });
+    await syncDirectory(work);
+    await syncDirectory(dirname(work));
+    await writeNote(volume, { operationId, snapshotId: noSnapshot });
+  };
+  await explained('prepare the swap', write());
+}
+
+async function removeReplaced(volume: HostVolume, id: string): Promise<void> {
+  // An undo whose content is gone would pass for swapped.
+  if ((await undoneId(volume)) === id) await discard(volume);
+  // A partly removed tree must not pass for a whole one.
+  await emptyTrash(volume);
+  const path = replacedPath(volume.directory, id);
+  await explained(`remove ${path}`, renameDurably(path, pathsOf(volume).pruned));
+  await emptyTrash(volume);
+}
+
+async function swap(volume: HostVolume): Promise<void> {
+  const [{ old }, fresh] = [pathsOf(volume), await sourceOf(volume)];
+  await explained('set the old content aside', renameDurably(volume.directory, old));
+  await explained('put the new content in place', renameDurably(fresh, volume.directory));
+}
+
+async function settle(volume: HostVolume): Promise<void> {
+  const { old } = pathsOf(volume);
+  if (await exists(old)) {
+    if (await exists(await sourceOf(volume))) {
+      // This replaces an empty directory that the engine may have created meanwhile, and no other.
+      const action = `bring back the content that an interrupted restore left in ${old}`;
+      return await explained(action, renameDurably(old, volume.directory));
     }
-    // The restore has succeeded even if this fails, and the next call tries again.
-    await emptyTrash(volume).catch(() => undefined);
+    await explained('flush the swap', syncDirectory(dirname(volume.directory)));
+    await explained('keep the old content', keepOld(volume));
   }
+  // The restore has succeeded even if this fails, and the next call tries again.
+  await emptyTrash(volume).catch(() => undefined);
+}
 
-  async hasLeftovers(volume: HostVolume): Promise<boolean> {
-    const { work, note, old, trash, pruned } = pathsOf(volume);
-    if (await exists(pruned)) return true;
-    if (!(await exists(work))) return false;
-    return !(await exists(note)) || (await exists(old)) || (await exists(trash));
-  }
+async function hasLeftovers(volume: HostVolume): Promise<boolean> {
+  const { work, note, old, trash, pruned } = pathsOf(volume);
+  if (await exists(pruned)) return true;
+  if (!(await exists(work))) return false;
+  return !(await exists(note)) || (await exists(old)) || (await exists(trash));
+}
 
-  async discard(volume: HostVolume): Promise<void> {
-    const { work, note } = pathsOf(volume);
-    await this.settle(volume);
-    // A note beside a partly removed tree would pass for a complete restore.
-    if (await exists(note)) {
-      await removeTree(note);
-      await explained('remove the restored files', syncDirectory(work));
-    }
-    await removeTree(work);
+async function discard(volume: HostVolume): Promise<void> {
+  const { work, note } = pathsOf(volume);
+  await settle(volume);
+  // A note beside a partly removed tree would pass for a complete restore.
+  if (await exists(note)) {
+    await removeTree(note);
+    await explained('remove the restored files', syncDirectory(work));
   }
+  await removeTree(work);
 }
 
 /** Empty unless an undo is staged. */
@@ -220,14 +268,15 @@ async function makeWorkDirectory(volume: HostVolume): Promise<void> {
     );
 }
 
-async function fillDurably(
-  ...[volume, restore, fill]: Parameters<BackupFiles['stage']>
-): Promise<void> {
-  const { work, filling, fresh, partial } = pathsOf(volume);
+async function beginFilling(volume: HostVolume, replacesPartial: boolean): Promise<void> {
+  const { filling, partial } = pathsOf(volume);
   await makeWorkDirectory(volume);
   await mkdir(filling, { recursive: true, mode: 0o700 });
-  if (restore.replacesPartial === true) await writeFile(partial, '');
-  await fill(filling);
+  if (replacesPartial) await writeFile(partial, '');
+}
+
+async function finishFilling(volume: HostVolume, restore: StagedRestore): Promise<void> {
+  const { work, filling, fresh } = pathsOf(volume);
   const [top, other] = await readdir(filling, { withFileTypes: true });
   if (top?.isDirectory() !== true || other !== undefined)
     throw new ShoalError('corrupt', 'the snapshot does not hold exactly one directory');

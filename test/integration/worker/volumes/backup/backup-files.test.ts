@@ -1,4 +1,5 @@
-import { existsSync } from 'node:fs';
+import { execFileSync } from 'node:child_process';
+import { closeSync, existsSync, openSync, rmSync } from 'node:fs';
 import { mkdir, mkdtemp, readdir, readFile, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -44,6 +45,22 @@ const crashBetweenRenames = (): Promise<void> =>
   rename(volume.directory, join(root, 'shoal-restore/old'));
 
 describe("a restore's files", () => {
+  it('leave threads free while the calls in a pair block', async () => {
+    // Opening a FIFO blocks a thread, as a held write does.
+    const note = join(root, 'shoal-restore/staged');
+    await mkdir(join(root, 'shoal-restore'));
+    execFileSync('mkfifo', [note]);
+    const held = Array.from({ length: 40 }, () => files.staged({ ...volume, pairId: 'held' }));
+    try {
+      await expect.poll(() => files.isUnsettled({ ...volume, pairId: 'other' })).toBe(false);
+    } finally {
+      const writer = openSync(note, 'r+');
+      rmSync(note);
+      closeSync(writer);
+    }
+    await Promise.all(held);
+  });
+
   it('leave nothing behind when filling fails', async () => {
     const failing = async (target: string): Promise<void> => {
       await fill(target);
