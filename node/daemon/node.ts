@@ -340,7 +340,7 @@ export class Node implements NodeControl, AsyncDisposable {
     });
   }
 
-  async leave(context: RequestContext, force: boolean): Promise<void> {
+  async leave(context: RequestContext, force: boolean): Promise<readonly string[]> {
     if (this.#state.kind === 'inactive')
       throw new ShoalError('notInSwarm', 'this node is not part of a swarm');
     if (this.#locked !== undefined && !force)
@@ -351,8 +351,9 @@ export class Node implements NodeControl, AsyncDisposable {
     try {
       await this.#roles?.agent?.handOverAddresses();
       await this.#roles?.agent?.announce('leaving');
-      await this.#end();
+      const warnings = await this.#end();
       this.#step({ kind: 'left' });
+      return warnings;
     } catch (error) {
       // A partial leave shows as state `error`. Another `swarm leave` continues from there.
       this.#step({ kind: 'failed', message: `leaving the swarm failed: ${messageOf(error)}` });
@@ -602,15 +603,15 @@ export class Node implements NodeControl, AsyncDisposable {
     }
   }
 
-  async #end(): Promise<void> {
+  async #end(): Promise<readonly string[]> {
     const never = new AbortController().signal;
     await this.#endRoles();
     await this.#parts.publishedPorts.stop(proxyLeaveGraceMs, never);
-    if (this.#identity !== undefined)
-      await sweepNode(this.#parts, this.#identity.current.nodeId, never);
-    if (this.#identity !== undefined)
-      await new TmpfsFiles(this.#identity.current.nodeId).removeAll();
+    const nodeId = this.#identity?.current.nodeId;
+    const warnings = nodeId === undefined ? [] : await sweepNode(this.#parts, nodeId, never);
+    if (nodeId !== undefined) await new TmpfsFiles(nodeId).removeAll();
     await this.#forget();
+    return warnings;
   }
 
   async #forget(): Promise<void> {

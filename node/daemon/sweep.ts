@@ -17,6 +17,7 @@ import { releaseCopies } from '../../worker/standby/platform/release.ts';
 import { mayLeaveVolumes } from '../../worker/task/image-volumes.ts';
 import { EngineVolumeHost } from '../../worker/volumes/platform/engine-volume-host.ts';
 import { EngineTreeHost } from '../../worker/volumes/platform/trees/engine-tree-host.ts';
+import { leaveCopies } from './left-copies.ts';
 
 interface SweepParts {
   readonly engine: EngineApi & { readonly volumes?: EngineVolumeClient };
@@ -29,6 +30,7 @@ interface SweepParts {
 /**
  * Removes what the swarm created on this node: containers (by label), then cached files and networks, then kernel
  * state. A container that the engine refuses to remove is logged.
+ * @returns a sentence for each copy of a standby volume, which stays
  * @throws ShoalError `engineUnavailable` if the engine goes down, `unavailable` if a command fails;
  *   a later sweep removes the rest
  */
@@ -36,7 +38,7 @@ export async function sweepNode(
   parts: SweepParts,
   nodeId: NodeId,
   signal: AbortSignal,
-): Promise<void> {
+): Promise<readonly string[]> {
   const { engine, commands, log } = parts;
   await removeAddresses({ ...parts, host: new NodeFloatingHost(nodeId) }, [], signal);
   const containers = await engine.listContainers(
@@ -57,6 +59,7 @@ export async function sweepNode(
     // state.
     if (!isShoalError(error) || (await probeOverlay(commands, signal)) === '') throw error;
   }
+  return engine.volumes === undefined ? [] : await leaveCopies(engine.volumes, log, signal);
 }
 
 /** A broken firewall does not keep the node from leaving. */

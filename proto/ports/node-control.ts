@@ -97,10 +97,11 @@ export interface NodeControl {
   restoreFrom(context: RequestContext, request: LocationRequest): Promise<Restored>;
   /**
    * Leaves the swarm, deleting the node's task containers, state and identity.
+   * @returns warnings about data that stays on the host
    * @throws ShoalError `notInSwarm`, `failedPrecondition {managers, reachable?}` for a manager
    *   without `force`
    */
-  leave(context: RequestContext, force: boolean): Promise<void>;
+  leave(context: RequestContext, force: boolean): Promise<readonly string[]>;
   /**
    * Decrypts the keys of a locked manager and starts its roles. Whitespace around `key` is ignored.
    * @throws ShoalError `invalidArgument` for a malformed key, `unauthenticated` for a wrong one,

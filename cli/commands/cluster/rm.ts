@@ -1,6 +1,7 @@
 import { printable } from '../../render/text.ts';
 import { askAddresses } from '../address/moving.ts';
 import { CliError, type CommandContext } from '../context.ts';
+import { leaveWarnings } from '../swarm/leave.ts';
 import { changeNode } from '../node/update.ts';
 import { reasonOf } from '../outage.ts';
 import { apiPath, getNode, isNotFound } from '../resources.ts';
@@ -108,10 +109,11 @@ async function leave(roll: Roll, { node, isAlive, hosts: { own } }: RemovalPlan)
   const ask = async (): Promise<void> => {
     if ((await askInfo(api, roll.signal)).nodeId !== node.id) return;
     // The node may not have learnt of its demotion yet.
-    await api.call(
+    const reply = await api.call(
       { method: 'POST', path: '/swarm/leave', query: { force: 'true' }, isSlow: true },
       roll.signal,
     );
+    for (const line of leaveWarnings(reply)) roll.say(node, line);
   };
   await roll.checkLock();
   roll.say(node, 'leaving');

@@ -37,8 +37,8 @@ export function swarmRoutes(parts: ApiParts): readonly Route[] {
       handle: async (call) => await joinSwarm(parts, call),
     },
     route('POST', '/swarm/leave', async ({ request, context }) => {
-      await control.leave(context, flagParameter(request.query, 'force'));
-      return emptyReply(200);
+      const Warnings = await control.leave(context, flagParameter(request.query, 'force'));
+      return Warnings.length === 0 ? emptyReply(200) : jsonReply(200, { Warnings });
     }),
     { ...route('GET', '/swarm', (call) => showSwarm(parts, call)), role: 'monitor' },
     route('POST', '/swarm/update', async (call) => await updateSwarm(parts, call)),

@@ -454,7 +454,7 @@ export class FakeNodeControl implements NodeControl {
     return Promise.resolve();
   }
 
-  leave(_: RequestContext, force: boolean): Promise<void> {
+  leave(_: RequestContext, force: boolean): Promise<readonly string[]> {
     if (this.state === 'inactive') {
       return Promise.reject(new ShoalError('notInSwarm', 'not in a swarm'));
     }
@@ -464,7 +464,7 @@ export class FakeNodeControl implements NodeControl {
     }
     this.state = 'inactive';
     this.controlAvailable = false;
-    return Promise.resolve();
+    return Promise.resolve([]);
   }
 
   readonly restore = notFaked('restore');

@@ -70,7 +70,7 @@ export async function unbind(scope: BindingScope, name: string): Promise<void> {
 }
 
 /** Undoes the standby script's `guard_bind`. After a failure, the engine's removal names the directory. */
-async function makeRemovable(volume: EngineVolume, signal: AbortSignal): Promise<void> {
+export async function makeRemovable(volume: EngineVolume, signal: AbortSignal): Promise<void> {
   if (bindsLink(volume))
     await runProgram('chattr', ['-i', volume.mountpoint], { signal }).catch(() => undefined);
 }
