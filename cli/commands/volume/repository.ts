@@ -3,7 +3,8 @@ import { s3KeysHelp } from '../../../common/pure/s3-keys.ts';
 import { renderDefaultSchedule } from './render/default-schedule.ts';
 import { printable } from '../../render/text.ts';
 import { renderRepository } from './render/volume-backups.ts';
-import { CliError, type CommandContext, usageError } from '../context.ts';
+import { CliError, type CommandContext, DaemonError, usageError } from '../context.ts';
+import { isOutage } from '../outage.ts';
 import { readText } from '../read-text.ts';
 import { printJson } from '../resources.ts';
 import { needsUpgrade } from '../risk/risks.ts';
@@ -21,6 +22,9 @@ export interface RepositoryFlags {
   readonly schedule?: string;
   readonly keep?: string;
 }
+
+const unseenPassword =
+  'If this is the first location and "shoal volume repository show" lists it, its generated master password was never shown. Then set another location with --password-file and --replace-password.\n';
 
 /** `volume repository set` */
 export async function runRepositorySet(
@@ -50,7 +54,17 @@ export async function runRepositorySet(
   // A daemon of 0.3.0 would ignore the newer fields. It lacks this route, so the call fails instead.
   if (location === undefined || (schedule ?? keep) !== undefined)
     await callRoute(context, 'GET /shoal/risks', {}, signal).catch(needsUpgrade);
-  const response = await callRoute(context, 'POST /shoal/volumes/repository', { body }, signal);
+  const response = await callRoute(
+    context,
+    'POST /shoal/volumes/repository',
+    { body },
+    signal,
+  ).catch((error: unknown) => {
+    const mayGenerate = location !== undefined && passwordFile === undefined;
+    const isUnanswered = isOutage(error) && !(error instanceof DaemonError && error.status === 500);
+    if (mayGenerate && (signal.aborted || isUnanswered)) context.err(unseenPassword);
+    throw error;
+  });
   const { Location, GeneratedPassword, Warnings, Default } = response;
   for (const warning of Warnings) context.err(`WARNING: ${printable(warning)}\n`);
   if (response.ReadOnly !== undefined) {

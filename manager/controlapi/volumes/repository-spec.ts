@@ -2,6 +2,7 @@ import type { LocationRequest } from '../../../proto/ports/node-control.ts';
 import type { Calendar } from '../../../common/pure/calendar.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import { withoutRcloneValues } from '../../../common/pure/rclone-parameters.ts';
 import {
   encodeBackupRepositorySpec,
   newBackupRepositorySpec,
@@ -58,9 +59,9 @@ export function repositorySpec(
   return spec;
 }
 
-/** The location without the password of a URL. */
+/** The location without the password of a URL, and without the values of rclone's parameters. */
 export function shownLocation(location: string): string {
-  return location.replace(/(\/\/[^/:]*:).*@/, '$1***@');
+  return withoutRcloneValues(location).replace(/(\/\/[^/:]*:).*@/, '$1***@');
 }
 
 export function repositoryWarnings(

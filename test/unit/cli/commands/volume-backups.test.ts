@@ -5,6 +5,7 @@ import { runVolumeRepair } from '../../../../cli/commands/volume/backup-checks.t
 import { runVolumeBackup, runVolumeSnapshots } from '../../../../cli/commands/volume/backups.ts';
 import { runVolumeRecover } from '../../../../cli/commands/volume/home.ts';
 import { runRepositorySet } from '../../../../cli/commands/volume/repository.ts';
+import { ConnectionError, DaemonError } from '../../../../cli/commands/context.ts';
 import { followRestore } from '../../../../cli/commands/volume/restore.ts';
 
 const { signal } = new AbortController();
@@ -60,6 +61,18 @@ describe('repository set', () => {
   ])('sends nothing for %j and %j', async (flags, pw, message) => {
     const error = expect.stringContaining(message);
     expect(await set(flags, { pw })).toMatchObject({ error, bodies: [] });
+  });
+
+  test.each([
+    [new ConnectionError('the connection was reset'), true],
+    [new DaemonError(400, 'bad location'), false],
+  ])('says when a generated password may be lost with the response: %s', async (error, says) => {
+    const api = { call: () => Promise.reject(error) };
+    const seen = await run(
+      (context) => runRepositorySet({ ...context, api }, { location: '/b', flags: {} }, signal),
+      [],
+    );
+    expect([seen.error, seen.err.includes('never shown')]).toEqual([error.message, says]);
   });
 
   test('prints a generated password and the warnings', async () => {

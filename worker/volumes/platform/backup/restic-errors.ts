@@ -1,5 +1,6 @@
 // Reads restic's failures. Before 0.17 it exits with 1 for all of them, so its texts decide.
 import { lastingRefusal, ShoalError } from '../../../../common/pure/errors.ts';
+import { rcloneValues } from '../../../../common/pure/rclone-parameters.ts';
 import { s3KeysHelp } from '../../../../common/pure/s3-keys.ts';
 import type { ResticRepository } from '../../../../proto/gen/backups.ts';
 import { plainErrors } from './restic-output.ts';
@@ -113,7 +114,9 @@ export function detailOf(stderr: string, access: ResticRepository): string {
 function withoutSecrets(text: string, access: ResticRepository): string {
   const inLocation = /\/\/[^/:]*:(.+)@/.exec(access.location)?.[1] ?? '';
   // Shorter values are switches such as `1`, and hiding them would garble the text.
-  const values = [...access.environment.values()].filter(({ length }) => length >= 4);
+  const values = [...access.environment.values(), ...rcloneValues(access.location)].filter(
+    ({ length }) => length >= 4,
+  );
   return [access.password, inLocation, ...values]
     .filter((secret) => secret !== '')
     .toSorted((left, right) => right.length - left.length)

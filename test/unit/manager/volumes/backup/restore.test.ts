@@ -1,6 +1,7 @@
 // Setting the repository, and reading from it: snapshots, restore, recover and dump.
 import { describe, expect, test } from 'vitest';
 
+import { detailOf } from '../../../../../worker/volumes/platform/backup/restic-errors.ts';
 import { ShoalError } from '../../../../../common/pure/errors.ts';
 import { volumeProblems } from '../../../../../manager/reports/problems/volume-problems.ts';
 import { createOp, deleteOp } from '../../../../../manager/store/ops.ts';
@@ -60,6 +61,16 @@ describe('the repository', () => {
     const Location = 'rest:https://ada@example.com:secret@host';
     const response = await new BackupsRig().setRepository({ Location });
     expect(response.Location).toBe('rest:https://ada@example.com:***@host');
+  });
+
+  test('hides the parameters of an rclone location, also in the errors of restic', async () => {
+    const location = `rclone::s3,access_key_id=AKIA,secret_access_key="a:b,c",token='it''s':bucket`;
+    const response = await new BackupsRig().setRepository({ Location: location });
+    expect(response.Location).toBe(
+      'rclone::s3,access_key_id=***,secret_access_key=***,token=***:bucket',
+    );
+    const access = { location, password: 'master', environment: new Map() };
+    expect(detailOf('bad key AKIA or a:b,c', access)).toBe('bad key *** or ***');
   });
 
   test('keeps the password for another location, but does not send it the credentials', async () => {
