@@ -40,7 +40,7 @@ import { storedUnlockKey, type UnlockKeySync } from '../ca/unlock-key.ts';
 import type { CallBroker } from '../agents/calls/call-broker.ts';
 import type { RouteCertificates } from '../https/route-certificates.ts';
 import type { LogBroker } from '../agents/logbroker/log-broker.ts';
-import type { LogTarget } from '../agents/logbroker/log-reader.ts';
+import { logTarget } from './services/log-target.ts';
 import type { ProposerPort } from '../proposer/port.ts';
 import type { StoreView } from '../store/view.ts';
 import type { LocationGuard } from '../volumes/backup/location-guard.ts';
@@ -463,10 +463,4 @@ export class ControlApi implements ClusterApi {
     await this.#parts.proposer.barrier(context.signal);
     return read(viewFor(this.#parts.proposer.view, context));
   }
-}
-
-function logTarget(view: StoreView, selector: LogSelector): LogTarget {
-  if (selector.kind === 'task') return { kind: 'task', id: findTask(view, selector.ref).id };
-  const refs = selector.kind === 'services' ? selector.refs : [selector.ref];
-  return { kind: 'services', ids: refs.map((ref) => findService(view, ref).id) };
 }

@@ -171,7 +171,12 @@ export interface TimelineQuery {
 /** Selects the logs to read: those of all tasks of one or several services, or of one task. */
 export type LogSelector =
   | { readonly kind: 'service' | 'task'; readonly ref: string }
-  | { readonly kind: 'services'; readonly refs: readonly string[] };
+  | {
+      readonly kind: 'services';
+      readonly refs: readonly string[];
+      /** Also follows the services that this stack gets later: those with these short or full names, or all if there are none. */
+      readonly later?: { readonly stack: string; readonly names: readonly string[] };
+    };
 
 export interface LogOptions {
   readonly stdout: boolean;

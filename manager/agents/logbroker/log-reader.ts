@@ -1,7 +1,7 @@
 import type { Clock } from '../../../common/ports/clock.ts';
 import type { LogMessage, LogOptions } from '../../../proto/ports/cluster-api.ts';
 import { limits } from '../../../common/pure/limits.ts';
-import type { NodeId, ServiceId, TaskId } from '../../../common/pure/ids.ts';
+import { asId, type NodeId, type ServiceId, type TaskId } from '../../../common/pure/ids.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { passesFilter } from '../../../proto/streams/log-filter.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
@@ -10,7 +10,7 @@ import { LogVerdict, newLogRead } from '../../../proto/gen/logs.ts';
 import type { PublishLogsRequest } from '../../../proto/gen/logs.ts';
 import { NodeState, Table, TaskState } from '../../../proto/gen/objects.ts';
 import { taskOf, type StoreEvent } from '../../store/events.ts';
-import type { TaskRow } from '../../store/rows.ts';
+import type { ServiceRow, TaskRow } from '../../store/rows.ts';
 import { isPlaced, isTerminal } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { LineMerge } from './line-merge.ts';
@@ -24,7 +24,12 @@ const maxMergeBytes = 8_388_608;
 
 /** The services or the task whose logs are read. */
 export type LogTarget =
-  | { readonly kind: 'services'; readonly ids: readonly ServiceId[] }
+  | {
+      readonly kind: 'services';
+      readonly ids: readonly ServiceId[];
+      /** Chooses among the services that appear while the logs are followed. */
+      readonly admits?: (service: ServiceRow) => boolean;
+    }
   | { readonly kind: 'task'; readonly id: TaskId };
 
 /** A read of a task's last line. It precedes a followed log, which does not mark the end of its history. */
@@ -60,6 +65,7 @@ export interface LogReaderParts {
 export class LogReader implements LogSink {
   readonly #parts: LogReaderParts;
   readonly #target: LogTarget;
+  readonly #serviceIds: Set<ServiceId>;
   readonly #options: LogOptions;
   readonly #reads = new Map<TaskId, TaskRead>();
   /** Tasks whose logs are not read yet because of the limit on concurrent reads. */
@@ -84,6 +90,7 @@ export class LogReader implements LogSink {
   constructor(parts: LogReaderParts, target: LogTarget, options: LogOptions) {
     this.#parts = parts;
     this.#target = target;
+    this.#serviceIds = new Set(target.kind === 'services' ? target.ids : []);
     this.#options = options;
     this.#lines = new LineMerge(parts.isConnected);
   }
@@ -132,6 +139,7 @@ export class LogReader implements LogSink {
 
   /** Handles a store event, to track new and removed tasks. Only needed with `--follow`. */
   note(event: StoreEvent): void {
+    if (event.table === Table.services) this.#admit(this.#parts.view().service(asId(event.key)));
     const task = taskOf(event);
     if (task !== undefined) {
       if (!this.#concerns(task)) return;
@@ -149,6 +157,7 @@ export class LogReader implements LogSink {
     for (const taskId of new Set([...this.#waiting, ...this.#done, ...this.#first]))
       if (view.task(taskId) === undefined) this.#forget(taskId);
     this.#endLost(this.#reads.values());
+    for (const service of view.services()) this.#admit(service);
     for (const task of this.#tasks()) this.#consider(task);
     this.#changed.notify();
   }
@@ -209,7 +218,7 @@ export class LogReader implements LogSink {
   #tasks(): readonly TaskRow[] {
     const view = this.#parts.view();
     if (this.#target.kind === 'services')
-      return this.#target.ids.flatMap((id) => view.tasksOfService(id));
+      return [...this.#serviceIds].flatMap((id) => view.tasksOfService(id));
     const task = view.task(this.#target.id);
     return task === undefined ? [] : [task];
   }
@@ -220,7 +229,13 @@ export class LogReader implements LogSink {
   }
 
   #isTarget(serviceId: string): boolean {
-    return this.#target.kind === 'services' && this.#target.ids.some((id) => id === serviceId);
+    return this.#serviceIds.has(asId(serviceId));
+  }
+
+  #admit(service: ServiceRow | undefined): void {
+    const target = this.#target;
+    if (service !== undefined && target.kind === 'services' && target.admits?.(service) === true)
+      this.#serviceIds.add(service.id);
   }
 
   #consider(task: TaskRow): void {
@@ -377,8 +392,8 @@ export class LogReader implements LogSink {
   #isOver(): boolean {
     if (this.#reads.size > 0 || this.#waiting.size > 0 || this.#lines.bytes > 0) return false;
     if (!this.#options.follow) return true;
-    const [target, view] = [this.#target, this.#parts.view()];
-    const isThere = target.kind === 'services' && target.ids.some((id) => view.service(id));
+    const view = this.#parts.view();
+    const isThere = this.#serviceIds.values().some((id) => view.service(id));
     return !isThere && this.#tasks().every(isTerminal);
   }
 }

@@ -130,8 +130,10 @@ function logsRoute(parts: ApiParts): Route {
         call,
         async (context) => {
           const stack = await parts.control.cluster().stacks.get(context, call.params.name);
-          const refs = serviceIds(stack, call.query.get('services') ?? '');
-          return { selector: { kind: 'services', refs }, tty: false };
+          const names = call.query.get('services') ?? '';
+          const refs = serviceIds(stack, names);
+          const later = { stack: stack.Name, names: names.split(',').filter(Boolean) };
+          return { selector: { kind: 'services', refs, later }, tty: false };
         },
         filterParameters(call.request.query),
       ),
