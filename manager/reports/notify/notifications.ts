@@ -10,6 +10,7 @@ import { isRehearsal } from '../../store/cluster-restore.ts';
 import type { NotifierRow } from '../../store/tables/notifiers.ts';
 import type { StoreView } from '../../store/view.ts';
 import { LeaderWriter, type Write } from '../../leader/leader-writer.ts';
+import { FurtherWarnings } from './further-warnings.ts';
 import { changesMessage } from './message.ts';
 import { problemChanges, ProblemTracker, stillOpen } from './problem-tracker.ts';
 import { Sender, type SenderParts } from './sender.ts';
@@ -30,6 +31,7 @@ interface Served {
   readonly notifier: NotifierRow;
   readonly sender: Sender;
   readonly tracker: ProblemTracker;
+  readonly warnings: FurtherWarnings;
 }
 
 /**
@@ -75,7 +77,8 @@ export class Notifications {
       for (const notifier of proposer.view.rows(Table.notifiers)) {
         if (known.has(notifier)) continue;
         const sender = new Sender(this.#parts, this.#writer, notifier, this.#startMs);
-        const served = { notifier, sender, tracker: new ProblemTracker(this.#startMs) };
+        const tracker = new ProblemTracker(this.#startMs);
+        const served = { notifier, sender, tracker, warnings: new FurtherWarnings() };
         this.#served.add(served);
         group.spawn('notifier', async (inner) => {
           await sender.run(inner);
@@ -109,11 +112,12 @@ export class Notifications {
 
   async #queue(served: Served, problems: readonly Problem[], signal: AbortSignal): Promise<void> {
     const { proposer, clock, newSetId } = this.#parts;
-    const { notifier, tracker } = served;
+    const { notifier, tracker, warnings } = served;
     const before = currentRow(proposer.view, notifier);
     if (before === undefined) return;
     const time = { nowMs: clock.nowMs(), wallMs: this.#writer.nowMs };
     const due = tracker.observe(before, problems, time);
+    const further = warnings.observe(before, problems, time.nowMs);
     if (utf8Length(before.state.queue.map(({ json }) => json).join('')) >= queueBytesMax) return;
     const compute = (view: StoreView): Write | undefined => {
       const row = currentRow(view, notifier);
@@ -124,7 +128,10 @@ export class Notifications {
       const { verdicts, failovers, stored } = newVerdicts(view, state);
       // Once deliveries work again, a message makes up for the lost ones with all open problems.
       const lost = state.error === '' ? state.lost : 0;
-      const began = lost === 0 ? changes.began : stillOpen(changes.stored, problems);
+      const began =
+        lost === 0
+          ? [...changes.began, ...stillOpen(changes.stored, further)]
+          : stillOpen(changes.stored, problems);
       if ([began, changes.ended, verdicts, failovers].flat().length + lost === 0) return undefined;
       const envelope = { clusterId: view.clusterId() ?? '', notifier: row.id, wallMs };
       const message = changesMessage(envelope, { ...changes, began, verdicts, failovers, lost });
@@ -144,5 +151,6 @@ export class Notifications {
     };
     await this.#writer.write(compute, signal);
     tracker.forget(due);
+    warnings.markTold(further);
   }
 }

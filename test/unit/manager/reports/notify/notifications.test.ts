@@ -54,6 +54,17 @@ describe('problems', () => {
     expect(rig.take()).toMatchObject([{ Ended: [{ ID, Kind, Subject, Cause }], Open: 0 }]);
   });
 
+  test("begin again for a node's further warning, but not for a new figure or a brief one", async () => {
+    const rig = await started();
+    const warned = (text) => [{ ...problem('node-warning', 'n1'), Cause: `node n1: ${text}` }];
+    await show(rig, warned('port 22 is taken'), 100);
+    expect(rig.take()).toHaveLength(1);
+    await show(rig, warned('port 22 is taken; a task is frozen'), 30);
+    await show(rig, warned('only 1.2GiB are free; port 22 is taken'), 100);
+    await show(rig, warned('only 900MiB are free; port 22 is taken'), 300);
+    expect(rig.take()).toMatchObject([{ Began: warned('only 1.2GiB are free'), Open: 1 }]);
+  });
+
   test('of a lost node become one message, and so does their end', async () => {
     const rig = await started();
     await show(rig, [node], 30);
