@@ -1,13 +1,18 @@
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
 import { splitImageReference } from '../../common/pure/image-reference.ts';
 import type { Log } from '../../common/ports/log.ts';
-import { newPlacement, type Platform, type ServiceSpec } from '../../proto/gen/specs.ts';
+import {
+  newPlacement,
+  type Platform,
+  type ServiceSpec,
+  type TaskSpec,
+} from '../../proto/gen/specs.ts';
 import { JsonFields } from '../../common/pure/json-fields.ts';
 import type { Call } from './call.ts';
 import { decodeJson } from './engine-calls.ts';
 import { booleanParameter } from './query.ts';
 import type { RegistryLookups } from './registry-lookups.ts';
-import { platformsOf } from './release-images.ts';
+import { lookUpImage, platformsOf } from './release-images.ts';
 
 /**
  * From this minor API version on, clients resolve the image digest themselves, unless the user
@@ -46,7 +51,13 @@ export class ImagePinning {
       !call.context.scope && (call.minor < clientPinsSinceMinor || resolvesImage(call));
     if (!isWanted || spec.task === undefined || container === undefined)
       return { spec, warnings: [] };
-    // An image with a digest needs no lookup, and admission refuses a malformed one.
+    if (resolvesImage(call) && /^[\w.:/[\]-]+@sha256:[\da-f]{64}$/.test(container.image)) {
+      // A pushed image is in no registry, and gets its platform at admission.
+      const answer = await lookUpImage(this.#registries, call, container);
+      const task = withPlatforms(spec.task, answer.kind === 'found' ? answer.platforms : []);
+      return { spec: { ...spec, task }, warnings: [] };
+    }
+    // An image with a digest is pinned already, and admission refuses a malformed one.
     if (!/^[\w.:/[\]-]+$/.test(container.image)) return { spec, warnings: [] };
     try {
       const { image, platforms } = await this.#pinned(
@@ -54,13 +65,9 @@ export class ImagePinning {
         container.image,
         container.registryAuth,
       );
-      // The spec's platforms are those of the old image.
-      const placement =
-        resolvesImage(call) && platforms.length > 0
-          ? newPlacement({ ...spec.task.placement, platforms })
-          : spec.task.placement;
+      const task = resolvesImage(call) ? withPlatforms(spec.task, platforms) : spec.task;
       return {
-        spec: { ...spec, task: { ...spec.task, placement, container: { ...container, image } } },
+        spec: { ...spec, task: { ...task, container: { ...container, image } } },
         warnings: [],
       };
     } catch (error) {
@@ -92,6 +99,12 @@ export class ImagePinning {
     if (digest !== '') return { image: `${name}:${tag}@${digest}`, platforms: platformsOf(body) };
     throw new ShoalError('engineRefused', body.text('message'));
   }
+}
+
+/** Replaces the old image's platforms, if the new one's are known. */
+function withPlatforms(task: TaskSpec, platforms: readonly Platform[]): TaskSpec {
+  if (platforms.length === 0) return task;
+  return { ...task, placement: newPlacement({ ...task.placement, platforms }) };
 }
 
 function unpinned(image: string): string {

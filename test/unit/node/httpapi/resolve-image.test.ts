@@ -24,7 +24,7 @@ async function change(image, { headers = {}, Platforms = [] } = {}) {
   api.engine.json(`/distribution/${image}/json`, { Descriptor: { digest }, Platforms });
   const path = '/services/web/update?version=10&resolveImage=1';
   expect((await api.ask('POST', path, { body: specWith(image), headers })).status).toBe(200);
-  expect(storedTask().container.image).toBe(`${image}@${digest}`);
+  expect(storedTask().container.image).toBe(`${image.split('@')[0]}@${digest}`);
 }
 
 beforeEach(async () => {
@@ -57,3 +57,8 @@ test.each([
     });
   },
 );
+
+test('an image that is given by digest gets its own platforms', async () => {
+  await change(`one.test/app@${digest}`, { Platforms: [{ architecture: 'arm64', os: 'linux' }] });
+  expect(storedTask().placement.platforms).toMatchObject([{ architecture: 'arm64' }]);
+});
