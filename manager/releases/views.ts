@@ -10,7 +10,7 @@ import {
 } from '../../proto/gen/objects.ts';
 import { shortList } from '../../proto/http/doctor-report.ts';
 import type * as http from '../../proto/http/stacks.ts';
-import { lostGuardsText } from '../specs/lost-guards.ts';
+import { undoneGuardsText } from '../specs/lost-guards.ts';
 import { publishedTargets } from '../specs/readiness.ts';
 import { hasHealthCheck, isServing } from '../specs/serving.ts';
 import { hasFeature, nodeHasFeature } from '../store/levels.ts';
@@ -227,8 +227,8 @@ function restoring(progress: PartProgress): http.ServiceProgress {
     done: 'restored',
     failed: 'failed',
   } as const;
-  const lost = lostGuardsText(progress.part.spec.service?.route, progress.part.before?.route);
-  const Message = [messageOf(progress), lost && `the rollback ${lost}`].filter(Boolean).join('; ');
+  const undone = undoneGuardsText(progress.part.spec.service?.route, progress.part.before?.route);
+  const Message = [messageOf(progress), undone].filter(Boolean).join('; ');
   return {
     ...advancing(progress),
     State: states[progress.condition?.state ?? 'starting'],

@@ -135,6 +135,13 @@ function readPath(reading: Reading, source: string, one: Classified): ProjectPat
   const hasVolume = one.pathClass !== 'config' || uses.some(isWriter);
   const tree = treeOf(reading, source, one.pathClass, hasVolume);
   if (one.pathClass === 'data') reportMacData(reading, { source, uses, isData: true }, !tree);
+  const ofGlobal = uses.find(({ service }) =>
+    project.model.services[service]?.deploy?.mode?.startsWith('global'),
+  );
+  if (one.pathClass === 'data')
+    ofGlobal?.place.changed(
+      `${path} is uploaded only to the nodes that start first, and is empty on the others; to give every node the files, set x-shoal.mounts to { ${path}: config }`,
+    );
   if (tree?.skipped.length)
     uses[0]?.place.changed(`${path}: sockets, pipes and devices are left out`);
   if (one.pathClass !== 'config') {

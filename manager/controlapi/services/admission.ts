@@ -15,6 +15,7 @@ import { checkRouteSecret } from '../routes/route-secret.ts';
 import { secretReads } from '../secrets/secret.ts';
 import { withBackups } from './backups.ts';
 import { withBehaviours } from './behaviours.ts';
+import { changeWarnings } from './change-warnings.ts';
 import { resolveFixedVips } from './fixed-vips.ts';
 import { checkImageTrusted, isPushed, withPushedImage } from './image.ts';
 import { dormantLabelWarnings, serviceLabelWarnings, withHostOptions } from './labels.ts';
@@ -111,6 +112,7 @@ export function admitService(
     result: [
       ...serviceLabelWarnings(spec),
       ...(row ? dormantLabelWarnings(spec) : newJobWarnings(spec)),
+      ...(before ? changeWarnings(before, spec, request.kind === 'rollback') : []),
       ...defaultRouteWarnings(view, spec.route),
       ...shareWarnings(view, spec),
       ...portAddressWarnings(view, spec),

@@ -35,6 +35,8 @@ import {
   stackOf,
 } from '../stack.ts';
 import { verdictDraft } from '../verdict.ts';
+import { undoneGuardsText } from '../../specs/lost-guards.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
 import { clusterRestore, isRestoring } from '../../store/cluster-restore.ts';
 import {
   noDecision,
@@ -276,9 +278,26 @@ function rollBack(scope: Scope): Next {
         state: ReleaseState.releaseRollbackFailed,
         rollbackFailure: faultOf(broken, timeoutMs),
       }
-    : { ...release, state: ReleaseState.releaseRolledBack };
+    : {
+        ...release,
+        state: ReleaseState.releaseRolledBack,
+        failure: withUndoneGuards(release.failure, parts),
+      };
   const verdict = verdictDraft(stack, withFinalTally({ ...ended, endedAtMs: nowMs }, all));
   return { ...verdict, reads: [...verdict.reads, ...partsOf(view, release).map(readStep)] };
+}
+
+/** Adds the protection that the rollback has undone, because a failed release's parts are not kept. */
+function withUndoneGuards(
+  fault: ReleaseFault | undefined,
+  parts: readonly PartRow[],
+): ReleaseFault | undefined {
+  const undone = parts
+    .filter(({ step }) => step?.state === StepState.stepRestored)
+    .flatMap(({ spec, before }) => undoneGuardsText(spec.service?.route, before?.route) ?? []);
+  if (fault === undefined || undone.length === 0) return fault;
+  // The cause may quote a task's output, which must come last.
+  return { ...fault, cause: `${shortList(undone)}; ${fault.cause}` };
 }
 
 /** Removes the next service that the release has added, dependents first. */

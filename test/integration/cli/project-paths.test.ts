@@ -265,3 +265,10 @@ test("a Mac's private files are usable in their containers, and a teammate on Li
   });
   expect(read(501, {}, read(1000).states).files).toContain('/key 1000 600');
 });
+
+test("the plan says that a global service's data reaches only its first nodes", () => {
+  const { read } = project({ 'redis/dump.rdb': 'r' });
+  const note = 'uploaded only to the nodes that start first';
+  expect(read(['redis'], { deploy: { mode: 'global' } }).messages.join()).toContain(note);
+  expect(read(['redis']).messages.join()).not.toContain(note);
+});
