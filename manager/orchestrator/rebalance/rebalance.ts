@@ -92,7 +92,8 @@ export class RebalanceDecider implements Decider {
 
   /**
    * Plans a rebalance if a node has become steady since the service's previous plan. A rebalance
-   * that fails is therefore not repeated until a node changes again.
+   * that fails is therefore not repeated until a node changes again. One service's plan is made
+   * without yielding to the leader's other work.
    */
   #auto(view: StoreView, service: ServiceRow, now: DecideTime): Decision {
     if (whyNeverMoved(view, service) !== undefined) return noDecision;

@@ -23,6 +23,9 @@ export interface ScheduleInput {
 /**
  * Chooses the peers of each round of probes. A node guards its successors on the ring of the nodes that answer and send alarms, so each of
  * those has several guards. The other peers take turns.
+ *
+ * With a round trip above 0.34 s, heavy packet loss or a faulty peer, a node may probe all its peers up to six times a second. If five or more
+ * neighbours on the ring fail within 10 s of another such failure, some may be found only as slowly as a cut path.
  */
 export class ProbeSchedule {
   readonly #nodeId: string;
