@@ -40,6 +40,9 @@ import { maxJoinRemotes } from './config.ts';
 
 /** Join requests to one manager that is alive but slow. */
 const maxJoinRequests = 6;
+/** Managers that were too slow get further turns for this long, so that the last turn ends before the join's own deadline. */
+const turnsMs = 12_000;
+const maxTurns = 3;
 const tokenNeeded = 'A valid join token is necessary to join this cluster';
 
 /** The validated parameters of `swarm join`. */
@@ -111,10 +114,13 @@ export async function enrol(
   signal: AbortSignal,
 ): Promise<Identity> {
   const key = await newNodeKey();
-  const failures: string[] = [];
+  const failures = new Map<string, ShoalError>();
+  const endMs = parts.clock.nowMs() + turnsMs;
   let advice = '; check the addresses, and that the port can be reached from here';
-  for (const remote of plan.remotes) {
+  for (const remote of Array.from({ length: maxTurns }, () => plan.remotes).flat()) {
     const address = hostPortText(remote);
+    const earlier = failures.get(address);
+    if (earlier !== undefined && (!isLate(earlier) || parts.clock.nowMs() >= endMs)) continue;
     try {
       return await enrolAt(parts, { plan, key, address }, signal);
     } catch (error) {
@@ -123,12 +129,13 @@ export async function enrol(
       parts.log.at('warn', 'cannot join through this manager', { address, error });
       const cause = clockFaultOfTls(error, parts.clock.wallMs()) ?? error;
       if (isClockFault(cause)) advice = '';
-      failures.push(`${address} (${cause.message})`);
+      failures.set(address, cause);
     }
   }
+  const causes = [...failures].map(([address, { message }]) => `${address} (${message})`);
   throw new ShoalError(
     'unavailable',
-    `no manager accepted the join request: ${failures.join(', ')}${advice}`,
+    `no manager accepted the join request: ${causes.join(', ')}${advice}`,
   );
 }
 
@@ -138,6 +145,14 @@ export async function enrol(
  */
 function isOfOneManager({ facts, code }: ShoalError): boolean {
   return facts.retry === 'later' || facts.retry === 'safe' || code === 'unknownOutcome';
+}
+
+/** True if the connection or the response took too long, as it may on a busy machine. */
+function isLate(error: unknown): boolean {
+  if (!isShoalError(error)) return false;
+  return (
+    error.code === 'timeout' || error.code === 'unknownOutcome' || error.fields['late'] === true
+  );
 }
 
 interface Attempt {
@@ -157,8 +172,7 @@ async function enrolAt(parts: JoinParts, attempt: Attempt, signal: AbortSignal):
     try {
       return await withDeadline(deadline, (inner) => askToJoin(parts, attempt, rootPem, inner));
     } catch (error) {
-      const isLate = isShoalError(error, 'timeout') || isShoalError(error, 'unknownOutcome');
-      if (!isLate || count === maxJoinRequests) throw error;
+      if (!isLate(error) || count === maxJoinRequests) throw error;
     }
   }
 }

@@ -166,7 +166,8 @@ export class GrpcChannel implements DialedChannel {
       this.#isPatient || this.#isConnected
         ? undefined
         : awakeTimer(limits.rpcConnectMs, () => {
-            if (!this.#isConnected) end(new ShoalError('unavailable', 'no connection in time'));
+            if (this.#isConnected) return;
+            end(new ShoalError('unavailable', 'no connection in time', { fields: { late: true } }));
           });
     return {
       [Symbol.dispose]: () => {

@@ -77,6 +77,16 @@ describe('a node is taken in', () => {
     expect(new Set(managers.joined.map(({ publicKey }) => String(publicKey))).size).toBe(1);
   });
 
+  test.each([
+    new ShoalError('timeout', 'deadline passed'),
+    new ShoalError('unavailable', 'no connection in time', { fields: { late: true } }),
+  ])('after the other managers, by one whose root CA was late: $message', async (error) => {
+    const errors = [error, error];
+    managers.failures.get = (address) => (address === 'm1:2377' ? errors.pop() : undefined);
+    await join({ remoteAddresses: ['m1', 'gone'] });
+    expect(managers.dialed).toEqual(['m1:2377', 'gone:2377', 'm1:2377', 'm1:2377', 'm1:2377']);
+  });
+
   test('with a token that was pasted with spaces, a line break and a carriage return', async () => {
     const { workerJoinToken: token } = managers.foundation.keys;
     await join({ token: `\uFEFF ${token.slice(0, 40)}\n  ${token.slice(40)} \r\n` });
