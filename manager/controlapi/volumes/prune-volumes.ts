@@ -20,6 +20,7 @@ import {
 } from './survey.ts';
 import { listedKept } from './remove-pair.ts';
 import { isLeaving } from '../../volumes/rules/standby/conversions.ts';
+import { isInSync } from '../../volumes/rules/standby/pairs.ts';
 
 /** Volumes that are pruned at once. It stays below `maxNodeCalls`. */
 const batchSize = 8;
@@ -89,7 +90,7 @@ function replacedAtHome({
 function planPrune(view: StoreView, survey: Survey): CopyRemoval {
   const copies = [...listedCopies(survey.volume), ...listedKept(view, survey.volume.Name)]
     .flatMap((copy) => (isLeftover(copy) ? [copy] : replacedAtHome(copy)))
-    .map((copy) => ({ ...copy, Reason: whyKept(survey, copy) }));
+    .map((copy) => ({ ...copy, Reason: whyKept(view, survey, copy) }));
   return {
     Removed: copies.filter(({ Reason }) => Reason === undefined),
     Kept: copies.filter(({ Reason }) => Reason !== undefined),
@@ -98,11 +99,11 @@ function planPrune(view: StoreView, survey: Survey): CopyRemoval {
 }
 
 /** A stale copy is the way to recover a lost home, so it stays unless the home is known to be whole. */
-function whyKept(survey: Survey, copy: ListedCopy): string | undefined {
+function whyKept(view: StoreView, survey: Survey, copy: ListedCopy): string | undefined {
   if (activeOperation(survey.row) !== undefined || isLeaving(survey.row))
     return 'a move, restore or backup is running';
-  const pair = survey.row?.home.standby;
-  if (pair && (pair.isDoubted || !pair.isInSync)) return 'the standby is not in sync';
+  if (survey.row?.home.standby !== undefined && !isInSync(view, survey.row))
+    return 'the standby is not in sync';
   const flaw = flawOfHome(survey, copy);
   if (flaw !== undefined) return `the home ${survey.volume.Home?.Node ?? ''} ${flaw}`;
   if (copy.Unreachable !== undefined) return `the node cannot be asked: ${copy.Unreachable}`;

@@ -20,7 +20,7 @@ const incoming = (generation = 3) => ({ record: record(CopyState.copyIncoming, g
  * A cluster whose nodes have `copies`, by node and volume. A node's name says how it behaves:
  * `down` is down, and `slow` does not respond. `homes` have generation 3.
  */
-function start(copies, homes = {}, kept = {}) {
+function start(copies, homes = {}, kept = {}, pairs = {}) {
   const rig = new ControlRig();
   const { fixture } = rig.proposer;
   const copiesOn = (id) =>
@@ -34,6 +34,7 @@ function start(copies, homes = {}, kept = {}) {
       engineAvailable: true,
       capabilities: Object.values(Capability),
       standby: objects.newStandbyReport({
+        pairs: pairs[id] ?? [],
         kept: (kept[id] ?? []).map((copyId) => objects.newKeptCopy({ name: 'pg', copyId })),
       }),
       volumes: objects.newVolumeInventory({ copies: copiesOn(id).map(({ copy }) => copy) }),
@@ -496,8 +497,17 @@ test('a drain says what happens to each volume of the node', async () => {
 });
 
 describe('a volume with a standby', () => {
-  function paired() {
-    const rig = start({ a: { pg: live() }, b: {}, c: {} }, { pg: 'a' }, { a: ['old'], c: ['own'] });
+  function paired(standbyDisk = 'UpToDate') {
+    const report = (copyId, disk) => [
+      objects.newPairReport({ name: 'pg', copyId, disk, isConnected: true }),
+    ];
+    const pairs = { a: report('one', 'UpToDate'), b: report('two', standbyDisk) };
+    const rig = start(
+      { a: { pg: live() }, b: {}, c: {} },
+      { pg: 'a' },
+      { a: ['old'], c: ['own'] },
+      pairs,
+    );
     const phase = objects.StandbyPhase.standbyActive;
     const standby = objects.newVolumeStandby({
       pairId: 'p',
@@ -521,6 +531,12 @@ describe('a volume with a standby', () => {
     const rig = paired();
     await rig.prune();
     expect(rig.nodes.removals).toEqual([{ node: 'a', name: 'pg', copyId: 'old', onlyStale: true }]);
+  });
+
+  test('a prune takes nothing after a disk error that the row does not show', async () => {
+    const rig = paired('Diskless');
+    expect((await rig.prune()).Kept).toMatchObject([{ Reason: 'the standby is not in sync' }]);
+    expect(rig.nodes.removals).toEqual([]);
   });
 
   test('a removal takes both images, and a diverged copy goes only by name', async () => {
