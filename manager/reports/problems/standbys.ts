@@ -1,16 +1,19 @@
 // The problems of volumes with a standby. A pair that waits for a person is among the holds of volume-problems.ts.
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
-import { Table } from '../../../proto/gen/objects.ts';
+import { Table, TaskState } from '../../../proto/gen/objects.ts';
+import { isOfStopped } from '../../specs/stopped.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
+import { isLive } from '../../store/task-state.ts';
 import type { StoreView } from '../../store/view.ts';
 import { unmetStandbys } from '../../volumes/placement/unmet-standbys.ts';
 import { homeName, homeNode } from '../../volumes/rules/copies.ts';
+import { boundUses } from '../../volumes/rules/mounts.ts';
 import { failedPairing } from '../../volumes/rules/standby/begin.ts';
 import { pairFigures } from '../../volumes/rules/standby/figures.ts';
 import { activeStandby, liveReports, standbyName } from '../../volumes/rules/standby/pairs.ts';
 import { standbyState, type StandbyState } from '../../volumes/rules/standby/state.ts';
-import { volumeRow } from '../../volumes/rules/users.ts';
+import { slotsBoundTo, volumeRow } from '../../volumes/rules/users.ts';
 import { volumeSubject, type Finding, type ProblemSources } from './finding.ts';
 import { takeoverObstacles } from './takeover.ts';
 
@@ -87,7 +90,8 @@ function unfinished(
   const { id, home, operation } = row;
   const sinceMs = Math.max(
     home.sinceMs,
-    homeNode(view, row)?.updatedAtMs ?? 0,
+    // Every report of the node renews its time, so a task that has waited for longer counts instead.
+    Math.min(homeNode(view, row)?.updatedAtMs ?? 0, oldestWaitMs(view, id)),
     operation?.stoppedAtMs ?? 0,
     operation?.endedAtMs ?? 0,
   );
@@ -95,6 +99,16 @@ function unfinished(
   const cause = `volume ${id} is still unavailable: ${reason || 'its standby is being removed'}`;
   const remedy = `see "journalctl -u shoal" on ${homeName(view, row)} and ${standbyName(view, row)}`;
   return [{ kind: 'volume-waiting', cause, remedy, sinceMs }];
+}
+
+/** The creation time of the volume's oldest task that has yet to start, or infinity. */
+function oldestWaitMs(view: StoreView, volume: string): number {
+  return [...new Set(slotsBoundTo(view, volume).map(({ service }) => service.id))]
+    .flatMap((id) => view.tasksOfService(id))
+    .filter((task) => isLive(task) && task.reportedState < TaskState.running)
+    .filter((task) => !isOfStopped(view, task))
+    .filter((task) => boundUses(view, task).some(({ name }) => name === volume))
+    .reduce((oldestMs, { createdAtMs }) => Math.min(oldestMs, createdAtMs), Infinity);
 }
 
 /** What the nodes report, unless the state's reason has it. */

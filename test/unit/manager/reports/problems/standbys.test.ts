@@ -59,6 +59,16 @@ test('a mount is a problem only when it lasts', () => {
   expect(problems(rig, 90_000)).toEqual(only(/^volume-waiting.*n1 is mounting/));
 });
 
+test('changing reports do not postpone the problem of a task that waits for a mount', () => {
+  const rig = plain().pair();
+  rig.reportPair('n1', {});
+  rig.create('reader');
+  expect(problems(rig)).toEqual([]);
+  rig.fixture.wallMs += 90_000;
+  rig.reportHost('n1', { freeBytes: 2 ** 33 });
+  expect(problems(rig)).toEqual(only(/^volume-waiting.*n1 is mounting/));
+});
+
 test('a standby that is in sync may still be unable to take over', () => {
   const rig = plain().pair();
   rig.reportHost('n2', { error: 'drbdadm is not installed' });
