@@ -38,6 +38,7 @@ export const lineage = 'lineage';
 export class MoveNode<Host extends VolumeHost> {
   readonly host: Host;
   readonly copies: LocalCopies;
+  readonly copier: VolumeCopier;
   readonly handlers: StreamHandler[];
   readonly repair: CopyRepair = { isNeeded: async () => false, run: async () => undefined };
   /** Aborted while the node's daemon is down. */
@@ -45,6 +46,7 @@ export class MoveNode<Host extends VolumeHost> {
 
   constructor(nodeId: string, host: Host, copier: VolumeCopier, clock: Clock) {
     this.host = host;
+    this.copier = copier;
     this.copies = new LocalCopies({ nodeId, host, changed: () => undefined });
     const parts = { copies: this.copies, copier, repair: this.repair, clock };
     this.handlers = [moveSource(parts), moveDestination(parts)];

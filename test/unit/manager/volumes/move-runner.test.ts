@@ -12,6 +12,7 @@ import {
   newMovePass,
 } from '../../../../proto/gen/moves.ts';
 import { CopyState } from '../../../../proto/gen/objects.ts';
+import { moveConversion } from '../../../../worker/volumes/move/conversion.ts';
 import { drive } from '../../../lib/drive.ts';
 import { FakeEngine } from '../../../lib/fakes/engine/fake-engine.ts';
 import { MemoryVolumeHost } from '../../../lib/fakes/memory-volume-host.ts';
@@ -377,10 +378,24 @@ describe('a late request of a deposed leader', () => {
     newMoveEndRequest({ name: 'data', lineage, generation: 1, overwrite: true }),
   );
 
-  test.each([MoveHandler.source, MoveHandler.destination])(
+  /** The volume `pair` stands for the file system that a conversion fills. */
+  function withConversion(): World {
+    const world = new World();
+    const { copies, copier, handlers } = world.rig.a;
+    const target = async () => ({
+      volume: await world.a.create('pair', {}, signal),
+      freeBytes: 2 ** 30,
+    });
+    handlers.push(
+      moveConversion({ nodeId: 'a', copies, copier, clock: world.clock, pairs: { target } }),
+    );
+    return world;
+  }
+
+  test.each(Object.values(MoveHandler))(
     'changes nothing on a newer home as %s',
     async (handler) => {
-      const world = new World();
+      const world = withConversion();
       const open = async (): Promise<MoveChannel> =>
         new MoveChannel(await world.rig.openStream({ nodeId: 'a', handler, request }, signal));
       const early = await drive(world.clock, open());
@@ -398,7 +413,8 @@ describe('a late request of a deposed leader', () => {
   );
 
   test('cannot come from a worker', () => {
-    expect(new World().rig.a.handlers.map(({ roles }) => roles)).toEqual([
+    expect(withConversion().rig.a.handlers.map(({ roles }) => roles)).toEqual([
+      ['manager'],
       ['manager'],
       ['manager'],
     ]);
