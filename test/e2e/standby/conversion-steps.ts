@@ -24,6 +24,6 @@ export async function convertAndRemove(cluster: MachineCluster): Promise<void> {
   await untilStarts(4);
   await shoal('service rm notes');
   await until('the volume is removed', () => shoal('volume rm notes --yes').then(() => true));
-  const traces = `cd /var/lib/docker; grep -ls '"notes"' shoal/*/*.json shoal/standby/*/copy.json; ls volumes | grep -x notes; true`;
+  const traces = `cd /var/lib/docker; grep -ls '"notes"' shoal/*/*.json shoal/standby/*/copy.json || true; ls volumes | grep -x notes || true`;
   for (const machine of cluster.bed.machines) assert.equal((await machine.must(traces)).trim(), '');
 }

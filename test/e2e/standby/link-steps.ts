@@ -9,7 +9,7 @@ export async function guardedLink(database: Database): Promise<void> {
   const set = await home.must('nft list set ip shoal standbys');
   const [, address, port] = /([\d.]+) \. (\d+)/.exec(set) ?? [];
   // An unguarded port would accept or refuse at once.
-  const connect = `timeout 10 bash -c 'exec 3<>/dev/tcp/${address}/${port}'; echo $?`;
+  const connect = `timeout 10 bash -c 'exec 3<>/dev/tcp/${address}/${port}' || echo $?`;
   for (const machine of [home, standby]) assert.equal((await machine.must(connect)).trim(), '124');
 
   await using undo = new AsyncDisposableStack();
@@ -24,4 +24,5 @@ export async function guardedLink(database: Database): Promise<void> {
   );
   await until('DRBD has connected again', async () => (await handshakes()) !== before);
   await database.untilInSync();
+  await database.assertIntact();
 }
