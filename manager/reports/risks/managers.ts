@@ -1,14 +1,12 @@
 import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
+import { managersMin } from '../../volumes/placement/pair-offer.ts';
 import { isReporting, nodeName } from '../../volumes/rules/copies.ts';
 import { clusterSubject } from '../problems/finding.ts';
 import { canManage } from '../../store/levels.ts';
 import { compareText } from '../../store/order.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { RiskFinding, RiskSources } from './finding.ts';
-
-/** The fewest managers whose quorum survives the loss of one. */
-const managersMin = 3;
 
 /** A cluster with two managers, or with one although it has enough nodes for three. */
 export function managerRisks({ view }: RiskSources): readonly RiskFinding[] {
