@@ -54,6 +54,7 @@ export class NodeStandbys {
   /** Actions that have ended since the latest reading began, which may therefore not show their effect. */
   readonly #ended: Ended[] = [];
   #reports: readonly PairReport[] = [];
+  #copies: readonly LocalCopy[] = [];
   #published = '';
   #events: AbortController | undefined;
 
@@ -75,7 +76,13 @@ export class NodeStandbys {
   get report(): StandbyReport {
     const report =
       this.#survey.report ?? newStandbyReport({ error: 'the node is still looking for DRBD' });
-    return { ...report, error: report.error || this.#parts.links.error(), pairs: this.#reports };
+    // The survey lists a kept image a little later. Meanwhile the managers must not take it for absent, and start a task on older data.
+    const listed = new Set([...this.#reports, ...report.kept].map(({ copyId }) => copyId));
+    const unlisted = this.#copies
+      .filter(({ copyId }) => !listed.has(copyId))
+      .map(({ name, copyId }) => newPairReport({ name, copyId }));
+    const pairs = [...this.#reports, ...unlisted];
+    return { ...report, error: report.error || this.#parts.links.error(), pairs };
   }
 
   async run(signal: AbortSignal): Promise<void> {
@@ -123,6 +130,7 @@ export class NodeStandbys {
       return pollMs.calm;
     }
     jobs.signal.throwIfAborted();
+    this.#copies = copies;
     const all = this.#observe(roles, copies);
     const up = all.filter(({ copy }) => copy?.resource !== undefined);
     this.#followEvents(jobs, up.length > 0);

@@ -19,6 +19,7 @@ import {
   type PairOffer,
 } from '../rules/standby/begin.ts';
 import { standbyName, standbyNode } from '../rules/standby/pairs.ts';
+import { laterPairHold, unreportedPairHold } from '../rules/standby/stray-hold.ts';
 import {
   gapText,
   perNodeGap,
@@ -34,6 +35,7 @@ import { pickStandby, whyNotStandby } from './standby-node.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { whyNoCopy } from '../rules/standby/room.ts';
 
+/** The fewest managers whose quorum survives the loss of one. */
 export const managersMin = 3;
 const nodesShownMax = 5;
 
@@ -79,6 +81,10 @@ function whyNoPair(view: StoreView, { names, added, specs = [] }: Demand): strin
   if (length < managersMin)
     return `a failover needs ${managersMin} managers, and the cluster has ${length}: add managers with "shoal node promote"`;
   for (const name of names.filter((one) => reservedBytes(view, one) === 0)) {
+    // A new pair would end the hold, and the service would start on the old data.
+    const row = volumeRow(view, name);
+    const hold = (row && laterPairHold(view, row)) ?? unreportedPairHold(view, name);
+    if (hold !== undefined) return `${hold.reason}: ${hold.remedy}`;
     const [user] = added.has(name) ? [] : slotsBoundTo(view, name);
     if (user !== undefined) return gapText(volumeGap(view, user.service.current.spec, name));
     const apart = slotsUsing(view, name)

@@ -55,9 +55,14 @@ export function adoptionOf(view: StoreView, name: string): Adoption {
     return { kind: 'choose', why: `has a copy on ${namesOf(absent)}, which cannot be reached` };
   const filled = holders.filter(({ hasData }) => hasData);
   const [only] = filled;
-  const images = only === undefined ? strayImages(view, name) : [];
-  if (images.length > 0)
-    return { kind: 'choose', why: `has the data of a former standby on ${namesOf(images)}` };
+  const images = strayImages(view, name);
+  if (images.length > 0) {
+    const plain = only === undefined ? '' : `, and other data on ${namesOf(filled)}`;
+    return {
+      kind: 'choose',
+      why: `has the data of a former standby on ${namesOf(images)}${plain}`,
+    };
+  }
   if (only === undefined)
     return { kind: 'new', preferred: holders.length === 1 ? holders[0]?.node : undefined };
   if (filled.length > 1) return { kind: 'choose', why: `has data on ${namesOf(filled)}` };

@@ -32,6 +32,7 @@ import { describeVolume, isHostPath } from './policy.ts';
 import { tasksMounting, volumeRow } from './users.ts';
 import { isFenced } from './standby/fenced.ts';
 import { isPaired } from './standby/pairs.ts';
+import { unreportedPairHold } from './standby/stray-hold.ts';
 import { firstPairHold } from './standby/wanted.ts';
 
 /** What a task's volumes require of its placement. */
@@ -62,6 +63,7 @@ export function gateOf(view: StoreView, task: TaskRow): Gate {
     firstOf(homeless, ({ name, adoption }) => adoptionHold(name, adoption)) ??
     firstOf(homedRows(view, uses), (row) => stoppedHold(view, row, task)) ??
     firstOf(rows, (row) => lostHomeHold(view, row) ?? vanishedHold(view, row)) ??
+    firstOf(uses.filter(needsHome), ({ name }) => unreportedPairHold(view, name)) ??
     splitHold(view, rows) ??
     firstOf(rows, (row) => closedHomeHold(view, row)) ??
     firstOf(uses, (use) => firstPairHold(view, use)) ??

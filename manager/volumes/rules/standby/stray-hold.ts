@@ -1,7 +1,13 @@
+import { limits } from '../../../../common/pure/limits.ts';
 import { shellQuote } from '../../../../common/pure/shell-quote.ts';
+import { NodeState } from '../../../../proto/gen/objects.ts';
+import { clusterRestore } from '../../../store/cluster-restore.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { homeName, isDown, nodeName } from '../copies.ts';
+import { isHostPath } from '../policy.ts';
+import { volumeRow } from '../users.ts';
+import type { VolumeHold } from '../volume-hold.ts';
 import { survivorOf } from './lost.ts';
 import { nodesOfLaterPair, strayImages } from './stray.ts';
 
@@ -27,6 +33,29 @@ export function laterPairHold(view: StoreView, row: VolumeRow): AdoptionHold | u
     kind: 'needs-adoption',
     reason: `volume ${row.id} is on ${home}, but may have newer data on ${nodes.join(', ')}, in a standby that the cluster's state does not know`,
     remedy: `use that data with "${adopt} ${nodes.find((one) => one !== home) ?? 'NODE'}", or give it up with "${adopt} ${home}"`,
+  };
+}
+
+/** The hold of a plain or new volume while a restored cluster awaits workers that could have a pair of it. */
+export function unreportedPairHold(view: StoreView, volume: string): VolumeHold | undefined {
+  if (isHostPath(volume) || volumeRow(view, volume)?.home.standby !== undefined) return undefined;
+  const isReplaced = (nodeId: string): boolean =>
+    clusterRestore(view)?.formerNodes.some((one) => one.id === nodeId && one.successorId !== '') ===
+    true;
+  // Only a restore from a backup sets a node's state to `disconnected`.
+  const nodes = view
+    .nodes()
+    .filter(({ id, status }) => status.state === NodeState.nodeDisconnected && !isReplaced(id))
+    .filter(({ status }) => status.description?.standby?.error === '')
+    .map((node) => nodeName(node))
+    .toSorted()
+    .join(', ');
+  if (nodes === '') return undefined;
+  return {
+    volume,
+    kind: 'waiting',
+    reason: `volume ${volume} may have got a standby on ${nodes} after the cluster's backup`,
+    remedy: `wait up to ${limits.restoreGraceMs / 60_000} minutes for ${nodes} to connect, or remove a node that is lost with "shoal node rm --force NODE"`,
   };
 }
 

@@ -1,16 +1,18 @@
 // Images of pairs that a volume's row does not know, as after the restore of a state from before the pair.
-import type { KeptCopy, VolumeHome } from '../../../../proto/gen/objects.ts';
+import type { VolumeHome } from '../../../../proto/gen/objects.ts';
 import type { NodeRow } from '../../../store/rows.ts';
 import type { VolumeRow } from '../../../store/tables/volumes.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { copyOn, homeNode, isReporting } from '../copies.ts';
 import { volumeRow } from '../users.ts';
 
-const givenUpMax = 32;
+export const givenUpMax = 32;
 
 export interface StrayImage {
   readonly node: NodeRow;
   readonly copyId: string;
+  /** Undefined until the node lists the image as kept. */
+  readonly pairId: string | undefined;
 }
 
 /** The volume's images that are neither in its pair, nor stale, nor given up. One of them may hold the newest data. */
@@ -24,7 +26,11 @@ export function strayImages(view: StoreView, name: string): readonly StrayImage[
     const { kept = [], pairs = [] } = node.status.description?.standby ?? {};
     return [...kept.filter(({ isImage }) => isImage), ...pairs]
       .filter((copy) => copy.name === name && !known.includes(copy.copyId))
-      .map(({ copyId }) => ({ node, copyId }));
+      .map((copy) => ({
+        node,
+        copyId: copy.copyId,
+        pairId: 'pairId' in copy ? copy.pairId : undefined,
+      }));
   });
 }
 
@@ -35,20 +41,20 @@ export function isOnlyInImages(view: StoreView, row: VolumeRow): boolean {
   return copyOn(node, row.id) === undefined && strayImages(view, row.id).length > 0;
 }
 
-/** The nodes with an image of a pair that began elsewhere after the plain volume got its home, and that the row never knew. */
-export function nodesOfLaterPair(view: StoreView, row: VolumeRow): readonly NodeRow[] {
-  const { id, home } = row;
+/**
+ * The nodes with an image of a pair that the row of a plain volume never knew. The pair's age proves
+ * nothing, because a rejoin, a move and a restore all give old data a new home.
+ */
+export function nodesOfLaterPair(view: StoreView, { id, home }: VolumeRow): readonly NodeRow[] {
   if (home.standby !== undefined) return [];
-  const imagesOn = (node: NodeRow | undefined): readonly KeptCopy[] =>
-    node?.status.description?.standby?.kept.filter((one) => one.isImage && one.name === id) ?? [];
-  // `newPair` builds the ids: the start time and the minor, and then `a` for the first home's copy.
-  const isLater = ({ pairId, minor, copyId }: KeptCopy): boolean =>
-    Number.parseInt(pairId.slice(0, -String(minor).length), 36) > home.sinceMs &&
-    ![...home.staleCopyIds, ...home.givenUpCopyIds].some(
-      (one) => one === copyId || one.startsWith(pairId),
-    ) &&
-    !imagesOn(homeNode(view, row)).some((one) => one.copyId === `${pairId}a`);
-  return view.nodes().filter((node) => imagesOn(node).some(isLater));
+  const strays = strayImages(view, id);
+  const left = [...home.staleCopyIds, ...home.givenUpCopyIds];
+  // `newPair` ends the id of the first home's copy with `a`. Had that conversion been committed, the home's plain copy would be gone.
+  const isSuperseded = (pairId: string): boolean =>
+    left.some((one) => one.startsWith(pairId)) ||
+    strays.some(({ node, copyId }) => node.id === home.nodeId && copyId === `${pairId}a`);
+  const later = strays.filter(({ pairId }) => pairId === undefined || !isSuperseded(pairId));
+  return [...new Set(later.map(({ node }) => node))];
 }
 
 /** `VolumeHome.givenUpCopyIds` for a volume that continues without its pair and its stray images. */

@@ -14,6 +14,7 @@ import { activeOperation, failOperation, putHome, readVolume } from '../changes.
 import { nodeName } from '../copies.ts';
 import { volumeRow } from '../users.ts';
 import { activeStandby, standbyGroup } from './pairs.ts';
+import { givenUpMax } from './stray.ts';
 
 export const staleCopiesMax = 16;
 
@@ -213,5 +214,7 @@ export function forcePromotion(
     nodeId === home.nodeId
       ? { ...home, generation: home.generation + 1, standby: { ...pair, standbyCopyId: copyId } }
       : swapped(home, { ...pair, homeCopyId: copyId }, clusterMs);
-  return [putHome(row.id, next), ...interrupt(view, row, clusterMs)];
+  const other = nodeId === home.nodeId ? pair.standbyCopyId : pair.homeCopyId;
+  const givenUpCopyIds = [...home.givenUpCopyIds, other].slice(-givenUpMax);
+  return [putHome(row.id, { ...next, givenUpCopyIds }), ...interrupt(view, row, clusterMs)];
 }

@@ -158,15 +158,10 @@ describe('a state that went back in time', () => {
     const { home } = rig.volume();
     rig.fixture.change({ ops: [putHome('data', { ...home, standby: undefined })] });
     rig.nodeDescription('n2', { standby: newStandbyReport() });
-    const deployBeside = async (startMs) => {
-      const pairId = `${startMs.toString(36)}7800`;
-      const image = { name: 'data', pairId, minor: 7800, copyId: `${pairId}a`, isImage: true };
-      rig.nodeDescription('n3', { standby: newStandbyReport({ kept: [newKeptCopy(image)] }) });
-      await rig.deploy({}, { image: `db:${startMs}` });
-      return rig.running('db');
-    };
-    expect(await deployBeside(home.sinceMs - 1)).toEqual(['1@n2']);
-    expect(await deployBeside(home.sinceMs + 1)).toEqual([]);
+    const image = { name: 'data', pairId: 'p', copyId: 'pa', isImage: true };
+    rig.nodeDescription('n3', { standby: newStandbyReport({ kept: [newKeptCopy(image)] }) });
+    await rig.deploy({}, { image: 'db:2' });
+    expect(rig.running('db')).toEqual([]);
     expect(rig.error('db')).toContain('"shoal volume adopt data n3"');
     const [copy] = rig.view.node('n2').status.description.volumes.copies;
     rig.onCall = () => ({ copies: [{ copy, replaced: [] }] });
