@@ -1,10 +1,12 @@
+import { ComposeLabel } from '../../../common/pure/labels.ts';
 import { limits } from '../../../common/pure/limits.ts';
 import { LogFrames } from '../../../common/pure/log-frames.ts';
+import type { Service } from '../../../proto/http/docker-objects.ts';
 import type { Created, Exec } from '../../../proto/http/docker-responses.ts';
 import type { Sparse } from '../../../proto/http/sparse.ts';
 import { printable } from '../../render/text.ts';
 import { CliError, type CommandContext, exitCodes, usageError } from '../context.ts';
-import { apiPath, getService, listTasks } from '../resources.ts';
+import { apiPath, askList, getService, isNotFound, listTasks } from '../resources.ts';
 
 export interface ExecFlags {
   readonly detach?: boolean;
@@ -85,7 +87,7 @@ async function containerOf(
 ): Promise<string> {
   if (target.includes('.')) return target;
   if (target === '') throw usageError('the name of the service is empty');
-  const service = await getService(context, target, signal);
+  const service = await serviceOf(context, target, signal);
   const name = service?.Spec?.Name ?? '';
   const filters = { service: [service?.ID ?? ''] };
   const [task] = (await listTasks(context, filters, signal))
@@ -96,6 +98,27 @@ async function containerOf(
     .toSorted((a, b) => a.slot - b.slot);
   if (task !== undefined) return `${name}.${task.slot || task.nodeId}.${task.id}`;
   throw new CliError(`service ${name} has no running task; "shoal explain ${name}" says why`);
+}
+
+/** Finds a service by its name or id, or else by its Compose `container_name`. */
+async function serviceOf(
+  context: CommandContext,
+  target: string,
+  signal: AbortSignal,
+): Promise<Sparse<Service>> {
+  try {
+    return await getService(context, target, signal);
+  } catch (error) {
+    if (!isNotFound(error)) throw error;
+    const label = [`${ComposeLabel.containerName}=${target}`];
+    const services = await askList(context, '/services', { label }, signal);
+    if (services.length === 0) throw error;
+    if (services.length === 1) return services[0];
+    const names = services.map((service) => service?.Spec?.Name ?? '').toSorted();
+    throw new CliError(
+      `several services have the container name ${target}: use ${names.join(' or ')}`,
+    );
+  }
 }
 
 /** A name without a value takes it from the caller's environment, as `docker exec` does. */
