@@ -168,9 +168,8 @@ export class Readiness {
     for (const port of ports) {
       const isLate = !checks.hasDeadline && this.#waitedMs() >= silenceMs;
       if (await this.#isOpen(sockets, { host, port, listeners, isChecked })) {
-        // A server such as gunicorn listens before its application has loaded. The probe's connection waits in the queue until then.
-        const now = isChecked ? [] : await sockets.listeners(container.pid);
-        if (!now.some((one) => one.port === port && one.queued > 0)) continue;
+        if (isChecked || hasAccepted(port, listeners, await sockets.listeners(container.pid)))
+          continue;
         const detail = `port ${port} is open, but the program does not accept connections yet`;
         return { obstacle: 'port', detail, isLasting: isLate };
       }
@@ -241,6 +240,16 @@ export class Readiness {
       isLasting: isConfirmed && (isUp || isLate),
     };
   }
+}
+
+/**
+ * A server such as gunicorn listens before its application has loaded, and the probe's connection waits in the queue until then.
+ * If the application fails to load, the queue disappears with the socket.
+ */
+function hasAccepted(port: number, before: readonly Listener[], now: readonly Listener[]): boolean {
+  const own = now.filter((one) => one.port === port);
+  if (own.length === 0) return !before.some((one) => one.port === port);
+  return own.every(({ queued }) => queued === 0);
 }
 
 function portsText(ports: readonly TcpPort[]): string {

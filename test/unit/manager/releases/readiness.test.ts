@@ -57,12 +57,12 @@ async function acceptsOnPublicPort(host, port) {
   return listenersOf(id).some((one) => one.port === port && one.scope === 'any');
 }
 
-function startAgent(accepts = acceptsOnPublicPort) {
+function startAgent(accepts = acceptsOnPublicPort, listeners = listenersOf) {
   const log = new KeptLog();
   group = new TaskGroup();
   runners = new TaskSet({
     executor,
-    sockets: { listeners: async (pid) => listenersOf(pid), accepts },
+    sockets: { listeners: async (pid) => listeners(pid), accepts },
     secrets: new TaskSecrets(new MemoryFiles(), log, {}),
     routed: async () => undefined,
     drained: async () => undefined,
@@ -191,6 +191,25 @@ test('a server that listens before it has loaded is not ready, and its crash rep
     'rolled-back',
     [{ id: old.id }],
   ]);
+});
+
+test.each([3, 4])('a server that closes its port after %i looks is not ready', async (looks) => {
+  await deploy(published);
+  const [old] = serving();
+  await group[Symbol.asyncDispose]();
+  let left = looks;
+  startAgent(
+    async () => left > 0,
+    (id) => {
+      if (id !== old.id) left -= 1;
+      return id === old.id || left >= 0 ? listenersOf(id) : [];
+    },
+  );
+  program = { 80: 0, loads: 30 };
+  await rig.start({ web: { ...published, image: 'web:2' } });
+  await pass(5);
+  expect(left).toBeLessThan(0);
+  expect(serving()).toMatchObject([{ id: old.id }]);
 });
 
 test('a first release fails if it listens only on 127.0.0.1, and warns if on another port', async () => {
