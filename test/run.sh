@@ -133,7 +133,7 @@ if [ -z "$lacking" ]; then
   case $files in *bench/http/* | *deploy/monitoring*) prepare_program traefik traefik ;; esac
   case $tier$files in long*e2e/careless*) prepare_compose; prepare_program traefik traefik ;; esac
   case $files in *e2e/team.long*) prepare_program docker-buildx docker-buildx ;; esac
-  case $files in *e2e/servers-restore*) prepare_program weed seaweedfs ;; esac
+  case $files in *e2e/servers-restore* | *e2e/tutorial*) prepare_program weed seaweedfs ;; esac
   for project in $engine_projects; do run_project "$project" "$@"; done
   if [ "$tier" = long ]; then
     run_on_current_engine "$@"
