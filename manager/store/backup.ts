@@ -3,7 +3,7 @@ import { formatRfc3339, parseRfc3339 } from '../../common/pure/rfc3339.ts';
 import { encodeUtf8, readUtf8 } from '../../common/pure/utf8.ts';
 import type { StoreView } from './view.ts';
 
-/** Version of the backup format (docs/guides/backup.md): a line with this version, a line of JSON, then a snapshot of the store. */
+/** Version of the backup format (docs/reference/restore.md): a line with this version, a line of JSON, then a snapshot of the store. */
 const backupFormat = 1;
 
 const lineFeed = 10;

@@ -291,7 +291,7 @@ export interface ClusterApi {
     rotations?: ClusterRotations,
   ): Promise<void>;
 
-  /** The whole state, unencrypted, in the format of docs/guides/backup.md. It includes secrets and the CA's key. */
+  /** The whole state, unencrypted, in the format of docs/reference/restore.md. It includes secrets and the CA's key. */
   backup(context: RequestContext): Promise<Uint8Array>;
 
   listNodes(context: RequestContext, filters: Filters): Promise<RowList<NodeView>>;

@@ -19,8 +19,8 @@ function anchorOf(heading: string): string {
 }
 
 describe('docs', () => {
-  test('operations.md names every option of the daemon, with its variable', () => {
-    const page = readText('docs/guides/operations.md');
+  test('daemon.md names every option of the daemon, with its variable', () => {
+    const page = readText('docs/reference/daemon.md');
     const table = page.slice(page.indexOf('## Options'), page.indexOf('The launcher reads'));
     const flag = /(--[a-z][a-z-]+)/g;
     const help = daemonHelp.replace('--help', '');

@@ -14,7 +14,7 @@ export interface PlacedMessage extends EventMessage {
 
 type Content = Omit<ClusterEvent, 'action'> & { readonly action: string };
 
-/** Formats an event as docs/guides/events.md describes. Only ids reach the subject, never names. */
+/** Formats an event as docs/reference/events.md describes. Only ids reach the subject, never names. */
 export function eventMessage(
   clusterId: string,
   position: Position,

@@ -7,7 +7,7 @@ import { connect, type JetStreamManager } from 'nats';
 
 import { freePort } from '../../lib/sockets.ts';
 
-/** An event as docs/guides/events.md describes it, with the subject that carried it. */
+/** An event as docs/reference/events.md describes it, with the subject that carried it. */
 export interface PublishedEvent {
   readonly subject: string;
   readonly id: string;

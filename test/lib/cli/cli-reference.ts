@@ -27,7 +27,7 @@ export function renderReference(tree: CommandInfo): string {
     '# The command line',
     '',
     '`shoal` talks to the daemon of this machine over a unix socket. `shoal daemon` runs that daemon; its options are in',
-    '[operations.md](../guides/operations.md). This page is generated from the command definitions.',
+    '[daemon.md](daemon.md). This page is generated from the command definitions.',
     '',
     'Results go to standard output; progress, warnings and errors go to standard error. On a terminal progress is drawn in',
     'place, elsewhere a line is written for each change.',
