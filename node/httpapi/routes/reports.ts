@@ -10,8 +10,12 @@ const usageFilters: ReadonlySet<string> = new Set(['service', 'node']);
 
 /** The routes that only report on the cluster. */
 export function reportRoutes({ control, doctor }: ApiParts): readonly Route[] {
+  // The doctor limits each of its steps. With slow nodes, their sum exceeds the default deadline.
+  const noDeadline = { deadlineMs: undefined };
   return [
-    ...(doctor ? [shoalRoute('GET /shoal/doctor', ({ context }) => doctor.run(context))] : []),
+    ...(doctor
+      ? [shoalRoute('GET /shoal/doctor', ({ context }) => doctor.run(context), noDeadline)]
+      : []),
     shoalRoute('GET /shoal/services/:id/explain', ({ params, context }) =>
       control.cluster().explainService(context, params.id),
     ),
