@@ -1,0 +1,31 @@
+// test/e2e/tutorial.long.test.ts runs the tutorial. These tests tie other pages to it, and check how it compares outputs.
+import { expect, test } from 'vitest';
+
+import { isAsShown, stepsOf } from '../lib/page-steps.ts';
+import { readText } from './repository.ts';
+
+test.each(['README.md', 'docs/start/cluster-up.md'])('%s quotes the tutorial', (page) => {
+  const tutorial = stepsOf(readText('docs/start/tutorial.md'));
+  const steps = stepsOf(readText(page));
+  expect(steps).not.toEqual([]);
+  const unknown = steps.filter(
+    (step) =>
+      !tutorial.some((one) =>
+        one.kind === 'command' && step.kind === 'command'
+          ? one.command === step.command && isAsShown(one.shown, step.shown)
+          : JSON.stringify(one) === JSON.stringify(step),
+      ),
+  );
+  expect(unknown).toEqual([]);
+});
+
+test.each([
+  ['...\nrelease 2 succeeded in 1.5 s', true],
+  ['~ web update\n...', true],
+  ['...\nrelease 3 succeeded in 9.8 s', false],
+  ['release 2 succeeded in 9.8 s', false],
+  ['~ web\n...', false],
+  ['', false],
+])('an output matches %j: %s', (shown, matches) => {
+  expect(isAsShown('~ web  update\nrelease 2 succeeded in 9.8 s\n', shown)).toBe(matches);
+});
