@@ -8,7 +8,7 @@ const at = (name: string) => ({ name, directory: `/${name}` });
 test('pairs that hold writes take few threads, and do not delay another pair', async () => {
   const reads = new PairReads(new NodeClock());
   const release = Promise.withResolvers<void>();
-  const held = vi.fn(() => release.promise);
+  const held = vi.fn<() => Promise<void>>(() => release.promise);
   const waiting = Array.from({ length: 20 }, (_, index) => [
     reads.glance(at(`held${index}`), held, signal),
     reads.look(at('held0'), held, signal),
