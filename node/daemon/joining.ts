@@ -150,6 +150,8 @@ function isOfOneManager({ facts, code }: ShoalError): boolean {
 /** True if the connection or the response took too long, as it may on a busy machine. */
 function isLate(error: unknown): boolean {
   if (!isShoalError(error)) return false;
+  // A late response to a keepalive ping drops the connection.
+  if (error.fields['dropped'] === true) return true;
   return (
     error.code === 'timeout' || error.code === 'unknownOutcome' || error.fields['late'] === true
   );

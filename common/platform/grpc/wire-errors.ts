@@ -33,7 +33,10 @@ export function fromStatus(error: StatusObject): ShoalError {
         : `connection is gone: ${details}`,
       {
         cause: error,
-        fields: details.includes('ECONNREFUSED') ? { refused: true } : {},
+        fields: {
+          ...(details.includes('ECONNREFUSED') ? { refused: true } : {}),
+          ...(details.includes('Connection dropped') ? { dropped: true } : {}),
+        },
       },
     );
   const [name, text] = plainFailures.get(code) ?? ['internal', 'the server failed'];

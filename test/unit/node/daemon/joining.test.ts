@@ -2,6 +2,7 @@
 // some of which are unreachable.
 import { beforeEach, describe, expect, test } from 'vitest';
 
+import { fromStatus } from '../../../../common/platform/grpc/wire-errors.ts';
 import type { JoinRequest } from '../../../../proto/ports/node-control.ts';
 import { isShoalError, ShoalError } from '../../../../common/pure/errors.ts';
 import { limits } from '../../../../common/pure/limits.ts';
@@ -80,6 +81,11 @@ describe('a node is taken in', () => {
   test.each([
     new ShoalError('timeout', 'deadline passed'),
     new ShoalError('unavailable', 'no connection in time', { fields: { late: true } }),
+    fromStatus({
+      code: 14,
+      details: 'Connection dropped',
+      metadata: { get: () => [] },
+    }),
   ])('after the other managers, by one whose root CA was late: $message', async (error) => {
     const errors = [error, error];
     managers.failures.get = (address) => (address === 'm1:2377' ? errors.pop() : undefined);
