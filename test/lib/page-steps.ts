@@ -29,13 +29,12 @@ function commandOf(text: string): PageStep {
   return { kind: 'command', command: text.slice(0, end), shown: text.slice(end + 1) };
 }
 
-/** What differs from run to run: times, durations, sizes, ids, and the node of a replica of `web`. */
+/** What differs from run to run: times, durations, sizes and ids. */
 const varying = [
   /\d{4}-\d\d-\d\d(?:T[\d:.]+Z| [\d:]{8})?/g,
   /\b(?:\d+|about an?|less than a) (?:second|minute|hour)s?\b/gi,
   /\b\d[\d.]* ?(?:ms|s|min|[kKMG]?i?B)\b/g,
   /\b[\da-f]{8,}\b/g,
-  /(?<=\bweb +)s\d\b/g,
 ];
 
 function linesOf(text: string): string[] {
