@@ -28,8 +28,9 @@ async function check(command: string, shown: string, mayFail: boolean): Promise<
   }
   // The log has the whole output, from which to update the page.
   console.log(`$ ${command}\n${result.screen}`);
-  if (!isAsShown(result.screen, shown)) expect.soft(result.screen, command).toBe(shown);
-  if (!mayFail) expect(result.code, command).toBe(0);
+  if (!isAsShown(result.screen, shown))
+    expect.soft(result.screen, `output of ${command}`).toBe(shown);
+  if (!mayFail) expect(result.code, `exit code of ${command}`).toBe(0);
 }
 
 async function follow(steps: readonly PageStep[]): Promise<void> {
