@@ -1,6 +1,9 @@
-import { TaskState } from '../../../proto/gen/objects.ts';
+import { TaskState, VolumeOperationKind } from '../../../proto/gen/objects.ts';
 import { explainService, waitingTasks, type Waiting } from '../explain/explain-service.ts';
 import { endOf, type WaitScope } from '../explain/waits.ts';
+import { stopsTasks } from '../../volumes/rules/changes.ts';
+import { volumeHoldOf } from '../../volumes/rules/gate.ts';
+import { volumeRow } from '../../volumes/rules/users.ts';
 import { isDown } from '../../volumes/rules/copies.ts';
 import { hasBackedOff, crashedEarly } from '../../orchestrator/restart/backoff.ts';
 import { isStillStopping } from '../../orchestrator/restart/plan-restart.ts';
@@ -16,6 +19,8 @@ import { hasCrashed, keepsExiting, lacksEngine } from '../../specs/serving.ts';
 const patienceMs = 300_000;
 /** The same for a service without a running task. The alert `ShoalServiceDown` waits as long. */
 const downPatienceMs = 120_000;
+/** How long a move or restore of a volume may keep a task stopped. */
+const operationPatienceMs = 15_000;
 /** How long the scheduler may take to use the room that a stopped task has left. */
 const reschedulingMs = 5000;
 
@@ -96,6 +101,8 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   }
   if (wait.Cause === 'ended') return { ...stuck(wait.Message, seeLogs), sinceMs: task.updatedAtMs };
   if (wait.Blocked) return stuck(wait.Message);
+  if (clusterMs - waitsSinceMs > operationPatienceMs && awaitsOperation(scope, task))
+    return stuck(wait.Message, 'wait: the task starts by itself afterwards');
   if (wait.Cause === 'dependency') {
     if (blocker !== undefined) return stuck(`is ${wait.Message}`, blocker.remedy);
     return isLate ? stuck(`is ${wait.Message}`) : undefined;
@@ -117,6 +124,13 @@ function judge(scope: StuckScope, waiting: Waiting, isMakingRoom: boolean): Stuc
   if (last !== undefined)
     return stuck(`was lost with ${nodeNameOf(view, last.nodeId)}, and ${wait.Message}`);
   return isLate ? stuck(wait.Message) : undefined;
+}
+
+/** A backup does not count, because its schedule would raise an alert every night. */
+function awaitsOperation({ view }: WaitScope, task: TaskRow): boolean {
+  const hold = volumeHoldOf(view, task);
+  const row = hold && volumeRow(view, hold.volume);
+  return stopsTasks(row) && row?.operation?.kind !== VolumeOperationKind.operationBackup;
 }
 
 /** The tasks of the slot that failed or were lost since it last ran steadily, oldest first. */

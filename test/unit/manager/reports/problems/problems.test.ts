@@ -4,6 +4,7 @@ import { describe, expect, test } from 'vitest';
 import { runSteps } from '../../../../../common/pure/steps.ts';
 import { ProblemList } from '../../../../../manager/reports/problems/problem-list.ts';
 import { createOp, homeOf, putOp } from '../../../../../manager/store/ops.ts';
+import { beginOperation } from '../../../../../manager/volumes/rules/changes.ts';
 import {
   newMemoryPressure,
   newNetwork,
@@ -12,6 +13,7 @@ import {
   newTaskStatus,
   NodeState,
   TaskState,
+  VolumeOperationKind,
 } from '../../../../../proto/gen/objects.ts';
 import * as specs from '../../../../../proto/gen/specs.ts';
 import { HomesRig, volumeSpec } from '../../../../lib/manager/homes-rig.ts';
@@ -465,4 +467,42 @@ test('a service that is removed between two steps of the list is left out', () =
   steps.next();
   rig.remove(second);
   expect(runSteps(steps).map(({ Subject }) => Subject.Name)).toEqual([first]);
+});
+
+test('a move that keeps a service stopped is named', () => {
+  const rig = new Rig();
+  rig.create('db', { mounts: ['data'] });
+  const operation = {
+    id: 'o',
+    kind: VolumeOperationKind.operationMove,
+    toNodeId: 'n3',
+    startedAtMs: 1,
+  };
+  rig.fixture.change({ ops: beginOperation([rig.volume()], operation) });
+  rig.run(minuteMs);
+  rig.stopForOperation();
+  rig.run(10_000);
+  expect(rig.kinds()).toEqual([]);
+  rig.run(10_000);
+  expect(rig.all().map(({ Cause }) => Cause)).toEqual([
+    'service db runs 0 of 1 task: db.1 waits: volume data is being moved to n3',
+  ]);
+  rig.finishOperation();
+  expect(rig.kinds()).not.toContain('service-down db');
+});
+
+test('the copy of a per-node update that was rolled back is named', () => {
+  const rig = new Rig();
+  rig.create('db', { mounts: ['data'] });
+  const update = specs.newUpdateConfig({
+    failureAction: specs.UpdateFailureAction.updateRollback,
+    monitorMs: minuteMs,
+  });
+  const labels = { 'shoal.volumes': 'per-node' };
+  rig.change('db', { mounts: ['data'], labels, constraints: ['node.id==n3'], spec: { update } });
+  expect(rig.running('db')).toEqual(['1@n3']);
+  rig.end('db');
+  rig.run(minuteMs);
+  expect(rig.running('db')).toEqual(['1@n1']);
+  expect(rig.kinds()).toContain('volume-diverged data');
 });
