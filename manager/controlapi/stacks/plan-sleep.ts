@@ -1,10 +1,16 @@
 import { ScaleLabel } from '../../../common/pure/labels.ts';
+import { allowsCopies, commonMounts } from '../../volumes/rules/writers.ts';
 import type { PlanDraft } from './draft.ts';
 import type { ServicePlan } from './plan-service.ts';
 
-/** Warns of each service that scales to zero and that others of the stack may call by its name. A service does not call one that depends on it. */
+const otherCopyWarning =
+  'its volumes are per-node, so it wakes with an empty or old copy whenever its last node cannot take it, even during a reboot. If it needs the data, remove per-node';
+
+/** Warns of each service that scales to zero and may wake without its data, or that others of the stack may call by its name. A service does not call one that depends on it. */
 export function warnOfSleepers(draft: PlanDraft, services: readonly ServicePlan[]): void {
   for (const sleeper of services.filter(({ spec }) => spec.scaling?.min === 0)) {
+    if (allowsCopies(sleeper.spec) && commonMounts(sleeper.spec).length > 0)
+      draft.warnings.push({ Service: sleeper.name, Message: otherCopyWarning });
     const networks = networksOf(sleeper);
     const callers = services.filter(
       (other) =>

@@ -11,6 +11,7 @@ import {
 } from '../../../proto/gen/specs.ts';
 import { shortList } from '../../../proto/http/doctor-report.ts';
 import { compareText } from '../../store/order.ts';
+import { replicasUnder } from '../../store/replicas.ts';
 
 type Pairs = Iterable<readonly [string, string]>;
 
@@ -61,7 +62,7 @@ export function serviceOutline(spec: ServiceSpec): readonly string[] {
   const mode = spec.mode?.mode;
   const size =
     mode?.kind === 'replicated'
-      ? `replicas ${mode.value.replicas}`
+      ? `replicas ${replicasUnder(spec, undefined)}`
       : `mode ${(mode?.kind ?? '').replace('Job', '-job')}`;
   return [`image ${imageOf(spec).replace(/@.*/, '')}`, size];
 }

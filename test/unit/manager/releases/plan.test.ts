@@ -213,6 +213,39 @@ describe('a plan', () => {
   });
 });
 
+it('shows the replicas that an autoscaled service starts with', async () => {
+  const labels = {
+    'shoal.http.host': 'a.example',
+    'shoal.http.port': '80',
+    'shoal.scale.min': '2',
+    'shoal.scale.max': '4',
+    'shoal.scale.requests': '10',
+  };
+  const rig = new ReleasesRig();
+  const { Plan } = await rig.deploy({ web: { labels } });
+  expect([Plan.Services[0].Changes, rig.running().length]).toEqual([
+    ['image web:1', 'replicas 2'],
+    2,
+  ]);
+});
+
+it.each(['per-node', 'shared'])(
+  'warns of waking without data only if per-node: %s',
+  async (policy) => {
+    const route = { 'shoal.http.host': 'a.example', 'shoal.http.port': '80' };
+    const api = {
+      labels: { ...route, 'shoal.scale.min': '0', 'shoal.scale.max': '1' },
+      volumes: [{ type: 'volume', source: 'data', target: '/data' }],
+      'x-shoal': { volumes: policy },
+    };
+    const { Warnings } = await new ReleasesRig().plan(
+      { api },
+      { volumes: { data: { name: 'shop_data' } } },
+    );
+    expect(lines(Warnings).join().includes('wakes with an empty')).toBe(policy === 'per-node');
+  },
+);
+
 it('warns that a connection by name does not wake a service', async () => {
   const route = { 'shoal.http.host': 'a.example', 'shoal.http.port': '80' };
   const labels = { ...route, 'shoal.scale.min': '0', 'shoal.scale.max': '1' };
