@@ -168,19 +168,20 @@ export class CliError extends Error {
 /** The connection to the daemon could not be made, broke or timed out. */
 export class ConnectionError extends CliError {}
 
-/** An error response from the daemon. `detail` is the daemon's message. */
+/** An error response from the daemon. `detail` is the daemon's message, without the gRPC prefix that Docker's clients expect. */
 export class DaemonError extends CliError {
   readonly status: number;
   readonly detail: string;
   /** The value of `errorCodeHeader`. */
   readonly code: string | undefined;
 
-  constructor(status: number, detail: string, code?: string) {
+  constructor(status: number, text: string, code?: string) {
+    const detail = text.replace(/^rpc error: code = \w+ desc = /, '');
     super(`Error response from daemon: ${detail}`);
     this.name = 'DaemonError';
     this.status = status;
     this.detail = detail;
-    this.code = code ?? refusalCode(detail);
+    this.code = code ?? refusalCode(text);
   }
 }
 

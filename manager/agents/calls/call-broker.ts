@@ -144,7 +144,10 @@ export class CallBroker implements NodeCallsServer {
   async #deliver(nodeId: NodeId, unnamed: NodeCall, signal: AbortSignal): Promise<CallResult> {
     const listener = this.#listeners.get(nodeId);
     if (listener === undefined)
-      throw new ShoalError('unavailable', 'the node has no session that takes calls');
+      throw new ShoalError(
+        'unavailable',
+        'the node has no session that takes calls, and may be reconnecting: try again, and see "shoal status" if this lasts',
+      );
     if (listener.unanswered.size >= maxNodeCalls)
       throw new ShoalError('tooBusy', 'too many calls to the node are pending');
     signal.throwIfAborted();

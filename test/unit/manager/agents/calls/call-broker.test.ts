@@ -99,7 +99,10 @@ test('a call ends at its deadline, and when its node disconnects', async () => {
   const pending = call(near);
   session.abort(new ShoalError('notFound', 'session over'));
   await expect(pending).rejects.toMatchObject({ code: 'unavailable' });
-  await expect(call(far)).rejects.toMatchObject({ code: 'unavailable' });
+  await expect(call(far)).rejects.toMatchObject({
+    code: 'unavailable',
+    message: expect.stringContaining('try again'),
+  });
 });
 
 test('requests, responses and pending calls are limited', async () => {
