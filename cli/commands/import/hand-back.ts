@@ -8,6 +8,7 @@ import { apiPath } from '../resources.ts';
 import { groupOf, hostnameOf, list, mayRun, type Import } from './cluster.ts';
 import { joined } from './findings.ts';
 import { sourceLabel } from './plan-objects.ts';
+import { pathMounts, volumeMounts } from './plan-volumes.ts';
 import { setState, type MovedService, type MoveRecord } from './record.ts';
 import { remove, untilSlotStarted, untilStopped, untilUp, update } from './services.ts';
 import { confined, isMarked, marked, onePerNode, stopped, withReplicas } from './specs.ts';
@@ -25,6 +26,26 @@ export function checkHandBack(seen: Survey, record: MoveRecord): void {
     ...obstacles.map((one) => `  x ${one}`),
   ];
   throw new CliError(lines.map(printable).join('\n'));
+}
+
+/** Names the data on nodes where the swarm will not start the service, such as what an ended task has written. */
+export function* dataLeftBehind(seen: Survey, record: MoveRecord): Generator<string> {
+  for (const copy of copiesIn(seen, record).filter(({ Spec }) => Spec.Mode.Replicated)) {
+    const { Name } = copy.Spec;
+    const places = record.services.find(({ spec }) => spec.Name === Name)?.places ?? [];
+    const mounted = new Set(volumeMounts(copy).map(({ Source }) => Source));
+    const perNode = seen.volumes.filter((one) => one.Home === undefined && mounted.has(one.Name));
+    for (const node of seen.shoal.nodes) {
+      if (places.some(({ shoal }) => shoal === node.ID)) continue;
+      const where = `on ${hostnameOf(node)}, which service ${Name} will not see in the swarm.`;
+      for (const volume of perNode)
+        if (volume.Copies.some(({ NodeID, Empty }) => NodeID === node.ID && !Empty))
+          yield `The volume ${volume.Name} also has data ${where}`;
+      if (seen.shoal.tasks.some((task) => task.ServiceID === copy.ID && task.NodeID === node.ID))
+        for (const { Source = '' } of pathMounts(copy))
+          yield `${Source} may also have data ${where}`;
+    }
+  }
 }
 
 function copiesIn({ shoal }: Survey, { services }: MoveRecord): readonly Service[] {

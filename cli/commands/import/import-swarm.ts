@@ -8,7 +8,7 @@ import { CliError, exitCodes, usageError, type CommandContext } from '../context
 import { parseDurationNanoseconds } from '../service/spec/quantities.ts';
 import { groupOf, type Import } from './cluster.ts';
 import { joined } from './findings.ts';
-import { checkHandBack, handBack } from './hand-back.ts';
+import { checkHandBack, dataLeftBehind, handBack } from './hand-back.ts';
 import { createObjects, moveServices } from './move.ts';
 import { planImport, planUnused, type Plan } from './plan.ts';
 import { recordsOf, saveRecord, setState, type MoveRecord } from './record.ts';
@@ -195,6 +195,8 @@ async function runHandBack(
   });
   const name = printable(joined(records.flatMap(({ names }) => names)));
   const effect = `${name} returns to the swarm with its data, and with the specs from before the import.`;
+  for (const line of records.flatMap((record) => [...dataLeftBehind(seen, record)]))
+    run.out(`WARNING: ${printable(line)}\n`);
   if (flags.plan === true) return run.out(`${effect}\n`);
   await confirm(run, { consequences: [effect], question: 'Hand back?', yes: flags.yes }, signal);
   for (const record of records) await handBack(run, record, signal);

@@ -364,3 +364,13 @@ test.each([0, 3000])('an import outlasts a restart of Shoal after %d ms', async 
   });
   expectIn('shoal');
 });
+
+test('a hand-back names the per-node data that it leaves behind', async () => {
+  const { world } = shop();
+  await world.run(['shop']);
+  world.copies.add('cache@n1');
+  const { text } = await world.run(['shop'], { handBack: true, plan: true });
+  expect(text.match(/WARNING.*/g)).toEqual([
+    'WARNING: The volume cache also has data on n1, which service cache will not see in the swarm.',
+  ]);
+});
