@@ -10,7 +10,7 @@ export interface TreeSource {
 }
 
 export interface CopyUpdate {
-  /** The paths that were left alone because a container has changed them. */
+  /** The paths that were left alone because a container has changed them or, as a remark then says, holds them open. */
   readonly conflicts: readonly string[];
   /** For a tree that is one file: the host path to mount. */
   readonly file: string | undefined;

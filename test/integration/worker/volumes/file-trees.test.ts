@@ -191,6 +191,20 @@ describe('a writable copy', () => {
     expect(filesIn(data)).toEqual(first);
   });
 
+  test('keeps and names the files that are open for writing, until they are closed', async () => {
+    await ship({ db: '1', gone: '1', idle: '1', read: '1' });
+    const next = { db: '2', idle: '2', read: '2' };
+    const held = Object.entries({ db: 'a', gone: 'a', idle: 'r+', read: 'r' }).map(
+      ([name, flags]) => fs.openSync(join(data, name), flags),
+    );
+    expect((await ship(next)).notice).toContain('/conf/db (open for writing)');
+    fs.writeSync(held[0], ' row');
+    for (const fd of held) fs.closeSync(fd);
+    expect(filesIn(data)).toEqual({ db: '1 row', gone: '1', idle: '1', read: '2' });
+    expect((await ship(next)).notice).toMatch(/them: \/conf\/db$/);
+    expect(filesIn(data)).toEqual({ ...next, db: '1 row' });
+  });
+
   test('knows what was shipped after only its data has moved', async () => {
     await ship(first);
     fs.cpSync(data, join(root, 'moved'), { recursive: true });

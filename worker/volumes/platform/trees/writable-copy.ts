@@ -16,6 +16,7 @@ import { maxTreeBytes, type TreeEntry } from '../../../../common/pure/file-tree.
 import type { CopyUpdate, TreeSource } from '../../trees/port.ts';
 import { unless } from '../file-errors.ts';
 import { hold, openBeneath, openDirectory, pathIn } from './beneath.ts';
+import { OpenWriters } from './open-writers.ts';
 import { readShipped, recordName, writeShipped } from './shipped-record.ts';
 import { settle, writeLeaf } from './unpack.ts';
 
@@ -70,6 +71,9 @@ class Update {
   /** New files are written here, where no container can reach them, and then moved into place. */
   readonly #scratch: string;
   readonly #isFile: boolean;
+  readonly #writers = new OpenWriters();
+  /** The paths that stay because later writes to a replaced or removed file would be lost. */
+  readonly #held = new Set<string>();
   readonly #shipped: Map<string, readonly string[]>;
 
   constructor(root: string, isFile: boolean, shipped: ReadonlyMap<string, readonly string[]>) {
@@ -96,7 +100,7 @@ class Update {
       const kept = wanted.get(path)?.entry.kind;
       if (path !== '' && (kept === undefined || this.#changesKind(path, kept)))
         await this.#inParent(path, (place) => this.#remove(path, place, kept !== undefined));
-      if (kept === undefined) this.#shipped.delete(path);
+      if (kept === undefined && !this.#held.has(path)) this.#shipped.delete(path);
     }
     for (const [path, one] of due) {
       signal.throwIfAborted();
@@ -105,7 +109,7 @@ class Update {
           ? await placeDirectory(this.#root, one.entry)
           : await this.#inParent(path, (place) => this.#place(path, place, one));
       if (isDone === true) this.#shipped.set(path, [one.signature]);
-      else this.conflicts.push(path);
+      else this.#conflict(path);
     }
     const untouched = new Set(wanted.keys()).difference(new Map(due));
     const isWhole = this.conflicts.length === 0;
@@ -133,6 +137,15 @@ class Update {
 
   #isShipped(path: string, { content }: Found): boolean {
     return this.#of(path).some((signature) => signature.startsWith(`${content} `));
+  }
+
+  async #isHeld(path: string, { status }: Found): Promise<boolean> {
+    if (status.isFile() && (await this.#writers.has(path, status))) this.#held.add(path);
+    return this.#held.has(path);
+  }
+
+  #conflict(path: string): void {
+    this.conflicts.push(this.#held.has(path) ? `${path} (open for writing)` : path);
   }
 
   #changesKind(path: string, kind: TreeEntry['kind']): boolean {
@@ -169,8 +182,8 @@ class Update {
   async #remove(path: string, place: string, isReplaced: boolean): Promise<boolean> {
     const found = await look(place);
     if (found === undefined) return false;
-    if (!this.#isShipped(path, found)) {
-      if (!isReplaced) this.conflicts.push(path);
+    if (!this.#isShipped(path, found) || (await this.#isHeld(path, found))) {
+      if (!isReplaced) this.#conflict(path);
       return false;
     }
     if (found.content === 'directory')
@@ -188,6 +201,7 @@ class Update {
     const isSame = found !== undefined && signature.startsWith(`${found.content} `);
     if (found !== undefined && (found.content === 'directory' || !this.#isShipped(path, found)))
       return isSame;
+    if (found !== undefined && (await this.#isHeld(path, found))) return false;
     await rm(this.#scratch, { force: true });
     await writeLeaf(this.#scratch, entry);
     // The calls from here on are synchronous, to leave a container as little time as possible.
