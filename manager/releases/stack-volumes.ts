@@ -34,3 +34,12 @@ export function otherOwnerOf(view: StoreView, stack: string, volume: string): st
     .rows(Table.stacks)
     .find(({ id, memory }) => id !== stack && memory.volumes.includes(volume))?.id;
 }
+
+/** The volumes with a pending seed from a deploy of the stack. That deploy may have stopped before the stack remembered them. */
+export function seededByStack(view: StoreView, stack: string): readonly string[] {
+  return view
+    .rows(Table.fileTrees)
+    .flatMap(({ spec }) => spec.seeds)
+    .filter((seed) => seed.stack !== '' && seed.stack === stack)
+    .map(({ volume }) => volume);
+}

@@ -33,7 +33,7 @@ import {
   shortName,
   stackOf,
 } from './stack.ts';
-import { volumesOfStack } from './stack-volumes.ts';
+import { seededByStack, volumesOfStack } from './stack-volumes.ts';
 import { pathWarning } from '../specs/path-warning.ts';
 import { isVisiblePreview, previewView } from './previews.ts';
 
@@ -61,13 +61,14 @@ export function listStacks(view: StoreView): readonly http.StackSummary[] {
 /** Undefined if the cluster knows no such stack. */
 export function stackDetails(view: StoreView, name: string): http.Stack | undefined {
   const [stack, services] = [view.row(Table.stacks, name), servicesOfStack(view, name)];
-  if (stack === undefined && services.length === 0) return undefined;
+  const seeded = seededByStack(view, name);
+  if (stack === undefined && services.length + seeded.length === 0) return undefined;
   return {
     ...stackSummary(view, name, services),
     Releases: stack?.releases.history.map((one) => releaseSummary(stack, one)).toReversed() ?? [],
     Origin: originOf(stack?.memory.origin),
     PathClasses: Object.fromEntries(stack?.memory.pathClasses ?? []),
-    Volumes: volumesOfStack(view, name),
+    Volumes: [...new Set([...volumesOfStack(view, name), ...seeded])].toSorted(compareText),
   };
 }
 

@@ -143,6 +143,8 @@ export const featureLevel = {
   dnsChallenges: 4,
   /** Tokens that are limited to stacks, and the owners of what they upload. */
   stackTokens: 4,
+  /** A seed records the stack whose deploy has sent it. */
+  seedStacks: 4,
   /** A pushed image records the inputs of its build. */
   buildKeys: 4,
   /** Stacks that expire. */

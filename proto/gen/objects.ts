@@ -11108,6 +11108,8 @@ export interface Seed {
   readonly keepsSetId: boolean;
   /** The stacks and patterns of the stack token that has sent it. Needs the feature `stackTokens`. */
   readonly stacks: readonly string[];
+  /** The stack whose deploy has sent it. Needs the feature `seedStacks`. */
+  readonly stack: string;
   /** Unknown fields, preserved as encoded bytes. */
   readonly unknown?: Uint8Array;
 }
@@ -11118,6 +11120,7 @@ export function newSeed(fields: Partial<Seed> = {}): Seed {
     volume: fields.volume ?? '',
     keepsSetId: fields.keepsSetId ?? false,
     stacks: fields.stacks ?? noItems,
+    stack: fields.stack ?? '',
   };
   return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
 }
@@ -11138,16 +11141,18 @@ export function writeSeed(writer: Writer, value: Seed): void {
   if (value.volume !== '') writer.string(10, value.volume);
   if (value.keepsSetId) writer.bool(16, value.keepsSetId);
   for (const item of value.stacks) writer.string(1042, item);
+  if (value.stack !== '') writer.string(1050, value.stack);
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const seedFields: readonly number[] = [1, 2, 130];
+const seedFields: readonly number[] = [1, 2, 130, 131];
 
 export function readSeed(reader: Reader): Seed {
   const value: Draft<Seed> = {
     volume: '',
     keepsSetId: false,
     stacks: noItems,
+    stack: '',
   };
   let unknown: number[] | undefined;
   while (reader.pos < reader.end) {
@@ -11161,6 +11166,9 @@ export function readSeed(reader: Reader): Seed {
         break;
       case 1042:
         value.stacks = reader.added('stacks', value.stacks, reader.string('stacks'));
+        break;
+      case 1050:
+        value.stack = reader.string('stack');
         break;
       default:
         unknown = reader.skip(tag, seedFields, unknown);

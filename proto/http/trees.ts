@@ -8,6 +8,8 @@ export interface SeedRequest {
   readonly Volume: string;
   /** An uploaded tree whose root is a directory. */
   readonly Hash: string;
+  /** Removing this stack with its volumes drops the seed, even if no release has started. */
+  readonly Stack?: string | undefined;
 }
 
 export interface SeedState {

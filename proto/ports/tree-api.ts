@@ -11,5 +11,5 @@ export interface TreeApi {
   stackPaths(context: RequestContext, stack: string): Promise<StackPaths>;
   seedState(context: RequestContext, volume: string): Promise<SeedState>;
   /** Replaces the volume's pending seed. @throws ShoalError `conflict` if the volume has data or is in use */
-  seed(context: RequestContext, volume: string, hash: string): Promise<void>;
+  seed(context: RequestContext, volume: string, hash: string, stack?: string): Promise<void>;
 }

@@ -196,7 +196,7 @@ export async function acceptAndUpload(
   await images.push(signal);
   await uploadTrees(
     context,
-    paths,
+    { stack: plan.Stack, paths },
     ({ path }) => context.err(`uploading ${printable(path)}\n`),
     signal,
   );

@@ -13,7 +13,7 @@ import { pathVolumeName } from '../../compose/translate/names.ts';
  */
 export async function uploadTrees(
   context: CommandContext,
-  paths: readonly ProjectPath[],
+  { stack, paths }: { readonly stack: string; readonly paths: readonly ProjectPath[] },
   uploading: (path: ProjectPath) => void,
   signal: AbortSignal,
 ): Promise<void> {
@@ -38,7 +38,7 @@ export async function uploadTrees(
       await callRoute(
         context,
         'POST /shoal/seeds',
-        { body: { Volume: volume, Hash: hash } },
+        { body: { Volume: volume, Hash: hash, Stack: stack } },
         signal,
       );
   }

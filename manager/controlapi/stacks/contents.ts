@@ -2,7 +2,7 @@
 import { ShoalError } from '../../../common/pure/errors.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import type { StackContents } from '../../../proto/http/stacks.ts';
-import { volumesOfStack } from '../../releases/stack-volumes.ts';
+import { seededByStack, volumesOfStack } from '../../releases/stack-volumes.ts';
 import { latestRelease, servicesOfStack } from '../../releases/stack.ts';
 import type { StoreView } from '../../store/view.ts';
 import { copiesOf } from '../../volumes/rules/copies.ts';
@@ -19,6 +19,7 @@ export function contentsOf(view: StoreView, stack: string): StackContents {
       ...servicesOfStack(view, stack).map((row) => `${row.id}@${row.current.version}`),
       ...objectsOfStack(view, stack).map(({ id }) => id),
       ...volumes,
+      ...seededByStack(view, stack).map((name) => `${name}@seed`),
       ...homed.map(({ id, home }) => `${id}@${home.lineage}`),
     ],
     StoredVolumes: volumes.filter((name) => isStored(view, name)),

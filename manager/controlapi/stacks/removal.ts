@@ -8,8 +8,8 @@ import { Table } from '../../../proto/gen/objects.ts';
 import type { StackContents, StackRemoval } from '../../../proto/http/stacks.ts';
 import { copiesOf, homeNode, isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { pendingSeed } from '../../volumes/rules/file-trees.ts';
-import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
-import { otherOwnerOf, volumesOfStack } from '../../releases/stack-volumes.ts';
+import { slotsUsing, tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
+import { otherOwnerOf, seededByStack, volumesOfStack } from '../../releases/stack-volumes.ts';
 import {
   oneOffsOfStack,
   putReleases,
@@ -67,7 +67,7 @@ export async function removeStack(
     throw new ShoalError('conflict', `another request is changing the stack ${stack}: try again`);
   };
   const work = async (): Promise<StackRemoval> => {
-    const volumes = volumesOfStack(view, stack);
+    const [volumes, seeded] = [volumesOfStack(view, stack), seededByStack(view, stack)];
     await lock.write((_, row) => stagingChange([putMemory(row, { volumes })]));
     // `docker stack deploy` does not take the lock.
     if (resumed) checkNothingNew(view, stack, resumed);
@@ -85,12 +85,15 @@ export async function removeStack(
       await remove(`the ${kind} ${spec.name}`, lock.write(removal));
     const doomed = volumes.filter((name) => withVolumes && !spared.includes(name));
     if (doomed.length > 0) await awaitTasks(parts, stack, caller.context.signal);
-    for (const name of doomed) {
-      if (pendingSeed(view, name)) await lock.write((now) => endSeedChange(now, name));
-    }
+    const seeds = [...new Set([...doomed, ...seeded])].filter(
+      (name) => withVolumes && !spared.includes(name) && hasUnneededSeed(view, stack, name),
+    );
+    for (const name of seeds) await lock.write((now) => endSeedChange(now, name));
     const existing = volumes.filter((name) => isStored(view, name));
     const earlier = withVolumes && resumed ? resumed.StoredVolumes : [];
-    const RemovedVolumes = earlier.filter((name) => !isStored(view, name));
+    const RemovedVolumes = [...new Set([...earlier, ...seeds])].filter(
+      (name) => !isStored(view, name),
+    );
     for (const name of existing.filter((one) => doomed.includes(one))) {
       const reason = whyKept(view, { stack, resumed }, name);
       if (reason !== undefined) Warnings.push(`the volume ${name} stays: ${reason}`);
@@ -129,6 +132,12 @@ export function forgetVolumes(
     const value = { ...identity, volumes };
     return putOp({ ...homeOf.slotIdentity, key: id }, { kind: 'slotIdentity', value });
   });
+}
+
+/** Without the seed, another user of the volume would start empty. */
+function hasUnneededSeed(view: StoreView, stack: string, name: string): boolean {
+  if (pendingSeed(view, name) === undefined) return false;
+  return otherOwnerOf(view, stack, name) === undefined && slotsUsing(view, name).length === 0;
 }
 
 function whyKept(

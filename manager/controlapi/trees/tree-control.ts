@@ -102,8 +102,13 @@ export class TreeControl implements TreeApi, SeedsServer {
     return { Pending: pendingSeed(view, volume)?.id ?? '', Refusal };
   }
 
-  async seed(context: RequestContext, volume: string, hash: string): Promise<void> {
+  async seed(context: RequestContext, volume: string, hash: string, stack = ''): Promise<void> {
     const { role, scope } = context;
+    if (stack !== '') {
+      requireStack(scope, stack);
+      if (!volume.startsWith(`${stack}_`))
+        throw new ShoalError('invalidArgument', 'Volume must start with Stack and an underscore');
+    }
     const seed = newSeed({
       volume: checkedVolume(volume),
       keepsSetId: role === 'admin',
@@ -114,7 +119,7 @@ export class TreeControl implements TreeApi, SeedsServer {
       checkMayFill(view, scope, volume);
       if (!mayUseTree(view, scope, checkedHash(hash)))
         throw new ShoalError('notFound', `the file tree ${hash} has not been uploaded`);
-      return seedChange(view, hash, seed);
+      return seedChange(view, hash, hasFeature(view, 'seedStacks') ? { ...seed, stack } : seed);
     });
   }
 

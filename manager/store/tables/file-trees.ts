@@ -32,9 +32,12 @@ export const fileTrees: TableDescription<TreeRow, FileTree> = plainTable({
       versionProperty: 'specVersion',
       empty: newFileTreeSpec,
       levelOf: (spec: FileTreeSpec) =>
-        spec.uploaders.length > 0 || spec.seeds.some(({ stacks }) => stacks.length > 0)
-          ? featureLevel.stackTokens
-          : 0,
+        Math.max(
+          spec.uploaders.length > 0 || spec.seeds.some(({ stacks }) => stacks.length > 0)
+            ? featureLevel.stackTokens
+            : 0,
+          spec.seeds.some(({ stack }) => stack !== '') ? featureLevel.seedStacks : 0,
+        ),
     },
   ],
   keys: ({ spec }) => spec.seeds.map(({ volume }) => seedKey(volume)),

@@ -44,7 +44,7 @@ export function treeRoutes({ control, clock }: ApiParts): readonly Route[] {
       const fields = await call.body();
       const [api, volume] = [control.cluster(), fields.text('Volume')];
       await authorizeSeed(api, call, volume);
-      await api.trees.seed(call.context, volume, fields.text('Hash'));
+      await api.trees.seed(call.context, volume, fields.text('Hash'), fields.text('Stack'));
     }),
   ];
 }

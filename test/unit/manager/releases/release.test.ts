@@ -607,6 +607,28 @@ describe('history and removal', () => {
     expect(pendingSeed(rig.view, 'shop_data')).toBeUndefined();
   });
 
+  it('lists and drops the seed of a deploy that had no release, unless another service needs it', async () => {
+    const rig = new ReleasesRig();
+    const hash = '1'.repeat(64);
+    rig.fixture.change(uploadChange(rig.view, { hash, nodeId: 'n1', wantedAtMs: 1 }));
+    const seeds = { shop_a: 'shop', shop_data: 'shop', shop_b_c: 'shop_b' };
+    for (const [volume, stack] of Object.entries(seeds))
+      rig.fixture.change(seedChange(rig.view, hash, newSeed({ volume, stack })));
+    expect((await rig.api.stacks.get(context, 'shop')).Volumes).toEqual(['shop_a', 'shop_data']);
+    await rig.deploy(
+      { db: { ...data.service, deploy: { replicas: 0 } } },
+      { name: 'other', volumes: data.volumes },
+    );
+    expect((await rig.api.stacks.remove(rig.caller, 'shop', false)).RemovedVolumes).toEqual([]);
+    expect((await rig.api.stacks.remove(rig.caller, 'shop', true)).RemovedVolumes).toEqual([
+      'shop_a',
+    ]);
+    expect(Object.keys(seeds).filter((name) => pendingSeed(rig.view, name))).toEqual([
+      'shop_data',
+      'shop_b_c',
+    ]);
+  });
+
   it('removes a stack in mid-release, and remembers its volumes and path classes', async () => {
     const rig = new ReleasesRig();
     const more = {

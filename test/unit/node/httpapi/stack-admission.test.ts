@@ -339,11 +339,13 @@ test('a seed fills only a volume of the stack that sent it', async () => {
   const rig = await besideOthers();
   const treeKeeper = { submit: async (_, change) => rig.fixture.change(change(rig.view)) };
   const trees = new TreeControl({ proposer: rig.proposer, treeKeeper });
-  const seed = (name) => trees.seed(rig.as('shop').caller.context, name, hash);
+  const seed = (name, stack) => trees.seed(rig.as('shop').caller.context, name, hash, stack);
   await expect(seed('shop_us_db')).rejects.toThrow('has not been uploaded');
   rig.upload();
   await expect(seed('shop_eu_db')).rejects.toThrow('does not belong');
-  await seed('shop_us_db');
+  await expect(seed('shop_us_db', 'shop_us')).rejects.toThrow('limited to the stacks');
+  await seed('shop_us_db', 'shop');
+  expect((await rig.api.stacks.get(rig.caller.context, 'shop')).Volumes).toContain('shop_us_db');
   expect(await rig.errors({ db: mounting }, volume('shop_us_db'))).toBe('');
   expect(
     await rig.as().errors({ db: mounting }, { name: 'shop_us', ...volume('shop_us_db') }),
