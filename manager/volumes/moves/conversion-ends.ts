@@ -1,6 +1,7 @@
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { asId } from '../../../common/pure/ids.ts';
 import { limits } from '../../../common/pure/limits.ts';
+import { lacksData } from '../../../common/pure/vanished-data.ts';
 import { TaskGroup } from '../../../common/run/task-group.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { Op } from '../../../proto/gen/changeset.ts';
@@ -133,7 +134,9 @@ export class ConversionEnds {
     ) {
       const node = homeNode(proposer.view, row);
       if (node?.status.description?.volumes?.truncated !== false) return true;
-      if (copyOn(node, row.id)?.isPair === false) return true;
+      // An inventory from the middle of the swap lists an empty volume without a record.
+      const copy = copyOn(node, row.id);
+      if (copy?.isPair === false && !lacksData(row.home, copy)) return true;
     }
     return false;
   }
