@@ -87,6 +87,7 @@ import {
   serviceView,
   type ManagersView,
 } from './views.ts';
+import { withoutLeftBehind } from '../volumes/rules/standby/fenced.ts';
 import { TokenControl } from './tokens/token-control.ts';
 import { HistoryControl } from './usage/history-control.ts';
 import { UsageControl } from './usage/usage-control.ts';
@@ -338,7 +339,9 @@ export class ControlApi implements ClusterApi {
       const liveNodes = liveNodeIds(withStatus ? view.nodes() : []);
       const rows = filterServices(view, filters).map((row) => ({
         row,
-        tasks: withStatus ? { all: view.tasksOfService(row.id), liveNodes } : undefined,
+        tasks: withStatus
+          ? { all: withoutLeftBehind(view, view.tasksOfService(row.id)), liveNodes }
+          : undefined,
       }));
       return new ViewList(rows, ({ row, tasks }) => serviceView(row, tasks));
     });

@@ -53,6 +53,8 @@ export interface VolumeStandbyInfo {
   readonly ResyncPercent?: number | undefined;
   /** The home makes every write wait. */
   readonly HoldsWrites?: boolean | undefined;
+  /** When a standby last took over from a lost home. */
+  readonly FailedOverAt?: string | undefined;
   /** Why the state is not `in-sync`. */
   readonly Reason?: string | undefined;
 }

@@ -9,7 +9,8 @@ import { isVisiblePreview } from '../../releases/previews.ts';
 import { stackOf } from '../../releases/stack.ts';
 import { hasBehaviour } from '../../specs/behaviours.ts';
 import type { StoreView } from '../../store/view.ts';
-import { offerPairs, whyExcluded } from '../../volumes/placement/pair-offer.ts';
+import { offerPairs } from '../../volumes/placement/pair-offer.ts';
+import { whyExcluded } from '../../volumes/placement/pair-refusals.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
 import {
   anchorsOf,

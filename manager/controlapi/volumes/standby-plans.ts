@@ -6,7 +6,7 @@ import { homeName, nodeName } from '../../volumes/rules/copies.ts';
 import { tiedVolumes } from '../../volumes/rules/group-volumes.ts';
 import { rowAt, type PairOffer } from '../../volumes/rules/standby/begin.ts';
 import { standbyName } from '../../volumes/rules/standby/pairs.ts';
-import { standbyState } from '../../volumes/rules/standby/state.ts';
+import { shownStandbyState } from '../../volumes/rules/standby/state.ts';
 import { tasksMounting, volumeRow } from '../../volumes/rules/users.ts';
 
 export function describeOffer(view: StoreView, offer: PairOffer): readonly PlannedStandby[] {
@@ -32,7 +32,7 @@ export function describePair(
     Standby: standbyName(view, row),
     Size: row.home.standby?.sizeBytes ?? 0,
     Stops: Action === 'remove' ? runningUsers(view, row) : [],
-    State: Action === 'keep' ? standbyState(view, row)?.state : undefined,
+    State: Action === 'keep' ? shownStandbyState(view, row)?.state : undefined,
   };
 }
 

@@ -1,13 +1,14 @@
+import { formatRfc3339 } from '../../../common/pure/rfc3339.ts';
 import type { VolumeCopyInfo, VolumeStandbyInfo } from '../../../proto/http/volumes.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isDown, nodeName } from '../../volumes/rules/copies.ts';
 import { pairFigures, type LeftCopy } from '../../volumes/rules/standby/figures.ts';
 import { standbyName } from '../../volumes/rules/standby/pairs.ts';
-import { standbyState } from '../../volumes/rules/standby/state.ts';
+import { shownStandbyState } from '../../volumes/rules/standby/state.ts';
 
 export function standbyView(view: StoreView, row: VolumeRow): VolumeStandbyInfo | undefined {
-  const [pair, found] = [row.home.standby, standbyState(view, row)];
+  const [pair, found] = [row.home.standby, shownStandbyState(view, row)];
   if (pair === undefined || found === undefined) return undefined;
   const { usedPercent, resyncPercent, holdsWrites } = pairFigures(view, row);
   return {
@@ -18,6 +19,7 @@ export function standbyView(view: StoreView, row: VolumeRow): VolumeStandbyInfo 
     UsedPercent: usedPercent,
     ResyncPercent: resyncPercent,
     HoldsWrites: holdsWrites || undefined,
+    FailedOverAt: pair.failedOverAtMs > 0 ? formatRfc3339(pair.failedOverAtMs) : undefined,
     Reason: found.reason || undefined,
   };
 }

@@ -9,6 +9,7 @@ import { nodeAvailabilityName, nodeRoleName } from '../../../proto/gen/specs.ts'
 import { openCanary } from '../../specs/open-canary.ts';
 import { shownStatus } from '../../store/node-status.ts';
 import { liveNodeIds, serviceStatus } from '../../controlapi/views.ts';
+import { withoutLeftBehind } from '../../volumes/rules/standby/fenced.ts';
 import { stackNamespaceLabel } from '../../../proto/http/release-request.ts';
 import { isActiveRun } from '../../store/job.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
@@ -122,7 +123,8 @@ export function* clusterSamples(view: StoreView): Generator<Sample> {
       yield* jobSamples(row.job, labels);
       continue;
     }
-    const status = serviceStatus(row, { all: view.tasksOfService(row.id), liveNodes });
+    const all = withoutLeftBehind(view, view.tasksOfService(row.id));
+    const status = serviceStatus(row, { all, liveNodes });
     if (status.runningTasks === 0 && isFinishedOneShot(view, row, view.clusterMs)) continue;
     const mode = spec.mode?.mode?.kind === 'global' ? 'global' : 'replicated';
     yield { spec: desired, labels: { ...labels, mode }, value: status.desiredTasks };

@@ -4,7 +4,7 @@ import type { StoreView } from '../../store/view.ts';
 import { homeName } from '../../volumes/rules/copies.ts';
 import { pairFigures } from '../../volumes/rules/standby/figures.ts';
 import { standbyName } from '../../volumes/rules/standby/pairs.ts';
-import { standbyState } from '../../volumes/rules/standby/state.ts';
+import { shownStandbyState } from '../../volumes/rules/standby/state.ts';
 
 const info: CollectedSpec = {
   name: 'shoal_volume_standby_info',
@@ -33,7 +33,7 @@ const resynced: CollectedSpec = {
 
 /** The series of a volume with a standby. */
 export function* standbySamples(view: StoreView, row: VolumeRow): Generator<Sample> {
-  const [pair, found] = [row.home.standby, standbyState(view, row)];
+  const [pair, found] = [row.home.standby, shownStandbyState(view, row)];
   if (pair === undefined || found === undefined) return;
   const labels = { volume: row.id };
   const nodes = { home: homeName(view, row), standby: standbyName(view, row) };

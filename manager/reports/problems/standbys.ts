@@ -71,12 +71,17 @@ function ofState(sources: ProblemSources, row: VolumeRow, found: StandbyState): 
   }
   const { resyncPercent } = pairFigures(view, row);
   const progress = resyncPercent === undefined ? '' : ` (${resyncPercent}%)`;
+  const { failedOverAtMs = 0, sinceMs, isInSync } = home.standby ?? {};
+  const failover =
+    failedOverAtMs > 0 && failedOverAtMs === sinceMs && isInSync === false
+      ? `failed over from ${standbyName(view, row)} to ${homeName(view, row)}, and `
+      : '';
   return [
     {
       kind: 'standby-behind',
-      cause: `volume ${id} has only one current copy, because ${reason}${progress}`,
+      cause: `volume ${id} ${failover}has only one current copy, because ${reason}${progress}`,
       remedy: remedy || 'keep both nodes running until "shoal volume ls" shows in-sync',
-      sinceMs: home.standby?.isInSync === false ? home.standby.sinceMs : undefined,
+      sinceMs: isInSync === false ? sinceMs : undefined,
     },
   ];
 }

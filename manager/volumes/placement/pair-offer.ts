@@ -1,8 +1,8 @@
 // Decides whether volumes can get a standby or grow, and on which two nodes. Plans, admission, the API and the label's decider share it.
+import { shellQuote } from '../../../common/pure/shell-quote.ts';
 import { NodeAvailability, NodeRole, type ServiceSpec } from '../../../proto/gen/specs.ts';
 import { reasonWith } from '../../reports/timeline/reasons.ts';
 import { roomFacts, whyNotTogether } from '../../scheduler/fit-together.ts';
-import { nodeMatcher } from '../../specs/constraint.ts';
 import type { NodeRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
@@ -31,13 +31,13 @@ import {
 import { slotsBoundTo, slotsUsing, volumeRow } from '../rules/users.ts';
 import { loadOf } from './destination.ts';
 import { whyImmovable } from './eviction.ts';
+import { refusalsText, whyExcluded } from './pair-refusals.ts';
 import { pickStandby, whyNotStandby } from './standby-node.ts';
 import { isRehearsal } from '../../store/cluster-restore.ts';
 import { whyNoCopy } from '../rules/standby/room.ts';
 
 /** The fewest managers whose quorum survives the loss of one. */
 export const managersMin = 3;
-const nodesShownMax = 5;
 
 export interface PairRequest {
   /** Volumes that fail over together. */
@@ -113,9 +113,31 @@ function nodesFor(view: StoreView, demand: Demand): Nodes | string {
   const home = (paired ? stored : (demand.home ?? stored)) ?? firstHome(view, demand);
   if (typeof home === 'string') return home;
   const why = whyNotHome(view, demand, home);
-  if (why !== undefined) return `on the home, ${nodeName(home)}: ${why}`;
+  if (why !== undefined)
+    return `on the home, ${nodeName(home)}: ${why}${moveAdvice(view, demand, rows, home)}`;
   const standby = paired ? presentStandby(view, demand, paired) : newStandby(view, demand, home);
   return typeof standby === 'string' ? standby : { home, standby };
+}
+
+/** The other way out for plain volumes whose home lacks DRBD, if two other nodes fit. */
+function moveAdvice(
+  view: StoreView,
+  demand: Demand,
+  rows: readonly VolumeRow[],
+  home: NodeRow,
+): string {
+  const [first] = rows;
+  if (first === undefined || !home.status.description?.standby?.error) return '';
+  if (rows.some((row) => row.home.standby !== undefined)) return '';
+  const sizes = [...demand.added.values()];
+  const [target, second] = view
+    .nodes()
+    .filter(
+      (node) =>
+        (whyNotStandby(view, rows, sizes, node) ?? whyExcluded(demand.specs, node)) === undefined,
+    );
+  if (target === undefined || second === undefined) return '';
+  return `; or first move the data to a node that has DRBD, with "shoal volume move ${shellQuote(first.id)} ${nodeName(target)}"`;
 }
 
 function bytesOf(view: StoreView, { added, grown }: Demand): number {
@@ -145,12 +167,14 @@ function firstHome(view: StoreView, demand: Demand): NodeRow | string {
       whyExcluded(demand.specs, node) ??
       whyNotTogether(view, users, node);
     const hasGroup = users.some((one) => groupNodeOf(view, one, roomFacts(view))?.id === node.id);
-    return { node, why, rank: hasGroup ? -1 : loadOf(view, node) };
+    return { node, why, users, rank: hasGroup ? -1 : loadOf(view, node) };
   });
   const fitting = judged.filter(({ why }) => why === undefined);
   const [best] = fitting.toSorted((left, right) => left.rank - right.rank);
-  const reasons = judged.map(({ node, why }) => `${nodeName(node)}: ${why}`).toSorted();
-  return best?.node ?? `no node fits; ${reasons.slice(0, nodesShownMax).join('; ')}`;
+  const stored = judged[0]?.users.map(({ current }) => current.spec) ?? [];
+  return (
+    best?.node ?? `no node fits; ${refusalsText(judged, [...(demand.specs ?? []), ...stored])}`
+  );
 }
 
 function rowsAt(view: StoreView, { names }: Demand, node: NodeRow): readonly VolumeRow[] {
@@ -180,11 +204,6 @@ function newStandby(view: StoreView, demand: Demand, home: NodeRow): NodeRow | s
   const avoided = volumes.flatMap((row) => failedPairing(row)?.failedNodeIds ?? []);
   const fresh = pick(avoided);
   return typeof fresh === 'string' && avoided.length > 0 ? pick([]) : fresh;
-}
-
-export function whyExcluded(specs: PairRequest['specs'], node: NodeRow): string | undefined {
-  const spec = specs?.find(({ task }) => !nodeMatcher(task?.placement?.constraints ?? [])(node));
-  return spec && `the constraints of ${spec.name} exclude it`;
 }
 
 /** The timeline's reason for carrying out an offer. */

@@ -19,7 +19,8 @@ import { activeOperation } from '../rules/changes.ts';
 import { beginPairs, failedPairing } from '../rules/standby/begin.ts';
 import { mainUses, wantedSizes, type Sizes } from '../rules/standby/wanted.ts';
 import { slotsBoundTo, volumeRow } from '../rules/users.ts';
-import { offerPairs, offerReason, openGroups, whyExcluded } from './pair-offer.ts';
+import { offerPairs, offerReason, openGroups } from './pair-offer.ts';
+import { whyExcluded } from './pair-refusals.ts';
 
 const onlyKey = 'standby-labels';
 /** The pause after a failed conversion, which may have stopped the service. Each further failure quadruples it. */

@@ -1,16 +1,14 @@
 // Chooses the node for the standby of volumes that share a home.
 import { NodeAvailability } from '../../../proto/gen/specs.ts';
 import { whyNotTogether } from '../../scheduler/fit-together.ts';
-import { compareText } from '../../store/order.ts';
 import type { NodeRow, ServiceRow } from '../../store/rows.ts';
 import type { VolumeRow } from '../../store/tables/volumes.ts';
 import type { StoreView } from '../../store/view.ts';
-import { homeNode, nodeName } from '../rules/copies.ts';
+import { homeNode } from '../rules/copies.ts';
 import { companionsOf, usersOf } from '../rules/group-volumes.ts';
 import { loadOf, whyNotDestination, whyOccupied } from './destination.ts';
 import { pairsOn, unreservedBytes, whyNoCopy } from '../rules/standby/room.ts';
-
-const nodesShownMax = 5;
+import { hasDrbd, refusalsText } from './pair-refusals.ts';
 
 /**
  * Picks the standby's node, or says for each node why it does not fit. `sizes` are the bytes to reserve.
@@ -25,7 +23,10 @@ export function pickStandby(
   const judged = view
     .nodes()
     .filter(({ id }) => id !== volumes[0]?.home.nodeId)
-    .map((node) => ({ node, why: whyNotStandby(view, volumes, sizes, node) ?? whyNot(node) }));
+    .map((node) => {
+      const [unfit, objection] = [whyNotStandby(view, volumes, sizes, node), whyNot(node)];
+      return { node, why: hasDrbd(node) ? (unfit ?? objection) : (objection ?? unfit) };
+    });
   const [best] = judged
     .flatMap(({ node, why }) => (why === undefined ? node : []))
     .toSorted(
@@ -36,8 +37,8 @@ export function pickStandby(
     );
   if (best !== undefined) return best;
   if (judged.length === 0) return 'the cluster has no other node';
-  const reasons = judged.map(({ node, why = '' }) => `${nodeName(node)}: ${why}`);
-  return `no other node fits; ${reasons.toSorted(compareText).slice(0, nodesShownMax).join('; ')}`;
+  const specs = followersOf(view, volumes).map(({ current }) => current.spec);
+  return `no other node fits; ${refusalsText(judged, specs)}`;
 }
 
 /** Returns why `node` cannot get a new standby of the volumes, or undefined. The text does not name the node. */

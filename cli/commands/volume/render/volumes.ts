@@ -66,7 +66,7 @@ export function renderVolume(volume: ClusterVolume, nowMs: number): string {
   const facts = [
     ['Name', volume.Name],
     ['Home', homeText(volume)],
-    ...standbyFacts(volume),
+    ...standbyFacts(volume, nowMs),
     ['Policy', volume.Policy || '-'],
     ['Services', volume.Services.join(', ') || '-'],
     ['Size', sizeText(volume.Size)],
@@ -91,6 +91,9 @@ export function renderVolume(volume: ClusterVolume, nowMs: number): string {
       `${ID}, replaced ${agoText(Time, nowMs) ?? ''}`,
     ]),
   ]);
+  const { Standby } = volume;
+  if (Standby !== undefined)
+    copies.push([Standby.Node, 'standby', '-', '-', standbyStateText(Standby)]);
   const head = facts.map(([name, text]) => `${name.padEnd(13)}${printable(text)}\n`).join('');
   return `${head}\n${renderTable(['NODE', 'STATE', 'SIZE', 'LAST CHANGE', 'NOTE'], copies)}`;
 }
@@ -138,12 +141,17 @@ function standbyText({ Standby }: ClusterVolume): string {
   return Standby === undefined ? '-' : `${Standby.Node} (${standbyStateText(Standby)})`;
 }
 
-function standbyFacts(volume: ClusterVolume): readonly (readonly [string, string])[] {
+function standbyFacts(
+  volume: ClusterVolume,
+  nowMs: number,
+): readonly (readonly [string, string])[] {
   if (volume.Standby === undefined) return [];
-  const { Size, UsedPercent, Reason } = volume.Standby;
+  const { Size, UsedPercent, Reason, FailedOverAt } = volume.Standby;
+  const failover = agoText(FailedOverAt, nowMs);
   const used = UsedPercent === undefined ? '' : `, ${UsedPercent}% used`;
   return [
     ['Standby', standbyText(volume) + (Reason === undefined ? '' : `: ${Reason}`)],
+    ...(failover === undefined ? [] : [['Failed over', failover] as const]),
     ['Reserved', `${humanBytes(Size)} on each node${used}`],
   ];
 }

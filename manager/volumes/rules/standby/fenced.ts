@@ -1,6 +1,7 @@
 // The tasks that a promotion has left on the former home, which may be dead long before it counts as down.
 import { Table } from '../../../../proto/gen/objects.ts';
 import type { TaskRow } from '../../../store/rows.ts';
+import { isLive, isUp } from '../../../store/task-state.ts';
 import type { StoreView } from '../../../store/view.ts';
 import { usersOf } from '../group-volumes.ts';
 import { membersWith } from '../groups.ts';
@@ -29,4 +30,9 @@ export function isLeftBehind(view: StoreView, task: TaskRow): boolean {
   if (promoted.length === 0 || boundUses(view, task).length > 0) return false;
   const users = new Set(usersOf(view, promoted).map(({ id }) => id));
   return membersWith(view, service).some(({ id }) => users.has(id));
+}
+
+/** The tasks without those that a failover has replaced, and whose last report still says that they run. */
+export function withoutLeftBehind(view: StoreView, tasks: readonly TaskRow[]): readonly TaskRow[] {
+  return tasks.filter((task) => isLive(task) || !isUp(task) || !isLeftBehind(view, task));
 }

@@ -38,7 +38,7 @@ export function standbyState(view: StoreView, row: VolumeRow): StandbyState | un
   const sides = sidesOf(view, row);
   const { home, standby } = sides;
   if (pair.phase === StandbyPhase.standbyFilling)
-    return { state: 'creating', ...(faultOf(home) ?? faultOf(standby) ?? passing('')) };
+    return { state: 'creating', ...(faultOfNew(home) ?? faultOfNew(standby) ?? passing('')) };
   if (pair.phase === StandbyPhase.standbyLeaving)
     return { state: 'removing', ...(faultOf(home) ?? passing('')) };
   const wait = isAway(home) ? withoutHome(view, sides) : whyUnserved(sides);
@@ -54,8 +54,28 @@ export function standbyState(view: StoreView, row: VolumeRow): StandbyState | un
     return { state: 'behind', ...passing(`${standby.name} is setting up its copy`) };
   if (home.report?.isConnected === true && standby.report.isConnected)
     return { state: 'behind', ...passing(`the copy on ${standby.name} is not confirmed yet`) };
-  const reason = `${home.name} and ${standby.name} are not connected`;
-  return { state: 'behind', reason, remedy: 'check the network between them with "shoal doctor"' };
+  // A node that has lost power counts as ready for a while, and its last report says "connected".
+  const [witness, lost] = home.report?.isConnected === true ? [standby, home] : [home, standby];
+  return {
+    state: 'behind',
+    reason: `${witness.name} has no contact with ${lost.name}`,
+    remedy: `check that ${lost.name} is running; if it is, test the network with "shoal doctor"`,
+  };
+}
+
+/**
+ * The state for display, in which a current standby that has just lost its home is not `behind`.
+ * Decisions use `standbyState`, because that home may be alive.
+ */
+export function shownStandbyState(view: StoreView, row: VolumeRow): StandbyState | undefined {
+  const found = standbyState(view, row);
+  if (found?.state !== 'behind') return found;
+  const { home, standby } = sidesOf(view, row);
+  const isHomeSilent = home.report?.isConnected === true && standby.report?.isConnected === false;
+  if (!isHomeSilent || faultOf(standby) !== undefined) return found;
+  if (!standbyGroup(view, row).every((one) => mayTakeOver(view, one))) return found;
+  const reason = `${standby.name} has a current copy, and takes over unless ${home.name} responds`;
+  return { state: 'waiting', ...passing(reason) };
 }
 
 function sidesOf(view: StoreView, row: VolumeRow): Sides {
@@ -90,6 +110,13 @@ function faultOf(side: Side): Fault | undefined {
   if (report?.disk === 'Diskless') return { reason: `the copy on ${name} has failed`, remedy };
   const error = report?.error || (report?.disk ? '' : node?.status.description?.standby?.error);
   return error ? { reason: `${name} reports: ${error}`, remedy: `repair ${name}` } : undefined;
+}
+
+/** A new copy is `Diskless` until DRBD has attached it. If that fails, its node reports an error. */
+function faultOfNew(side: Side): Fault | undefined {
+  const { disk, error, wait, isConnected, isServing } = side.report ?? {};
+  const isAttaching = disk === 'Diskless' && error === '' && !isConnected && !isServing;
+  return isAttaching && wait !== 'copy-missing' ? undefined : faultOf(side);
 }
 
 function override(row: VolumeRow, node: string): string {

@@ -173,11 +173,24 @@ describe('the plan', () => {
       { volumes: [mount('data'), { type: 'bind', source: '/srv/x', target: '/x' }] },
       {},
     ],
-    ['no other node fits; n1: the module drbd is missing; n3: ', pinned, {}],
-    ['n2: it has 50GiB of free disk space', db, { labels: { 'shoal.standby': '60G' } }],
+    ['no other node fits; n3, n1: excluded by the constraint node.id==n2 of shop_db', pinned, {}],
+    [
+      'fits; n2, n3: it has 50GiB of free disk space, and needs 60.13GiB; n1: the module',
+      db,
+      { labels: { 'shoal.standby': '60G' } },
+    ],
   ])('refuses with "%s"', async (text, service, volume) => {
     const volumes = { data: { ...sized('1G').volumes.data, ...volume } };
     expect(await errorsOf(new Rig(), service, { volumes })).toContain(text);
+  });
+
+  it('suggests a move from a home without DRBD, if two other nodes have it', async () => {
+    const rig = new Rig();
+    await rig.deployPlain();
+    rig.host('n2', { error: 'the module drbd is missing' });
+    expect(await errorsOf(rig)).toMatch(/on the home, n2: the module drbd is missing$/);
+    rig.host('n1', { error: '', freeBytes: 50 * gib });
+    expect(await errorsOf(rig)).toContain('"shoal volume move shop_data n1"');
   });
 
   it('of an older daemon makes the client refuse the label', () => {

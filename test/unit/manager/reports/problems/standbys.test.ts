@@ -3,12 +3,19 @@ import { expect, test } from 'vitest';
 import { renderVolume, renderVolumes } from '../../../../../cli/commands/volume/render/volumes.ts';
 import { runSteps } from '../../../../../common/pure/steps.ts';
 import { volumeViews } from '../../../../../manager/controlapi/volumes/volume-views.ts';
+import { clusterSamples } from '../../../../../manager/reports/metrics/cluster-samples.ts';
+import { putHome } from '../../../../../manager/volumes/rules/changes.ts';
 import { volumeSamples } from '../../../../../manager/reports/metrics/volume-samples.ts';
 import { newVerdicts } from '../../../../../manager/reports/notify/verdicts.ts';
 import { standbyFindings } from '../../../../../manager/reports/problems/standbys.ts';
 import { volumeFindings } from '../../../../../manager/reports/problems/volumes.ts';
 import { findRisks } from '../../../../../manager/reports/risks/risk-list.ts';
-import { newKeptCopy, newNotifierState, NodeState } from '../../../../../proto/gen/objects.ts';
+import {
+  newKeptCopy,
+  newNotifierState,
+  NodeState,
+  StandbyPhase,
+} from '../../../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../../../proto/gen/specs.ts';
 import { PairChange } from '../../../../../proto/gen/standby.ts';
 import { PairsRig } from '../../../../lib/manager/pairs-rig.ts';
@@ -107,4 +114,40 @@ test('a resync and a kept copy are shown', () => {
   const samples = [...volumeSamples(rig.view)];
   expect(samples[0].labels).toMatchObject({ home: 'n1', standby: 'n2', state: 'resyncing' });
   expect(samples.at(-1).value).toBe(0.4);
+});
+
+test('a failover shows before the old home counts as down', () => {
+  const rig = plain().pair();
+  const running = () =>
+    [...clusterSamples(rig.view)].find(({ spec }) => /running/.test(spec.name)).value;
+  const inspect = () => renderVolume(viewOf(rig), rig.fixture.wallMs + 30_000);
+  expect(inspect()).not.toContain('Failed over');
+  rig.slowToStop.add('n1');
+  rig.reportPair('n2', { isConnected: false });
+  expect(inspect()).toContain('n2 (waiting): n2 has a current copy, and takes over unless n1');
+  rig.request('n2', PairChange.pairPromote);
+  expect(running()).toBe(0);
+  rig.reportPair('n2', { isServing: true, isConnected: false });
+  expect(running()).toBe(1);
+  expect(problems(rig)).toEqual(only(/failed over from n1 to n2, .*check that n1 is running/));
+  expect(inspect()).toMatch(/Failed over +\d+ seconds ago\n.*\nn1 +standby .* behind/s);
+  rig.fixture.wallMs += 1000;
+  rig.sync();
+  rig.request('n2', PairChange.pairBehind);
+  rig.reportPair('n1', { isConnected: false });
+  expect(problems(rig)).toEqual(only(/volume data has only one/));
+  expect(viewOf(rig).Standby.State).toBe('behind');
+});
+
+test('a new copy has not failed while it attaches', () => {
+  const rig = plain().pair();
+  const { home } = rig.volume();
+  const report = (fields) => {
+    rig.reportPair('n2', { disk: 'Diskless', isConnected: false, ...fields });
+    const standby = { ...home.standby, phase: StandbyPhase.standbyFilling };
+    rig.fixture.change({ ops: [putHome('data', { ...home, standby })] });
+    return viewOf(rig).Standby;
+  };
+  expect(report({})).toMatchObject({ State: 'creating', Reason: undefined });
+  expect(report({ error: 'cannot attach' }).Reason).toBe('the copy on n2 has failed');
 });
