@@ -17,6 +17,7 @@ import { callRoute } from '../shoal-api.ts';
 import { warnOfMissingCertificates } from './certificates.ts';
 import { followRelease } from './follow.ts';
 import { ProjectImages } from './images.ts';
+import { withLabelLines } from './label-errors.ts';
 import { importLargeData, planLargeData } from './large-data.ts';
 import { dependenciesOf, namedIn } from '../compose/selection.ts';
 import { onlyServices } from './partial.ts';
@@ -104,7 +105,7 @@ export async function runDeploy(
   printPlan(context, plan, { ...prepared, offers: await offer.find(signal) }, flags);
   const consent = await acceptAndUpload(
     context,
-    { plan, paths, flags, locate, archives, images, offer },
+    { plan: withLabelLines(plan, project), paths, flags, locate, archives, images, offer },
     signal,
   );
   if (consent === undefined) return plan;

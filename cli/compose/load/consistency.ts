@@ -48,6 +48,7 @@ export function checkConsistency(project: Tree, declared: Mapping, problems: Pro
   }
   checkCycles(services, problems);
   checkResources(project, problems);
+  warnOfUnusedStandbys(project, declared, problems);
 }
 
 /** True also for a value with an error, which needs no second one. */
@@ -177,5 +178,18 @@ function checkResources(project: Tree, problems: Problems): void {
           `it needs exactly one of ${keys.join(', ')}, or external: true`,
         );
     }
+  }
+}
+
+/** An unused volume is dropped from the project, although its label shows that it was meant to hold data. */
+function warnOfUnusedStandbys(project: Tree, declared: Mapping, problems: Problems): void {
+  for (const [key, volume] of entriesOf(treeAt(project, 'volumes'))) {
+    if (treeAt(volume, 'labels', standbyLabel) === undefined) continue;
+    const uses = [...declared.values()].flatMap((service) => usesOf(service));
+    if (uses.some(({ section, name }) => section === 'volumes' && name === key)) continue;
+    problems.warn(
+      volume.origin,
+      `no service mounts this volume, so ${standbyLabel} has no effect: add it to a service's "volumes"`,
+    );
   }
 }

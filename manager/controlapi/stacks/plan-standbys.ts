@@ -1,8 +1,9 @@
 // What a plan says about standbys.
 import { humanBytes } from '../../../common/pure/byte-size.ts';
 import { standbyLabel } from '../../../common/pure/labels.ts';
-import type { ServiceSpec } from '../../../proto/gen/specs.ts';
-import type { StackPlan } from '../../../proto/http/stacks.ts';
+import { PublishMode, type ServiceSpec } from '../../../proto/gen/specs.ts';
+import { shortList } from '../../../proto/http/doctor-report.ts';
+import type { PlanNote, StackPlan } from '../../../proto/http/stacks.ts';
 import type { PlannedStandby } from '../../../proto/http/standbys.ts';
 import type { Project } from '../../../proto/ports/stack-api.ts';
 import type { TrialOutcome } from '../../releases/trial.ts';
@@ -84,7 +85,25 @@ export function planStandbys(
   }
   const names = planned.map(({ Volume }) => Volume);
   draft.warnings.push(...groupWarnings(view, names).map((Message) => ({ Message })));
+  draft.warnings.push(...members.flatMap((member) => hostPortWarnings(view, member, planned)));
   return planned;
+}
+
+function hostPortWarnings(
+  view: StoreView,
+  { name: Service, spec }: ServicePlan,
+  planned: readonly PlannedStandby[],
+): readonly PlanNote[] {
+  const pair = planned.find(({ Volume }) =>
+    mainUses(view, spec).some(({ name }) => name === Volume),
+  );
+  if (pair === undefined) return [];
+  const ports = (spec.endpoint?.ports ?? [])
+    .filter(({ publishMode }) => publishMode === PublishMode.host)
+    .map(({ publishedPort, targetPort }) => publishedPort || targetPort);
+  if (ports.length === 0) return [];
+  const Message = `a port in host mode (${shortList([...new Set(ports)].map(String))}) is open only on ${pair.Home}, and after a failover only on ${pair.Standby}: publish it on all nodes, or let its clients try both`;
+  return [{ Service, Message }];
 }
 
 function notesOn(view: StoreView, row: VolumeRow, own: Sizes, had: Sizes): readonly string[] {

@@ -18,6 +18,8 @@ import {
   StandbyLabelRig as Rig,
 } from '../../../lib/manager/standby-label-rig.ts';
 import { checkStandbySupport } from '../../../../cli/commands/stack/older-standbys.ts';
+import { withLabelLines } from '../../../../cli/commands/stack/label-errors.ts';
+import { loadSample } from '../../../lib/cli/compose-projects.ts';
 import { requestOf } from '../../../lib/manager/releases-rig.ts';
 
 const both = { ...db, volumes: [mount('data'), mount('logs')] };
@@ -25,6 +27,11 @@ const pinned = { ...db, deploy: { placement: { constraints: ['node.id==n2'] } } 
 const errorsOf = async (rig, service = db, more = sized('1G')) =>
   (await rig.plan({ db: service }, more)).Errors.map(({ Message }) => Message).join('\n');
 const stateOf = async (rig, { Release }) => (await rig.status(Release)).State;
+
+function fileWith(label, service = 'volumes: [data:/data]') {
+  const text = `name: shop\nservices:\n  db: {image: db, ${service}}\nvolumes:\n  data:\n    labels:\n      ${label}\n`;
+  return loadSample({ files: { 'compose.yaml': text } });
+}
 
 function specOf(size, source = 'shop_data') {
   const volumeLabels = new Map([['shoal.standby', size]]);
@@ -191,6 +198,34 @@ describe('the plan', () => {
     expect(await errorsOf(rig)).toMatch(/on the home, n2: the module drbd is missing$/);
     rig.host('n1', { error: '', freeBytes: 50 * gib });
     expect(await errorsOf(rig)).toContain('"shoal volume move shop_data n1"');
+  });
+
+  it.each(['shoal.standby: 100', 'shoal.standy: 1G', '- shoal.standby=yes'])(
+    'cites the line of %j',
+    async (label) => {
+      const { project } = fileWith(label);
+      const plan = await new Rig().plan({ db }, { volumes: project.model.volumes });
+      expect(withLabelLines(plan, project).Errors).toEqual([
+        { Message: expect.stringMatching(/^compose.yaml:7: volumes.data: /) },
+      ]);
+    },
+  );
+
+  it('warns of a labelled volume that no service of any profile mounts', () => {
+    const warnings = (service) => fileWith('shoal.standby: 1G', service).warnings.join('');
+    expect(warnings('restart: always')).toContain('volumes.data: no service mounts this volume');
+    expect(warnings('profiles: [other], volumes: [data:/data]')).toBe('');
+  });
+
+  it('warns of a host port, whose address changes in a failover', async () => {
+    const planOf = async (mode) => {
+      const ports = [{ target: 80, published: '8080', protocol: 'tcp', mode }];
+      return renderPlan(await new Rig().plan({ db: { ...db, ports } }, sized('1G')));
+    };
+    expect(await planOf('host')).toContain(
+      '(8080) is open only on n2, and after a failover only on n3',
+    );
+    expect(await planOf('ingress')).not.toContain('failover');
   });
 
   it('of an older daemon makes the client refuse the label', () => {
