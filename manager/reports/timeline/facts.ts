@@ -23,7 +23,11 @@ export interface Fact {
 const noise: ReadonlySet<string> = new Set([
   'addresses of ended tasks given back',
   'attachment update',
+  'backup check requested',
+  'backup checks reset',
+  'backup data read',
   'backup schedule',
+  'backups checked',
   'certificate in use again',
   'certificate renewal hint',
   'certificate unused',

@@ -143,6 +143,7 @@ const byAction: ReadonlyMap<string, string> = new Map(
     'volume backup failed': 'the tasks that use {volume} may run again after its failed backup',
     'backup requested': 'a backup of {volume} was requested',
     'backup stored': 'a backup of {volume} was stored',
+    'backup check failed': 'the backups of {volume} could not be checked',
     'backup failed': 'a backup of {volume} failed',
   }),
 );
