@@ -50,10 +50,12 @@ function hasPlace(view: StoreView, spec: ServiceSpec, directory: string): boolea
   const settings = [...env, ...command, ...args].join(' ');
   const named = settings.match(/(?<=(?:dirs?|path|data|-D)[ =])\/\S+/gi) ?? [];
   const candidates = isCertain ? [directory] : [directory, ...named];
+  // A path that only looks like a database's, such as `/var/lib/postgres`, holds no data if its volume is empty.
+  const mayGuess = !isCertain && (copies.length === 0 || copies.some(({ copy }) => !copy.empty));
   return [...kept.map(({ target }) => containerPathOf(target)), ...disposablePaths(spec)].some(
     (path) =>
       candidates.some((one) => `${one}/`.startsWith(`${path}/`)) ||
-      (!isCertain && databaseAtPath(path, env) !== undefined),
+      (mayGuess && databaseAtPath(path, env) !== undefined),
   );
 }
 

@@ -141,6 +141,16 @@ describe('a database', () => {
     await rig.deploy({}, { task: { container: newContainerSpec(container) } });
     expect(await open(rig, 'database')).toEqual(only(text));
   });
+
+  test('has no volume while the one at a similar path stays empty', async () => {
+    const rig = new BackupsRig();
+    const container = newContainerSpec({ image: 'postgres:17', mounts: at('/var/lib/postgres') });
+    await rig.deploy({}, { task: { container } });
+    await rig.fill('data', { empty: true });
+    expect(await open(rig, 'database')).toEqual(only('PostgreSQL data in no volume'));
+    await rig.fill('data', { empty: false });
+    expect(await open(rig, 'database')).toEqual([]);
+  });
 });
 
 test.each([
