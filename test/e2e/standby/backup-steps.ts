@@ -20,13 +20,17 @@ export async function backUpAndRestore(database: Database, say: Say): Promise<vo
   await once(storage.stdout, 'data');
   await volume('repository', 'set', `rest:http://${outsideAddress}:${port}/`);
 
-  const { standby } = await database.untilInSync();
+  const { home, standby } = await database.untilInSync();
   const startedMs = Date.now();
   const output = await volume('backup', 'shop_pgdata');
   assert.match(output, /Writes were held for .* on the standby/);
   say(`${output}\nThe client waited at most ${seconds(database.longestPauseMs(startedMs))}.`);
   await standby.must('! dmsetup table | grep snapshot');
 
+  // An emulated CPU is slower than the link, so the kernel's encryption would starve the daemon until its stream times out.
+  await using undo = new AsyncDisposableStack();
+  await home.must('tc qdisc replace dev eth0 root tbf rate 2mbit burst 64k latency 400ms');
+  undo.defer(async () => void (await home.sh('tc qdisc delete dev eth0 root')));
   await volume('restore', 'shop_pgdata', '--yes');
   await database.untilInSync();
   const lost = (await database.missingRows()).filter(({ atMs }) => atMs < startedMs);
