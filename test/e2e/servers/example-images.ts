@@ -3,9 +3,7 @@ import { loadPostgresVolumeImage } from '../../integration/lib/database-images.t
 import { loadGunicornImage } from '../../integration/lib/server-images.ts';
 import { outsideAddress } from '../../integration/testbed/network.ts';
 import type { Server } from '../../integration/testbed/server.ts';
-import { outputOf, runCommand } from '../lib/clients.ts';
 
-const pushLimitMs = 400_000;
 export const mirrorAddress = `${outsideAddress}:5000`;
 
 /** Makes the engine that the server gets later pull from the mirror. */
@@ -38,6 +36,5 @@ export async function fillMirror(server: Server): Promise<void> {
       (name) => `/usr/lib/python3/dist-packages/${name}`,
     ),
   });
-  for (const image of [postgres, python])
-    outputOf(await runCommand([...server.inside, 'docker', 'push', '-q', image], {}, pushLimitMs));
+  await server.must('for image; do docker push -q "$image"; done', postgres, python);
 }

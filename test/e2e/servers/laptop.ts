@@ -6,7 +6,7 @@ import type { Servers } from '../../integration/testbed/servers.ts';
 import { root } from '../../tidy/repository.ts';
 import { outputOf, runCommand } from '../lib/clients.ts';
 
-const buildLimitMs = 900_000;
+const buildLimitMs = 240_000;
 
 /** Builds the Debian package into the servers' share, and unpacks it on the laptop, where `shoal` is then on the PATH. */
 export async function installOnLaptop(bed: Servers): Promise<void> {
