@@ -90,7 +90,7 @@ function planStart(member: Member): Plan {
   if (isMirrored(resource)) return { actions: [primary] };
   const wasAlone = resource.peerDisk === 'Outdated' && !isLinked(resource);
   if (resource.disk === 'UpToDate' && !(wasAlone && role.row.isInSync)) {
-    if (wasAlone && member.memory.ids === undefined) return { actions: [] };
+    if (wasAlone && awaitsIds(member)) return { actions: [], wait: 'peer' };
     // The peer claims later writes, and connecting would overwrite those that this copy took alone.
     if (wasAlone && compared(member) === 'older') return { actions: [], wait: 'split-brain' };
     if (!copy.mayWriteAlone) return { actions: goAlone(member), wait: 'managers' };
@@ -102,6 +102,11 @@ function planStart(member: Member): Plan {
     return { actions: [{ kind: 'skip-sync' }] };
   const mayBeCurrent = isNew || resource.disk === 'Consistent' || resource.disk === 'UpToDate';
   return { actions: keepLink(member), wait: mayBeCurrent ? 'peer' : 'not-current' };
+}
+
+/** The `rejoin` of a restarted standby makes the row say `behind` before that standby reports its ids. */
+function awaitsIds({ memory, role: { peer } }: Member): boolean {
+  return memory.ids === undefined || (peer?.disk === 'Consistent' && peer.generationIds === '');
 }
 
 function compared({ memory, role }: Member): ReturnType<typeof compareGenerations> {

@@ -112,6 +112,5 @@ function wantsIds({ role: { row, isHome }, resource, memory }: Member): boolean 
   if (memory.ids !== undefined || isLinked(resource) || resource.disk === 'Changing') return false;
   if (row.isDoubted) return true;
   if (resource.isPrimary) return false;
-  if (isHome) return resource.peerDisk === 'Outdated';
-  return row.phase !== StandbyPhase.standbyFilling && (!row.isInSync || memory.owesRejoin === true);
+  return isHome ? resource.peerDisk === 'Outdated' : !row.isInSync || memory.owesRejoin === true;
 }
