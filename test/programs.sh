@@ -7,7 +7,7 @@ hosts_needs="$quick_needs zsh=zsh fish=fish haproxy=haproxy chromium=chromium na
   rsync=rsync restic=restic getfattr=attr setfacl=acl mkfs.xfs=xfsprogs nginx=nginx-light gunicorn=gunicorn redis-server=redis-server
   /usr/lib/postgresql/*/bin/postgres=postgresql rabbitmq-server=rabbitmq-server sqlite3=sqlite3
   /usr/lib/python3/dist-packages/pika=python3-pika"
-long_needs="$hosts_needs wrk=wrk etcd=etcd-server faketime=faketime dig=bind9-dnsutils dnsmasq=dnsmasq-base dnsperf=dnsperf
+long_needs="$hosts_needs wrk=wrk etcd=etcd-server faketime=faketime dig=bind9-dnsutils dnsmasq=dnsmasq-base
   systemd-analyze=systemd man=man-db wg=wireguard-tools wireguard-go=wireguard-go tcpdump=tcpdump debootstrap=debootstrap
   systemd-nspawn=systemd-container dpkg-scanpackages=dpkg-dev ssh=openssh-client patchelf=patchelf
   /usr/lib/python3/dist-packages/psycopg=python3-psycopg keepalived=keepalived arping=iputils-arping lego=lego named=bind9 iperf3=iperf3

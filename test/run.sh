@@ -129,7 +129,7 @@ if [ "$tier" = quick ] && [ $# -eq 0 ]; then
 fi
 for project in $other_projects; do run_project "$project" "$@"; done
 if [ -z "$lacking" ]; then
-  case $files in *e2e/attachable-networks* | *e2e/project-data* | *e2e/deploy.long* | *cli/compose.long* | *bench/deploy* | *bench/compose* | *e2e/as-compose*) prepare_compose ;; esac
+  case $files in *e2e/attachable-networks* | *e2e/project-data* | *e2e/deploy.long* | *cli/compose.long* | *bench/deploy* | *e2e/as-compose*) prepare_compose ;; esac
   case $files in *bench/http/* | *deploy/monitoring*) prepare_program traefik traefik ;; esac
   case $tier$files in long*e2e/careless*) prepare_compose; prepare_program traefik traefik ;; esac
   case $files in *e2e/team.long*) prepare_program docker-buildx docker-buildx ;; esac

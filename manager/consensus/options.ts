@@ -15,8 +15,11 @@ export const maxRaftMessageBytes = 262_144;
 export const maxRaftInflightMessages = 256;
 const maxRaftInflightBytes = 4_194_304;
 /** Bytes that the WAL writes with one fsync (group commit). */
-export const walGroupBytes = 1_048_576;
-/** Entries that trigger a snapshot, provided they cost as much to load as the last snapshot. */
+const walGroupBytes = 1_048_576;
+/**
+ * Entries that trigger a snapshot, provided they cost as much to load as the last snapshot. During
+ * a snapshot, a store of a million tasks takes only a third of its usual writes.
+ */
 const snapshotEntries = 10_000;
 /** Entries kept in the log after compaction, for followers that lag slightly. */
 const snapshotTrailingEntries = 500;

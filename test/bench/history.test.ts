@@ -1,4 +1,4 @@
-// Measures the memory that a node's history takes after a simulated day. Results are in docs/development/benchmarks.md.
+// Measures the memory that a node's history takes after a simulated day.
 import { Session } from 'node:inspector/promises';
 import { expect, test } from 'vitest';
 

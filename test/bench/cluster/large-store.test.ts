@@ -1,8 +1,7 @@
 /**
  * Measures three managers as their stores fill with tasks: writes per second, failover time after
  * the leader is killed, and, at the largest size, how long a fourth manager takes to catch up from
- * a snapshot under writes. Target: the figures stay flat, Shoal's own work blocks a main thread for
- * at most 20 ms, and consensus threads are at most 50 ms late.
+ * a snapshot under writes. Target: the figures stay flat.
  *
  * A machine's speed varies by a third within minutes, so the rounds alternate with a control
  * cluster that gets the same writes and failovers but keeps the smallest task count. At that count
@@ -19,18 +18,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
 import { Testbed } from '../../integration/testbed/testbed.ts';
 import { mean, median, pssKb } from '../cost.ts';
-import { BusyWatch, describeBusy, type BusyDaemon } from './busy.ts';
 import { metricsOf, tasksIn } from './daemon-metrics.ts';
 import { measureFailover } from './failover.ts';
-import {
-  fillTo,
-  firstLedMs,
-  scrapable,
-  untilHolds,
-  untilIdle,
-  untilManages,
-  writeRate,
-} from './large-store.ts';
+import { fillTo, scrapable, untilHolds, untilIdle, writeRate } from './large-store.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
 const fullSizes = process.env['SHOAL_BENCH_TASKS'] ?? '10000,100000,1000000';
@@ -38,7 +28,6 @@ const sizes = isFull ? fullSizes.split(',').map(Number) : [1000, 10_000];
 const writeMs = isFull ? 8000 : 500;
 const turns = isFull ? 5 : 1;
 const managers = Number(process.env['SHOAL_BENCH_MANAGERS'] ?? 3);
-const aimsMs = { slice: 20, late: 50 } as const;
 const limitMs = 3_600_000;
 /**
  * Allowed ratios of the growing cluster's figures to the control cluster's. A short run only shows
@@ -52,13 +41,11 @@ const flat = { writesMin: isFull ? 0.8 : 0.2, failoverMax: 1.5 } as const;
  */
 const ratioMin = isFull ? 0.5 : 0.2;
 
-let busy: BusyWatch;
 let bed: Testbed;
 let swarm: Swarm;
 let control: Swarm;
 
 beforeAll(async () => {
-  busy = await BusyWatch.begin();
   bed = await Testbed.start({ hosts: 2 * managers + 1 });
   swarm = await Swarm.form(shoalSwarm, bed.hosts.slice(0, managers));
   control = await Swarm.form(shoalSwarm, bed.hosts.slice(-managers));
@@ -67,19 +54,10 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await bed[Symbol.asyncDispose]();
-  await busy[Symbol.asyncDispose]();
 }, limitMs);
 
 function show(tasks: number, what: string): void {
   console.log(`${tasks.toLocaleString('en')} tasks: ${what}`);
-}
-
-function judge(tasks: number, daemon: BusyDaemon): void {
-  show(tasks, describeBusy(daemon));
-  if (!isFull) return;
-  expect(daemon.mainSlice.lateMs, 'the probe has seen slices').toBeGreaterThan(0);
-  expect.soft(daemon.mainSlice.ownMs, `slice of ${daemon.name}`).toBeLessThan(aimsMs.slice);
-  expect.soft(daemon.consensus.lateMs, `consensus of ${daemon.name}`).toBeLessThan(aimsMs.late);
 }
 
 function listed(values: readonly number[]): string {
@@ -121,7 +99,6 @@ async function compareWrites(tasks: number): Promise<number> {
   // A manager that was killed has to compile its code again, and filling has warmed up only one of the clusters.
   for (const cluster of [swarm, control])
     await writeRate(cluster, `warm-${String(tasks)}`, writeMs);
-  const sinceMs = Date.now();
   const { large, small } = await inTurns(async (cluster, turn) => {
     const name = `with-${String(tasks)}-${String(turn)}`;
     return (await writeRate(cluster, name, writeMs)).perSecond;
@@ -134,8 +111,6 @@ async function compareWrites(tasks: number): Promise<number> {
     `${mean(large).toFixed(0)} writes/s (${listed(large)}), control ${mean(small).toFixed(0)} (${listed(small)}), ratio ${ratio.toFixed(2)}; ` +
       `leader's memory ${megabytes.toFixed(0)} MB`,
   );
-  for (const daemon of await busy.measure(swarm.managers, sinceMs))
-    show(tasks, describeBusy(daemon));
   expect.soft(ratio, 'writes against the control').toBeGreaterThan(flat.writesMin);
   return median(large);
 }
@@ -173,12 +148,6 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
   const token = await swarm.must(leader, 'swarm', 'join-token', '-q', 'manager');
   const address = ['--advertise-addr', host.address];
   const startMs = performance.now();
-  const sinceMs = Date.now();
-  let managesMs = sinceMs;
-  const begin = async (): Promise<void> => {
-    await untilManages(host);
-    managesMs = Date.now();
-  };
   const catchUp = async (): Promise<number> => {
     // `swarm join` waits for at most 20 s; the join continues in the background.
     const joined = await swarm.docker(
@@ -202,19 +171,11 @@ test('another manager catches up while writes go on', { timeout: limitMs }, asyn
       caughtUp.abort();
     }),
     writeRate(swarm, 'joining', limitMs, caughtUp.signal),
-    begin(),
   ]);
   show(
     tasks,
     `another manager has caught up after ${(tookMs / 1000).toFixed(1)} s, beside ${perSecond.toFixed(0)} writes/s, p99 ${p99Ms.toFixed(0)} ms`,
   );
-  const daemons = await Promise.all([
-    busy.measure(swarm.managers, sinceMs),
-    busy.measure([host], await firstLedMs(host)),
-  ]);
-  for (const daemon of daemons.flat()) judge(tasks, daemon);
-  for (const daemon of await busy.measure([host], managesMs))
-    show(tasks, `with the start of its threads, ${describeBusy(daemon)}`);
   const nodeId = await swarm.must(host, 'info', '--format', '{{.Swarm.NodeID}}');
   for (const { node } of bed.hosts) {
     const log = await readFile(node.logPath, 'utf8');

@@ -1,10 +1,9 @@
-import { readFile } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Host } from '../../integration/testbed/host.ts';
 import type { Swarm } from '../../integration/testbed/swarm.ts';
 import { cpuMicros } from '../cost.ts';
-import { metricsOf, tasksIn } from './daemon-metrics.ts';
+import { tasksIn } from './daemon-metrics.ts';
 import { measureWrites, type LoadResult } from './writes.ts';
 
 const fillLimitMs = 1_800_000;
@@ -70,26 +69,6 @@ export async function untilIdle(host: Host): Promise<void> {
     await sleep(1000);
     busy = ((await cpuSeconds()) - before) / ((performance.now() - startMs) / 1000);
   }
-}
-
-/**
- * Waits until the daemon of `host` is a manager. Before that its threads are only loading modules.
- */
-export async function untilManages(host: Host): Promise<void> {
-  const manages = async (): Promise<boolean> =>
-    (await metricsOf(host)).has('shoal_store_rows{table="tasks"}');
-  while (!(await manages().catch(() => false))) await sleep(50);
-}
-
-/**
- * When the manager of `host` first saw a leader, in milliseconds since the epoch. Earlier stalls
- * affect no other manager.
- */
-export async function firstLedMs(host: Host): Promise<number> {
-  const log = await readFile(host.node.logPath, 'utf8');
-  const time = /"time":"([^"]+)".*leadership changed/.exec(log)?.[1];
-  if (time === undefined) throw new Error(`${host.name} has heard of no leader`);
-  return Date.parse(time);
 }
 
 /** Waits until the store of `host` holds `tasks` tasks. */

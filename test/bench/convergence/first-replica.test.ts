@@ -2,7 +2,7 @@
  * Measures the time until the first replica of a large service runs, as a share of the time until
  * all run. Users need the first replica long before the last.
  *
- * `SHOAL_BENCH=full` measures 280 replicas. Results are in docs/development/benchmarks.md.
+ * `SHOAL_BENCH=full` measures 280 replicas.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';

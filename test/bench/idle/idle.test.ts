@@ -1,7 +1,7 @@
 /**
  * Measures an idle node: CPU and memory of the daemon and the proxy with 3 and with 60 tasks, and
  * the daemon's CPU while clients wait for services that do not converge. `SHOAL_BENCH=full`
- * measures longer. Results are in docs/development/benchmarks.md.
+ * measures longer.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 
