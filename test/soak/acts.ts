@@ -1,180 +1,160 @@
-import { spawn } from 'node:child_process';
-import { once } from 'node:events';
+// What users do to the cluster in each round. An act throws unless it has had its effect.
+import assert from 'node:assert/strict';
+import { mkdir, writeFile } from 'node:fs/promises';
+import { dirname } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { callSocket, getJson, member } from '../../deploy/quickstart/socket-http.ts';
-import { outputOf, runCommand } from '../e2e/lib/clients.ts';
-import { eventually } from '../e2e/lib/shoal-node.ts';
-import { testImage } from '../integration/lib/test-image.ts';
-import type { Expected } from './checks.ts';
-import type { Rig } from './rig.ts';
-import type { EventStreams } from './streams.ts';
+import { limits } from '../../common/pure/limits.ts';
+import { setBackupRepository } from '../e2e/lib/backup-repository.ts';
+import type { Host } from '../integration/testbed/host.ts';
+import type { SoakCluster } from './cluster.ts';
+import { office, preview, shop, type Project } from './projects.ts';
+import type { Attempt } from './results.ts';
+import { warmUpRounds } from './verdict.ts';
 
-export const lasting: Expected = { name: 'lasting', replicas: 2, port: 8100 };
-export const quiet: Expected = { name: 'quiet', replicas: 0 };
-const web: Expected = { name: 'web', replicas: 4, port: 8101 };
-const back: Expected = { name: 'back', replicas: 2 };
-const passing = ['web', 'back', 'flaky', 'once', 'every'];
-/** The number of label changes that `changeOften` makes. */
-export const smallChanges = 300;
-
-/** Creates the services that stay for the whole run. */
-export async function createLasting(rig: Rig): Promise<void> {
-  const flags = `--name lasting --replicas 2 -p 8100:80 --env GRACEFUL=1`;
-  await rig.docker(`service create --detach ${flags} ${testImage}`);
-  await rig.docker(`service create --detach --name quiet --replicas 0 ${testImage}`);
-  await rig.untilRunning('lasting', 2);
+export async function setUp(cluster: SoakCluster): Promise<void> {
+  await setBackupRepository(cluster.entry);
+  await deploy(cluster, 'office', office(cluster));
+  await deploy(cluster, 'shop', shop(cluster, 0));
+  await writeFile(cluster.path('ca.pem'), await cluster.shoal('route ca'));
 }
 
-/**
- * Creates one short-lived service of each kind: published, plain, always failing, exiting, and
- * global.
- */
-export async function createPassing(rig: Rig): Promise<void> {
-  const kinds = [
-    `--name web --replicas ${String(web.replicas)} -p 8101:80 --env GRACEFUL=1 --stop-grace-period 3s --update-parallelism 2 --update-monitor 100ms`,
-    '--name back --replicas 2 --env SAY=20',
-    '--name flaky --env EXIT_AFTER_MS=700 --env EXIT_CODE=3 --restart-delay 2s',
-    '--name once --env EXIT_AFTER_MS=200 --restart-condition none',
-    '--name every --mode global',
-  ];
-  for (const kind of kinds) await rig.docker(`service create --detach ${kind} ${testImage}`);
-  await rig.untilRunning('web', web.replicas);
-  await rig.untilRunning('back', back.replicas);
-  await rig.untilRunning('every', 1);
-}
-
-export async function removePassing(rig: Rig): Promise<void> {
-  for (const name of passing) await rig.docker(`service rm ${name}`);
-}
-
-/**
- * Exercises the reading paths: complete and aborted log reads, exec, a plain container, event
- * streams, and a client that waits for a stuck service.
- */
-export async function look(rig: Rig, streams: EventStreams): Promise<void> {
-  streams.open(10);
-  await rig.docker('service logs --tail 5 back');
-  await abandon(rig, 'service logs -f back', 500);
-  await abandon(rig, 'events', 300);
-  await abandon(rig, 'stats', 500);
-  const [container = ''] = await rig.running('web');
-  await rig.docker(`exec ${container} /web health`);
-  await abandon(rig, `logs -f ${container}`, 300);
-  await rig.docker(`run --rm --env EXIT_AFTER_MS=50 ${testImage}`);
-  await abandon(
-    rig,
-    `service create --name stuck --constraint node.hostname==none ${testImage}`,
-    700,
-  );
-  await rig.docker('service ps web').then(async () => await rig.docker('node ls'));
-  streams.abort(7);
-  await removeStuck(rig);
-}
-
-/** Removes the service `stuck` if it exists. Its client may have been killed before creating it. */
-async function removeStuck(rig: Rig): Promise<void> {
-  const names = await rig.docker('service ls --format {{.Name}}');
-  if (names.split('\n').includes('stuck')) await rig.docker('service rm stuck');
-}
-
-/** Starts a client and kills it after `afterMs`. */
-async function abandon(rig: Rig, command: string, afterMs: number): Promise<void> {
-  const environment = { ...process.env, DOCKER_HOST: `unix://${rig.node.socketPath}` };
-  const child = spawn(rig.client.program, command.split(' '), {
-    env: environment,
-    stdio: 'ignore',
-  });
-  const ended = once(child, 'exit');
-  await Promise.race([ended, sleep(afterMs)]);
-  child.kill('SIGKILL');
-  await ended;
-}
-
-/** Makes many small changes, so that the Raft log is compacted more than once. */
-export async function changeOften(rig: Rig, round: number): Promise<void> {
-  const { socketPath } = rig.node;
-  for (let count = 0; count < smallChanges; count += 1) {
-    const service = await getJson(socketPath, '/v1.41/services/quiet');
-    const spec = member(service, 'Spec') as Readonly<Record<string, unknown>>;
-    const version = String(member(service, 'Version', 'Index'));
-    const labels = { round: String(round), count: String(count), filling: 'x'.repeat(500) };
-    const answer = await callSocket({
-      socketPath,
-      method: 'POST',
-      path: `/v1.41/services/quiet/update?version=${version}`,
-      body: Buffer.from(JSON.stringify({ ...spec, Labels: labels })),
-      limitMs: 30_000,
-    });
-    if (answer.status !== 200) throw new Error(`a label was not changed: ${answer.text}`);
-  }
-}
-
-export async function rollOut(rig: Rig, round: number): Promise<void> {
-  const first = await rig.running('web');
-  const order = round % 2 === 0 ? 'stop-first' : 'start-first';
-  await rig.docker(
-    `service update --detach --update-order ${order} --env-add ROUND=${String(round)} web`,
-  );
-  await rig.untilRunning('web', web.replicas, first);
-  const second = await rig.running('web');
-  await rig.docker('service rollback --detach web');
-  await rig.untilRunning('web', web.replicas, second);
-  for (const count of [6, 1, web.replicas]) {
-    await rig.docker(`service scale --detach web=${String(count)}`);
-    await rig.untilRunning('web', count);
-  }
-}
-
-/**
- * Ends three containers with `docker kill`, `rm -f` and `stop`, and waits until all are replaced.
- */
-export async function killContainers(rig: Rig): Promise<void> {
-  const [first = '', second = ''] = await rig.running('web');
-  const [third = ''] = await rig.running('back');
-  await onEngine(rig, 'kill', first);
-  await onEngine(rig, 'rm', '-f', second);
-  await onEngine(rig, 'stop', '-t', '1', third);
-  await rig.untilRunning('web', web.replicas, [first, second]);
-  await rig.untilRunning('back', back.replicas, [third]);
-}
-
-/** Runs a docker command directly on the engine, bypassing Shoal. */
-async function onEngine(rig: Rig, ...args: readonly string[]): Promise<void> {
-  outputOf(await runCommand(['docker', '-H', `unix://${rig.engine.socketPath}`, ...args], {}));
-}
-
-/** Restarts the daemon. @param between inspects the data root while no daemon runs. */
-export async function restartDaemon(
-  rig: Rig,
-  signal: 'SIGTERM' | 'SIGKILL',
-  between: () => Promise<void>,
+export async function playRound(
+  cluster: SoakCluster,
+  round: number,
+  attempt: Attempt,
 ): Promise<void> {
-  await rig.node.end(signal);
-  await between();
-  await rig.node.start();
-  await untilServed(rig);
+  const ended = new AbortController();
+  const visitors = cluster.watched.map((host) =>
+    attempt(`visit ${host.name}`, () => visit(cluster, host, ended.signal)),
+  );
+  const before = await shopVersion(cluster).catch(String);
+  await Promise.all([
+    attempt('deploy', async () => {
+      await deploy(cluster, 'shop', shop(cluster, round));
+      assert.equal(await shopVersion(cluster), String(round));
+    }),
+    attempt('preview', () => tryPreview(cluster, round)),
+    attempt('small writes', () => writeOften(cluster.entry, round)),
+    operate(cluster, round, attempt),
+  ]);
+  await attempt('follow logs', () => followLogs(cluster, round));
+  if (round % 3 === 1) {
+    await attempt('broken deploy', async () => {
+      await assert.rejects(deploy(cluster, 'shop', shop(cluster, round, true)), /rolled back/);
+      assert.equal(await shopVersion(cluster), String(round));
+    });
+  } else if (round % 3 === 2) {
+    await Promise.all([
+      attempt('rollback', async () => {
+        await cluster.shoal('stack rollback --yes shop');
+        assert.equal(await shopVersion(cluster), before);
+      }),
+      attempt('kill', async () => {
+        // Each kill meets the rollback at another step.
+        await sleep((round % 5) * 1000);
+        await cluster.crash({ withProxy: round % 2 === 0 });
+      }),
+    ]);
+  }
+  ended.abort();
+  await Promise.all(visitors);
 }
 
-export async function restartEngine(rig: Rig, signal: 'SIGTERM' | 'SIGKILL'): Promise<void> {
-  await rig.engine.halt(signal);
-  await sleep(500);
-  await rig.engine.start();
-  await untilServed(rig);
-  await rig.untilRunning('lasting', lasting.replicas);
-}
-
-export async function killProxy(rig: Rig): Promise<void> {
-  const pid = await rig.node.proxyPid();
-  process.kill(pid, 'SIGKILL');
-  await eventually('another proxy', async () =>
-    (await rig.node.proxyPid()) === pid ? undefined : true,
+async function operate(cluster: SoakCluster, round: number, attempt: Attempt): Promise<void> {
+  const host = cluster.bed.host(round % 2 === 0 ? 4 : 1);
+  await attempt('wake', async () => {
+    await cluster.until(
+      'nap sleeps',
+      async () => (await tasksOf(cluster, 'office_nap')).length === 0,
+    );
+    await cluster.curl(host, 'https://nap.test/');
+  });
+  await attempt('exec', async () => {
+    for (const node of ['n1', 'n4'])
+      assert.equal(await cluster.shoal(`exec office_store-${node} echo ${round}`), `${round}\n`);
+  });
+  await attempt('backup', () => cluster.shoal(`volume backup office_${host.name}`));
+  await attempt('reports', async () => {
+    for (const line of ['status', 'top', 'timeline shop_web']) await cluster.shoal(line);
+  });
+  await attempt('cron', () =>
+    cluster.until('a run has completed in the last 90 s', async () =>
+      (await tasksOf(cluster, 'office_report')).some(
+        ({ Status }) =>
+          Status.State === 'complete' && Date.now() - Date.parse(Status.Timestamp) < 90_000,
+      ),
+    ),
   );
 }
 
-async function untilServed(rig: Rig): Promise<void> {
-  await eventually('the swarm is served', async () => {
-    const { code } = await rig.node.docker(rig.client, 'node', 'ls');
-    return code === 0 ? true : undefined;
+/** Sends ten requests a second until `signal` aborts, to the route and to the published port. */
+async function visit(cluster: SoakCluster, host: Host, signal: AbortSignal): Promise<void> {
+  const ways = [
+    ['https://shop.test', '--http2'],
+    ['https://shop.test', '--http1.1'],
+    ['http://shop.test:8080', '-HConnection: close'],
+  ] as const;
+  for (;;) {
+    for (const [origin, flag] of ways) {
+      if (signal.aborted) return;
+      await cluster.curl(host, `${origin}/${Date.now()}/[1-20]`, flag, '--rate', '10/s');
+    }
+  }
+}
+
+async function tryPreview(cluster: SoakCluster, round: number): Promise<void> {
+  const name = `pr-${round}`;
+  try {
+    await deploy(cluster, name, preview(cluster, round), ' --expires 2m');
+    for (const host of cluster.watched) await cluster.curl(host, `https://${name}.test/`);
+  } finally {
+    await cluster.shoal(`stack rm --volumes --yes ${name}`);
+  }
+}
+
+async function followLogs(cluster: SoakCluster, round: number): Promise<void> {
+  await using logs = cluster.follow('service logs --follow --tail 0 shop_web');
+  await cluster.until('the follower gets a new line', async () => {
+    await cluster.curl(cluster.entry, `https://shop.test/say?round_${round}`);
+    return logs.text().includes(`round_${round}`);
   });
+}
+
+/**
+ * Creates and removes configs, so that the store's events and the timeline reach their limits within the warm-up. Filling them once
+ * would not do: the heap would grow while larger records replace the filling.
+ */
+async function writeOften(host: Host, round: number): Promise<void> {
+  for (let writes = 0; writes < limits.watchHistoryEvents / warmUpRounds; writes += 2) {
+    const Name = `filler-${round}-${writes}`;
+    const created = await host.api('POST', '/configs/create', { Name, Data: btoa('x') });
+    assert.equal(created.status, 201, created.text);
+    const removed = await host.api('DELETE', `/configs/${Name}`);
+    assert.equal(removed.status, 204, removed.text);
+  }
+}
+
+async function deploy(
+  cluster: SoakCluster,
+  name: string,
+  project: Project,
+  flags = '',
+): Promise<void> {
+  for (const [file, text] of Object.entries(project)) {
+    const path = cluster.path(`${name}/${file}`);
+    await mkdir(dirname(path), { recursive: true });
+    await writeFile(path, text);
+  }
+  await cluster.shoal(`deploy --yes --timeout 2m -f ${name}/compose.yaml${flags}`);
+}
+
+function shopVersion(cluster: SoakCluster): Promise<string> {
+  return cluster.curl(cluster.entry, 'https://shop.test/env?VERSION');
+}
+
+function tasksOf(cluster: SoakCluster, service: string) {
+  return cluster.get(
+    `/tasks?filters=${encodeURIComponent(JSON.stringify({ service: [service] }))}`,
+  );
 }

@@ -1,15 +1,60 @@
-/**
- * Long runs against a private engine, apart from CI. `main.ts rollouts [ROUNDS]`: rollouts under load. `main.ts day [MINUTES]`: a day of use in
- * a loop. Exit code 0 when nothing was found.
- */
-import { runDay } from './day.ts';
-import { runRollouts } from './rollouts.ts';
+/** Uses a cluster for an hour, and checks that its nodes do not grow. docs/development/soak.md describes the run and its files. */
+import { mkdir, mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, resolve } from 'node:path';
+import { parseArgs } from 'node:util';
 
-const [what = '', number = ''] = process.argv.slice(2);
-const amount = Number(number);
-if (what === 'rollouts') process.exitCode = (await runRollouts(amount || 20)) ? 0 : 1;
-else if (what === 'day') process.exitCode = (await runDay(amount || 60)) ? 0 : 1;
-else {
-  process.stderr.write('usage: main.ts rollouts [ROUNDS] | day [MINUTES]\n');
-  process.exitCode = 2;
+import { Testbed } from '../integration/testbed/testbed.ts';
+import { playRound, setUp } from './acts.ts';
+import { SoakCluster } from './cluster.ts';
+import { Results } from './results.ts';
+import { sampleNode, writeHeapSnapshots } from './samples.ts';
+import { warmUpRounds } from './verdict.ts';
+
+const { values } = parseArgs({
+  options: {
+    minutes: { type: 'string', default: '60' },
+    out: { type: 'string' },
+    snapshots: { type: 'boolean', default: false },
+    judge: { type: 'string' },
+  },
+});
+
+async function soak(results: Results, minutes: number): Promise<void> {
+  const interrupted = new AbortController();
+  for (const name of ['SIGINT', 'SIGTERM']) process.on(name, () => interrupted.abort());
+  await using bed = await Testbed.start({ hosts: 4, withDaemons: false });
+  const cluster = new SoakCluster(bed, interrupted.signal);
+  await cluster.form(results.folder);
+  await setUp(cluster);
+  await using _logs = cluster.follow('stack logs --follow shop');
+  const endMs = performance.now() + minutes * 60_000;
+  for (let round = 1, isLast = false; !isLast; round += 1) {
+    const attempt = results.attemptIn(round, interrupted.signal);
+    await playRound(cluster, round, attempt);
+    isLast = interrupted.signal.aborted || performance.now() > endMs;
+    for (const host of cluster.watched) {
+      await attempt(`sample ${host.name}`, async () => {
+        results.add({ round, node: host.name, values: await sampleNode(host, results.folder) });
+      });
+      if (values.snapshots && (round === warmUpRounds || isLast)) {
+        const prefix = join(results.folder, `${host.name}-round${round}`);
+        await attempt(`snapshot ${host.name}`, () => writeHeapSnapshots(host, prefix));
+      }
+    }
+    if (values.snapshots && round === warmUpRounds)
+      await attempt('settle', () => cluster.settled());
+  }
 }
+
+const folder = resolve(
+  values.judge ?? values.out ?? (await mkdtemp(join(tmpdir(), 'shoal-soak-'))),
+);
+const results = new Results(folder);
+if (values.judge === undefined) {
+  if (!(Number(values.minutes) > 0)) throw new Error('--minutes must be a number above 0');
+  await mkdir(folder, { recursive: true });
+  results.begin();
+  await soak(results, Number(values.minutes));
+}
+process.exitCode = results.report() ? 0 : 1;

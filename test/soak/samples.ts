@@ -1,59 +1,76 @@
-import { readdir, readFile, stat } from 'node:fs/promises';
+import { appendFile } from 'node:fs/promises';
 import { join } from 'node:path';
 
-import { outputOf, runCommand } from '../e2e/lib/clients.ts';
-import type { Dockerd } from '../integration/lib/dockerd.ts';
+import { metricsOf } from '../bench/cluster/daemon-metrics.ts';
+import type { Host } from '../integration/testbed/host.ts';
+import type { Sample } from './verdict.ts';
 
-/** The resource use of one process at one moment. */
-export interface ProcessSample {
-  readonly pid: number;
-  /** Proportional set size, bytes. */
-  readonly pssBytes: number;
-  readonly descriptors: number;
-  readonly threads: number;
-}
+const mebibyte = 2 ** 20;
 
-/** The resource use of a node at the end of a soak round. */
-export interface Sample {
-  readonly round: number;
-  readonly atMinutes: number;
-  readonly daemon: ProcessSample;
-  /** The daemon's main heap size after garbage collection, in bytes. */
-  readonly heapBytes: number;
-  readonly proxy: ProcessSample;
-  /** Total size of the data root's files in bytes, excluding the proxy's compile cache. */
-  readonly dataRootBytes: number;
-  readonly logBytes: number;
-  readonly journalBytes: number;
-}
-
-/** Reads a process's resource use. @throws if the process does not exist */
-export async function sampleProcess(pid: number): Promise<ProcessSample> {
-  const folder = `/proc/${String(pid)}`;
-  const rollup = await readFile(`${folder}/smaps_rollup`, 'utf8');
-  const status = await readFile(`${folder}/status`, 'utf8');
+/** Measures a node. What it counts is appended to `NODE.items`, so that the file shows which items have stayed. */
+export async function sampleNode(host: Host, folder: string): Promise<Sample['values']> {
+  const { engine, node } = host;
+  const proxyPid = await node.proxyPid();
+  const list = async (command: string): Promise<string[]> => {
+    const { stdout } = await engine.exec('sh', ['-ec', command]);
+    const heading = `# ${new Date().toISOString()} ${command}`;
+    await appendFile(join(folder, `${host.name}.items`), `${heading}\n${stdout}`);
+    return stdout.split('\n').filter(Boolean);
+  };
+  const count = async (command: string) => (await list(command)).length;
+  const docker = `docker -H unix://${engine.socketPath}`;
+  const find = (path: string, format: string) =>
+    `find ${path} -ignore_readdir_race -mindepth 1 -printf '${format}\\n'`;
+  const descriptors = (pid: number) => count(`ls -l /proc/${pid}/fd | grep ' -> '`);
+  const files = await list(find(node.dataRoot, '%s %P'));
+  const raftSize = sizeOf(files.filter((line) => line.includes(' raft/')));
+  const { nftables } = JSON.parse((await list('nft --json list ruleset')).join(''));
+  const counts = {
+    'daemon descriptors': await descriptors(node.pid),
+    'proxy descriptors': await descriptors(proxyPid),
+    'child processes': await count(`ps -o pid=,args= --ppid ${node.pid},${proxyPid}`),
+    'data root without raft/, MiB': sizeOf(files) - raftSize,
+    'data root files': files.length,
+    'nft rules': nftables.filter(({ rule, chain, set, map }) => rule ?? chain ?? set ?? map).length,
+    'nft elements': nftables.flatMap(({ set, map }) => (set ?? map)?.elem ?? []).length,
+    'links and routes': await count(
+      'ip -br link | grep -v ^veth; ip -4 route show table all; ip rule; ip neigh show nud permanent',
+    ),
+    mounts: await count(`cut -d' ' -f2 /proc/${node.pid}/mounts`),
+    containers: await count(`${docker} ps -a --format '{{.Names}} {{.State}}'`),
+    images: await count(`${docker} images -a --format '{{.ID}} {{.Repository}}:{{.Tag}}'`),
+    volumes: await count(`${docker} volume ls -q`),
+  };
+  const [daemon, proxy] = [await inspect(host, node.pid), await inspect(host, proxyPid)];
+  const values = { ...counts, 'daemon heap, MiB': daemon.main, 'proxy heap, MiB': proxy.main };
+  if (raftSize === 0) return values;
+  const tables = [...(await metricsOf(host))].filter(([name]) =>
+    name.startsWith('shoal_store_rows'),
+  );
+  await appendFile(join(folder, `${host.name}.items`), `# store\n${tables.join('\n')}\n`);
   return {
-    pid,
-    pssBytes: Number(/^Pss:\s+(\d+) kB/m.exec(rollup)?.[1] ?? 0) * 1024,
-    descriptors: (await readdir(`${folder}/fd`)).length,
-    threads: Number(/^Threads:\s+(\d+)/m.exec(status)?.[1] ?? 0),
+    ...values,
+    'consensus heap, MiB': daemon.consensus ?? Number.NaN,
+    'raft/, MiB': raftSize,
+    'store rows': tables.reduce((sum, [, rows]) => sum + rows, 0),
   };
 }
 
-/** Bytes that the heap of a Node process in the engine's network holds, after its garbage was collected. */
-export async function collectedHeapBytes(engine: Dockerd, pid: number): Promise<number> {
-  process.kill(pid, 'SIGUSR1');
-  const script = join(import.meta.dirname, 'heap', 'main.ts');
-  return Number(outputOf(await runCommand([...engine.inside, process.execPath, script], {})));
+/** Each snapshot blocks its process for some seconds. */
+export async function writeHeapSnapshots(host: Host, prefix: string): Promise<void> {
+  await inspect(host, host.node.pid, `${prefix}-daemon.heapsnapshot`);
+  await inspect(host, await host.node.proxyPid(), `${prefix}-proxy.heapsnapshot`);
 }
 
-/** Total size in bytes of the files below `folder`, excluding the folders named in `without`. */
-export async function bytesBelow(folder: string, without: readonly string[] = []): Promise<number> {
-  let sum = 0;
-  for (const entry of await readdir(folder, { withFileTypes: true }).catch(() => [])) {
-    const path = join(folder, entry.name);
-    if (entry.isDirectory()) sum += without.includes(path) ? 0 : await bytesBelow(path, without);
-    else sum += (await stat(path).catch(() => undefined))?.size ?? 0;
-  }
-  return sum;
+async function inspect(
+  { engine }: Host,
+  pid: number,
+  snapshotPath = '',
+): Promise<{ readonly main: number; readonly consensus?: number }> {
+  const args = [join(import.meta.dirname, 'heap', 'main.ts'), String(pid), snapshotPath];
+  return JSON.parse((await engine.exec(process.execPath, args, 120_000)).stdout);
+}
+
+function sizeOf(files: readonly string[]): number {
+  return files.reduce((sum, line) => sum + Number.parseInt(line, 10), 0) / mebibyte;
 }

@@ -2,7 +2,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { expect, onTestFinished, test } from 'vitest';
 
 import type { Host } from '../../integration/testbed/host.ts';
-import { Wrk } from '../../soak/wrk.ts';
+import { Wrk } from '../lib/wrk.ts';
 import { loadRoute, patiently, routeAnswers, type TrafficCluster } from './cluster.ts';
 
 /** Each connection of wrk then has one request in flight, however fast the machine is. */

@@ -3,7 +3,7 @@ import { afterAll, beforeAll, expect } from 'vitest';
 import type { Host } from '../../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../../integration/testbed/swarm.ts';
 import { Testbed } from '../../integration/testbed/testbed.ts';
-import { Wrk } from '../../soak/wrk.ts';
+import { Wrk } from '../lib/wrk.ts';
 
 /** Hosts n1 to n3 are managers. Read the fields inside tests and hooks: they are unset while vitest collects tests. */
 export interface TrafficCluster {

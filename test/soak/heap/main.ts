@@ -1,51 +1,77 @@
 /**
- * Collects the garbage of the process whose inspector listens in this network namespace, and writes how many bytes its heap holds then.
- *
- * SIGUSR1 makes any Node process listen.
+ * `main.ts PID [SNAPSHOT]` collects the garbage of a Node.js process in this network namespace, and prints the MiB that its main and
+ * consensus threads then hold. It uses the inspector, which SIGUSR1 opens.
  */
+import { EventEmitter, once } from 'node:events';
 import { setTimeout as sleep } from 'node:timers/promises';
 
-import { member } from '../../../deploy/quickstart/socket-http.ts';
+const [pid = '', snapshotPath = ''] = process.argv.slice(2);
+const v8 = "process.getBuiltinModule('node:v8')";
+/** Objects and buffers. Machine code and bytecode are left out: they grow for hours as functions become hot, up to the program's size. */
+const heldMebibytes = `${v8}.getHeapSpaceStatistics()
+  .filter((space) => !/code|trusted/.test(space.space_name))
+  .reduce((sum, space) => sum + space.space_used_size, process.memoryUsage().arrayBuffers) / 2 ** 20`;
 
-const inspector = 'http://127.0.0.1:9229/json/list';
-const limitMs = 20_000;
-
+/** The caller's timeout ends the wait. */
 async function socketUrl(): Promise<string> {
-  const deadlineMs = performance.now() + limitMs;
   for (;;) {
-    try {
-      const answer = await fetch(inspector);
-      const url = member(await answer.json(), 0, 'webSocketDebuggerUrl');
-      if (typeof url === 'string') return url;
-    } catch (error) {
-      if (performance.now() > deadlineMs) throw error;
-    }
-    await sleep(100);
+    const response = await fetch('http://127.0.0.1:9229/json/list').catch(() => undefined);
+    if (response !== undefined) return (await response.json())[0].webSocketDebuggerUrl;
+    await sleep(50);
   }
 }
 
+if (!(Number(pid) > 1)) throw new Error(`not a process id: ${pid}`);
+process.kill(Number(pid), 'SIGUSR1');
 const socket = new WebSocket(await socketUrl());
+const responses = new EventEmitter();
+let consensusSession: string | undefined;
 let lastId = 0;
 
-async function call(method: string): Promise<unknown> {
-  lastId += 1;
-  const id = lastId;
-  const { promise, resolve } = Promise.withResolvers<unknown>();
-  const onMessage = ({ data }: MessageEvent): void => {
-    const message = JSON.parse(String(data)) as unknown;
-    if (member(message, 'id') === id) resolve(member(message, 'result'));
-  };
-  socket.addEventListener('message', onMessage);
-  socket.send(JSON.stringify({ id, method }));
-  const result = await promise;
-  socket.removeEventListener('message', onMessage);
-  return result;
+function receive(text: string): void {
+  const { id, method, params, result } = JSON.parse(text);
+  if (id !== undefined) responses.emit(String(id), result);
+  if (method === 'NodeWorker.receivedMessageFromWorker') receive(params.message);
+  if (method === 'NodeWorker.attachedToWorker' && params.workerInfo.url.includes('consensus'))
+    consensusSession = params.sessionId;
 }
 
-await new Promise((resolve) => {
-  socket.addEventListener('open', resolve, { once: true });
-});
-for (let count = 0; count < 2; count += 1) await call('HeapProfiler.collectGarbage');
-const usage = await call('Runtime.getHeapUsage');
-process.stdout.write(`${String(member(usage, 'usedSize'))}\n`);
-socket.close();
+/** Calls the main thread, or the worker thread of `sessionId`. */
+async function call(method: string, params: object, sessionId?: string) {
+  lastId += 1;
+  const response = once(responses, String(lastId));
+  const message = JSON.stringify({ id: lastId, method, params });
+  if (sessionId === undefined) socket.send(message);
+  else await call('NodeWorker.sendMessageToWorker', { sessionId, message });
+  return (await response)[0];
+}
+
+async function evaluate(expression: string, sessionId?: string): Promise<unknown> {
+  const { result, exceptionDetails } = await call('Runtime.evaluate', { expression }, sessionId);
+  if (exceptionDetails !== undefined) throw new Error(result.description);
+  return result.value;
+}
+
+async function measure(sessionId?: string): Promise<unknown> {
+  // The second collection frees what the finalizers of the first have released.
+  for (let count = 0; count < 2; count += 1)
+    await call('HeapProfiler.collectGarbage', {}, sessionId);
+  return await evaluate(heldMebibytes, sessionId);
+}
+
+socket.addEventListener('message', ({ data }) => receive(String(data)));
+await once(socket, 'open');
+try {
+  if ((await evaluate('process.pid')) !== Number(pid))
+    throw new Error("another process has the inspector's port");
+  await call('NodeWorker.enable', { waitForDebuggerOnStart: false });
+  const main = await measure();
+  const consensus = consensusSession && (await measure(consensusSession));
+  await call('NodeWorker.disable', {});
+  if (snapshotPath !== '')
+    await evaluate(`${v8}.writeHeapSnapshot(${JSON.stringify(snapshotPath)})`);
+  console.log(JSON.stringify({ main, consensus }));
+} finally {
+  // The daemon and the proxy share the port. Closing the inspector also ends this connection.
+  void evaluate("void setTimeout(process.getBuiltinModule('node:inspector').close, 10)");
+}

@@ -1,7 +1,5 @@
-// Tests how the soak runs parse wrk's output and compute trends from samples.
 import { expect, test } from 'vitest';
-import { floorGrowth, trendOf } from '../../soak/trend.ts';
-import { parseWrk } from '../../soak/wrk.ts';
+import { parseWrk } from '../../e2e/lib/wrk.ts';
 
 const summary = `Running 24h test @ http://127.0.0.1:8080/
   1 threads and 8 connections
@@ -35,18 +33,4 @@ test('errors of every kind are counted', () => {
 
 test('what is no summary is refused', () => {
   expect(() => parseWrk('unable to connect')).toThrow('no summary');
-});
-
-test('a line through points on a line is that line, and flat through one point or none', () => {
-  expect(trendOf([3, 5, 7, 9])).toEqual({ slope: 2, first: 3, last: 9 });
-  expect(trendOf([1, 3, 1, 3, 1])).toMatchObject({ slope: 0 });
-  expect(trendOf([4])).toEqual({ slope: 0, first: 4, last: 4 });
-  expect(trendOf([])).toMatchObject({ slope: 0 });
-});
-
-test('what comes and goes does not grow, and what is never given back does', () => {
-  expect(floorGrowth([57, 43, 56, 44, 57, 43, 77, 64, 44])).toBe(1);
-  expect(floorGrowth([43, 57, 44, 58, 45, 59, 46, 60, 47])).toBe(3);
-  expect(floorGrowth([5])).toBe(0);
-  expect(floorGrowth([])).toBe(0);
 });

@@ -2,7 +2,7 @@ import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 
-import type { Dockerd } from '../integration/lib/dockerd.ts';
+import type { Dockerd } from '../../integration/lib/dockerd.ts';
 
 /** The summary that wrk prints when it exits. */
 export interface WrkReport {
