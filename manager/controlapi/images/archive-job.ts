@@ -7,7 +7,7 @@ import type { NodeId } from '../../../common/pure/ids.ts';
 import { digestOf } from '../../../common/pure/image-reference.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
-import { newListImagesRequest } from '../../../proto/gen/images.ts';
+import { newDropImageRequest, newListImagesRequest } from '../../../proto/gen/images.ts';
 import { Table } from '../../../proto/gen/objects.ts';
 import { nodeImagesClient } from '../../../proto/rpc/images.ts';
 import { catchUp, watchTables, type Subscribe } from '../../leader/jobs.ts';
@@ -17,6 +17,7 @@ import type { NodeRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { isReporting } from '../../volumes/rules/copies.ts';
 import { planArchives, type NodeInventory } from './archive-plan.ts';
+import { MissedDrops } from './missed-drops.ts';
 
 /** The time between passes: while archives are being written, otherwise, and in a cluster without pushed images. */
 const busyMs = 3000;
@@ -37,7 +38,7 @@ interface ArchiveJobParts {
   readonly log: Log;
 }
 
-/** The leader's job that keeps needed images archived. It stores nothing: each pass starts from what the nodes have. */
+/** The leader's job that keeps needed images archived, and removes leftover copies. It stores nothing: each pass starts from what the nodes have. */
 export async function keepImagesArchived(
   parts: ArchiveJobParts,
   signal: AbortSignal,
@@ -47,6 +48,7 @@ export async function keepImagesArchived(
   using _watch = watchTables(parts.subscribe, watched, () => {
     wakeup.notify();
   });
+  const missed = new MissedDrops();
   let [planned, dueMs] = ['', 0];
   while (!signal.aborted) {
     if (keepersOf(proposer.view).length === 0) {
@@ -55,7 +57,7 @@ export async function keepImagesArchived(
     }
     const inputs = inputsOf(proposer.view);
     if (inputs !== planned || clock.nowMs() >= dueMs) {
-      const isBusy = await runPass(parts, signal);
+      const isBusy = await runPass(parts, missed, signal);
       const idleMs = proposer.view.rows(Table.pushedImages).length > 0 ? settledMs : unusedMs;
       [planned, dueMs] = [inputs, clock.nowMs() + (isBusy ? busyMs : idleMs)];
     }
@@ -79,7 +81,11 @@ function inputsOf(view: StoreView): string {
 }
 
 /** Returns true if a node has an archive still to write, or is still connecting. */
-async function runPass(parts: ArchiveJobParts, signal: AbortSignal): Promise<boolean> {
+async function runPass(
+  parts: ArchiveJobParts,
+  missed: MissedDrops,
+  signal: AbortSignal,
+): Promise<boolean> {
   const { proposer, channelTo } = parts;
   const options = { signal, deadlineMs: callMs };
   const inventories: NodeInventory[] = [];
@@ -92,6 +98,12 @@ async function runPass(parts: ArchiveJobParts, signal: AbortSignal): Promise<boo
   const requests = planArchives(proposer.view, inventories);
   await callEach(parts, [...requests], signal, async ([nodeId, request]) => {
     await nodeImagesClient(channelTo(nodeId)).keepImages(request, options);
+  });
+  missed.note(proposer.view);
+  await callEach(parts, inventories, signal, async (inventory) => {
+    const client = nodeImagesClient(channelTo(inventory.node.id));
+    for (const imageId of missed.due(proposer.view, inventory, parts.clock.nowMs()))
+      await client.dropImage(newDropImageRequest({ imageId }), options);
   });
   if (!isComplete && proposer.view.rows(Table.pushedImages).length > 0) return true;
   return inventories.some(({ node, archived, failed }) =>

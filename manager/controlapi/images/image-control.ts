@@ -258,7 +258,7 @@ export class ImageControl implements ImageApi, ImageDirectoryServer {
     }
   }
 
-  /** Removes the copies of images that no tag has any more. A node that does not respond keeps its copy. */
+  /** Removes the copies of images that no tag has any more. `MissedDrops` covers a node that does not respond. */
   async #drop(ids: readonly string[], signal: AbortSignal): Promise<void> {
     const { view } = this.#parts.proposer;
     const unused = ids.filter((imageId) => versionsWithId(view, imageId).length === 0);

@@ -2,6 +2,7 @@ import { describe, expect, test } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { planArchives } from '../../../../manager/controlapi/images/archive-plan.ts';
+import { MissedDrops } from '../../../../manager/controlapi/images/missed-drops.ts';
 import { missingImageFindings } from '../../../../manager/reports/problems/images.ts';
 import { ImageControl } from '../../../../manager/controlapi/images/image-control.ts';
 import { assignmentOf } from '../../../../manager/agents/dispatcher/assignment.ts';
@@ -119,6 +120,21 @@ describe('pushed images', () => {
     for (const digit of [2, 3, 4, 5]) await push(digit);
     const kept = (await images.list(context)).map(({ ID }) => ID);
     expect([kept, dropped]).toEqual([[5, 4, 3, 1].map(idOf), [idOf(2)]]);
+  });
+
+  test('a copy that outlived its removal is dropped later, and an unknown image is not', async () => {
+    const { rig, push } = pushing();
+    const { view } = rig.proposer;
+    const missed = new MissedDrops();
+    for (const digit of [1, 2, 3, 4]) {
+      await push(digit);
+      missed.note(view);
+    }
+    const due = (nowMs) =>
+      missed.due(view, { node: view.node('n1'), held: [1, 2, 9].map(idOf) }, nowMs);
+    expect([0, 59_000, 60_000].map(due)).toEqual([[], [], [idOf(1)]]);
+    await push(1);
+    expect(due(61_000)).toEqual([]);
   });
 
   test('a version stays while a task runs it, also after two stalled updates', async () => {
