@@ -75,6 +75,8 @@ export class AllocationIndex implements DerivedIndex {
     if (event.table === Table.services) {
       this.#judge(event.key, view.service(asId<'service'>(event.key)));
     }
+    if (event.table === Table.networks && event.kind === 'delete')
+      this.#lastGiven.delete(event.key);
     if (event.table !== Table.tasks) return;
     this.#scan.skip(event.key);
     this.#waiting.remove(event.key);

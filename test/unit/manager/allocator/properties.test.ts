@@ -140,6 +140,8 @@ describe('the index', () => {
     expect(followed.lastGiven('ingress')).toBe(fresh.lastGiven('ingress'));
     expect([...followed.refusedServices]).toEqual(['other']);
     expect([...fresh.refusedServices]).toEqual(['other']);
+    followed.follow({ table: Table.networks, kind: 'delete', key: 'ingress' });
+    expect(followed.lastGiven('ingress')).toBeUndefined();
   });
 
   test('knows a host port as long as some service names it', () => {
