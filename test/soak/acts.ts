@@ -76,7 +76,8 @@ async function operate(cluster: SoakCluster, round: number, attempt: Attempt): P
   });
   await attempt('backup', () => cluster.shoal(`volume backup office_${host.name}`));
   await attempt('reports', async () => {
-    for (const line of ['status', 'top', 'timeline shop_web']) await cluster.shoal(line);
+    for (const line of ['status', 'top --no-stream', 'timeline shop_web'])
+      await cluster.shoal(line);
   });
   await attempt('cron', () =>
     cluster.until('a run has completed in the last 90 s', async () =>

@@ -37,13 +37,14 @@ async function soak(results: Results, minutes: number): Promise<void> {
       await attempt(`sample ${host.name}`, async () => {
         results.add({ round, node: host.name, values: await sampleNode(host, results.folder) });
       });
-      if (values.snapshots && (round === warmUpRounds || isLast)) {
-        const prefix = join(results.folder, `${host.name}-round${round}`);
-        await attempt(`snapshot ${host.name}`, () => writeHeapSnapshots(host, prefix));
-      }
     }
-    if (values.snapshots && round === warmUpRounds)
-      await attempt('settle', () => cluster.settled());
+    if (!values.snapshots || (round !== warmUpRounds && !isLast)) continue;
+    for (const host of cluster.watched) {
+      await attempt(`snapshot ${host.name}`, async () => {
+        await writeHeapSnapshots(host, join(results.folder, `${host.name}-round${round}`));
+        await cluster.settled();
+      });
+    }
   }
 }
 
