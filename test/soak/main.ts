@@ -9,11 +9,11 @@ import { playRound, setUp } from './acts.ts';
 import { SoakCluster } from './cluster.ts';
 import { Results } from './results.ts';
 import { sampleNode, writeHeapSnapshots } from './samples.ts';
-import { warmUpRounds } from './verdict.ts';
+import { roundsMin, warmUpRounds } from './verdict.ts';
 
 const { values } = parseArgs({
   options: {
-    minutes: { type: 'string', default: '60' },
+    minutes: { type: 'string' },
     out: { type: 'string' },
     snapshots: { type: 'boolean', default: false },
     judge: { type: 'string' },
@@ -32,7 +32,8 @@ async function soak(results: Results, minutes: number): Promise<void> {
   for (let round = 1, isLast = false; !isLast; round += 1) {
     const attempt = results.attemptIn(round, interrupted.signal);
     await playRound(cluster, round, attempt);
-    isLast = interrupted.signal.aborted || performance.now() > endMs;
+    const mayEnd = values.minutes !== undefined || round >= roundsMin;
+    isLast = interrupted.signal.aborted || (mayEnd && performance.now() > endMs);
     for (const host of cluster.watched) {
       await attempt(`sample ${host.name}`, async () => {
         results.add({ round, node: host.name, values: await sampleNode(host, results.folder) });
@@ -53,9 +54,10 @@ const folder = resolve(
 );
 const results = new Results(folder);
 if (values.judge === undefined) {
-  if (!(Number(values.minutes) > 0)) throw new Error('--minutes must be a number above 0');
+  const minutes = Number(values.minutes ?? 60);
+  if (!(minutes > 0)) throw new Error('--minutes must be a number above 0');
   await mkdir(folder, { recursive: true });
   results.begin();
-  await soak(results, Number(values.minutes));
+  await soak(results, minutes);
 }
 process.exitCode = results.report() ? 0 : 1;

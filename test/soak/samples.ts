@@ -19,18 +19,22 @@ export async function sampleNode(host: Host, folder: string): Promise<Sample['va
   };
   const count = async (command: string) => (await list(command)).length;
   const docker = `docker -H unix://${engine.socketPath}`;
-  const find = (path: string, format: string) =>
-    `find ${path} -ignore_readdir_race -mindepth 1 -printf '${format}\\n'`;
   const descriptors = (pid: number) => count(`ls -l /proc/${pid}/fd | grep ' -> '`);
-  const files = await list(find(node.dataRoot, '%s %P'));
+  const files = await list(
+    `find ${node.dataRoot} -ignore_readdir_race -type d -printf '0 %P\\n' -o -printf '%s %P\\n'`,
+  );
   const raftSize = sizeOf(files.filter((line) => line.includes(' raft/')));
   const { nftables } = JSON.parse((await list('nft --json list ruleset')).join(''));
   const counts = {
     'daemon descriptors': await descriptors(node.pid),
     'proxy descriptors': await descriptors(proxyPid),
-    'child processes': await count(`ps -o pid=,args= --ppid ${node.pid},${proxyPid}`),
+    // Only those older than 30 s: the leader runs restic after every release.
+    'child processes': await count(
+      `ps -o etimes=,args= --ppid ${node.pid},${proxyPid} | awk '$1 > 30'`,
+    ),
     'data root without raft/, MiB': sizeOf(files) - raftSize,
-    'data root files': files.length,
+    // restic's cache follows the repository, and fills up to 768 directories for each.
+    'data root files': files.filter((line) => !/backup\/cache\/[0-9a-f]{64}\//.test(line)).length,
     'nft rules': nftables.filter(({ rule, chain, set, map }) => rule ?? chain ?? set ?? map).length,
     'nft elements': nftables.flatMap(({ set, map }) => (set ?? map)?.elem ?? []).length,
     'links and routes': await count(

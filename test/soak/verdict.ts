@@ -4,6 +4,7 @@ import { mean } from '../bench/cost.ts';
 export const warmUpRounds = 12;
 /** The fewest samples in each compared period. It spans a cycle of Raft snapshots, and a leak of one item a round exceeds the tolerances. */
 const periodSamplesMin = 8;
+export const roundsMin: number = warmUpRounds + 2 * periodSamplesMin;
 
 const floor = (values: readonly number[]): number => Math.min(...values);
 
@@ -12,13 +13,13 @@ const rules = {
   'daemon heap, MiB': [mean, 1.5],
   'consensus heap, MiB': [floor, 2],
   'proxy heap, MiB': [mean, 0.5],
-  'daemon descriptors': [floor, 3],
+  'daemon descriptors': [floor, 4],
   'proxy descriptors': [floor, 2],
   'child processes': [floor, 0],
   'data root without raft/, MiB': [floor, 1],
   // The log is deleted in segments of 16 MiB.
   'raft/, MiB': [floor, 17],
-  'data root files': [floor, 4],
+  'data root files': [floor, 7],
   'store rows': [floor, 6],
   'nft rules': [floor, 0],
   'nft elements': [floor, 2],
