@@ -21,6 +21,7 @@ import { ManagerMetrics } from './reports/metrics/manager-metrics.ts';
 import type { ManagerParts } from './parts.ts';
 import type { SetRequest } from './proposer/port.ts';
 import { leaderlessMs, type GroupMessage } from './proposer/proposer.ts';
+import { droppedError } from './proposer/submit.ts';
 import { managersOf } from './rpc/peer-managers.ts';
 import type { Store } from './store/store.ts';
 import type { StoreView } from './store/view.ts';
@@ -227,6 +228,7 @@ export class Manager implements AsyncDisposable {
   /** Commits the first change set of a new or recovered cluster. */
   async #commitFirstSet(set: SetRequest, signal: AbortSignal): Promise<void> {
     const outcome = await this.#components.proposer.submit(set, signal);
+    if (outcome.kind === 'dropped') throw droppedError(outcome.reason);
     if (outcome.kind !== 'done') {
       throw new ShoalError('internal', 'cannot commit the first change set of the cluster', {
         fields: { outcome: outcome.kind },

@@ -73,7 +73,7 @@ export async function submitAnyway<Result>(
     if (outcome.kind === 'done') return change.result;
     if (outcome.kind === 'unknown')
       throw new ShoalError('unknownOutcome', 'the change may or may not have been made');
-    if (outcome.kind === 'dropped') throw dropped(outcome.reason);
+    if (outcome.kind === 'dropped') throw droppedError(outcome.reason);
     refuseFinal(outcome.refusal);
   }
   throw new ShoalError('conflict', 'too many concurrent changes to the object; try again');
@@ -102,7 +102,7 @@ async function computeSoundly<Result>(
   return await compute(proposer.view);
 }
 
-function dropped(reason: DropReason): ShoalError {
+export function droppedError(reason: DropReason): ShoalError {
   if (reason === 'diskFull')
     return new ShoalError(
       'diskFull',
