@@ -19,7 +19,14 @@ import type {
   VolumeHomeInfo,
   VolumeOperationInfo,
 } from '../../../proto/http/volumes.ts';
-import { copyOn, homeName, homeNode, nodeName, standingOf } from '../../volumes/rules/copies.ts';
+import {
+  copyOn,
+  homeName,
+  homeNode,
+  isDown,
+  nodeName,
+  standingOf,
+} from '../../volumes/rules/copies.ts';
 import { isMovedAway } from '../../volumes/rules/holds.ts';
 import { usesOfTask, type VolumeUse } from '../../volumes/rules/mounts.ts';
 import { servicesWithMounts, slotUsesOf, volumeRow } from '../../volumes/rules/users.ts';
@@ -138,7 +145,7 @@ function volumeView(
 ): ClusterVolume {
   const row = volumeRow(view, name);
   const Copies = found
-    .filter(({ node }) => !isFormerHome(row, node))
+    .filter((each) => !isFormerHome(row, each))
     .map((each) => copyView(each, standing(row, each, users)))
     .toSorted((left, right) => (sortKey(left) < sortKey(right) ? -1 : 1));
   const counted = Copies.filter(({ State }) => row === undefined || State === 'home');
@@ -160,8 +167,12 @@ function volumeView(
 }
 
 /** True for a standby that last reported as the home. Its copy is the pair's. */
-function isFormerHome(row: VolumeRow | undefined, node: NodeRow): boolean {
-  return row?.home.standby?.nodeId === node.id && pairReportOf(node, row)?.isServing === true;
+function isFormerHome(row: VolumeRow | undefined, { node, copy }: FoundCopy): boolean {
+  if (row?.home.standby?.nodeId !== node.id) return false;
+  // A node without its engine still reports its pairs, but cannot renew its list of volumes.
+  const isOutdated =
+    isDown(node) && copy.record !== undefined && standingOf(row, copy) === 'diverged';
+  return isOutdated || pairReportOf(node, row)?.isServing === true;
 }
 
 function sortKey({ State, Node }: VolumeCopyInfo): string {

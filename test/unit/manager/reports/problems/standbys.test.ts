@@ -91,6 +91,9 @@ test('after a failover the old home is a standby that is behind, and no further 
   rig.reportPair('n2', { isServing: true, isConnected: false });
   expect(problems(rig)).toEqual(only(/^standby-behind.*n1 is down/));
   expect(viewOf(rig).Copies).toMatchObject([{ Node: 'n2', State: 'home' }]);
+  // Only its engine has failed, so it has released the pair.
+  rig.reportHost('n1', { pairs: [] });
+  expect(viewOf(rig).Copies).toMatchObject([{ Node: 'n2', State: 'home' }]);
 });
 
 test('a failover is announced once, even if the pair is in sync again', () => {
