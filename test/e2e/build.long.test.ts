@@ -200,6 +200,20 @@ test.for([
   expect(outputOf(await deploy(client))).toContain('shop is up to date');
 });
 
+test.for(['0', '1'])('ONBUILD steps prevent a skip, with DOCKER_BUILDKIT=%s', async (kit) => {
+  await write({
+    'onbuild/Dockerfile': 'FROM shop-base\nONBUILD COPY . /app/\n',
+    'app/Dockerfile': `FROM onbuild AS last\n# ${kit}\n`,
+  });
+  outputOf(await laptop.dockerOfEngine('build', '-t', 'onbuild', join(directory, 'onbuild')));
+  for (const head of ['one', 'two']) {
+    await write({ 'app/.git/HEAD': head });
+    const { stderr } = await deploy({ DOCKER_BUILDKIT: kit, PATH: `${noProgram.PATH}:/usr/bin` });
+    expect(stderr).toContain('cannot skip later builds of app');
+    expect(await inApp('cat', '/app/.git/HEAD')).toBe(head);
+  }
+});
+
 test("suggests shoal push for tags that only the client's engine has, and pushes them", async () => {
   const tags = ['one', 'two'].map((name) => `${bed.image.split('/')[0]}/${name}:1`);
   for (const tag of tags) outputOf(await laptop.dockerOfEngine('tag', 'app:1', tag));

@@ -95,11 +95,13 @@ export class ProjectImages implements Disposable {
       ]);
     const all = await buildImages(parts, needed, signal);
     for (const built of all.filter(({ recipe }) => due.includes(recipe))) {
+      const note = `cannot skip later builds of ${built.recipe.service}: a base image has ONBUILD steps`;
+      if (built.hasUnknownSteps) this.#say([printable(note)]);
       const after = await readInputs(parts, built.recipe, signal);
       if (after.unknown === undefined) this.#say([cloneAdvice(parts, built.recipe) ?? []].flat());
       for (const target of this.#targetsOf(built.recipe)) {
         // If files have changed during the build, no key describes the image.
-        if (after.hashes.at(-1) !== target.decision.inputs.hashes.at(-1))
+        if (built.hasUnknownSteps || after.hashes.at(-1) !== target.decision.inputs.hashes.at(-1))
           target.decision = { ...target.decision, inputs: { hashes: [] } };
         target.id = await this.#idOfEqual(target.tag, built, signal);
         if (target.id !== undefined) continue;

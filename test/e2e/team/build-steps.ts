@@ -66,7 +66,15 @@ class Team {
   async as(name: string, line: string, code = 0): Promise<string> {
     const { cluster } = this;
     const [{ engine }, first] = [this.laptops.get(name), cluster.bed.host(1)];
-    const command = ['env', '-C', cluster.path(name), 'sh', '-ec', `exec 2>&1; ${line}`];
+    const umask = name === 'bob' ? '002' : '022';
+    const command = [
+      'env',
+      '-C',
+      cluster.path(name),
+      'sh',
+      '-ec',
+      `exec 2>&1; umask ${umask}; ${line}`,
+    ];
     const env = {
       PATH: `${dirname(first.node.program)}:${process.env['PATH']}`,
       SHOAL_HOST: `tcp://${first.address}:2376`,

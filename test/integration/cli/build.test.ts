@@ -115,6 +115,10 @@ test('a stack token uploads its build and records the key, by which the next bui
   expect(sent('images')).toEqual(['the archive']);
   const [Key] = JSON.parse(sent('builds/find')[1]).Keys;
   expect(JSON.parse(sent('builds/record')[0])).toEqual({ Tag: 'shop-web', ID, Key });
+  write('app/Dockerfile', `FROM base@${ID}\n`);
+  write('bin/docker', '#!/bin/sh\necho "#5 [2/2] ONBUILD COPY . /app"');
+  expect(await build({})).toContain('cannot skip later builds of web');
+  expect(JSON.parse(sent('builds/record').at(-1))).toEqual({ Tag: 'shop-web', ID });
 });
 
 test('--build and --no-build exclude each other', async () => {

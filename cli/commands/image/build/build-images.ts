@@ -11,6 +11,7 @@ import { type BuildJob, runBuild } from './builders.ts';
 import { type EngineImage, findImage } from './engine.ts';
 import type { DockerHost } from './host.ts';
 import { isSameEngine, NodeBuild } from './node-builds.ts';
+import { TriggerWatch } from './trigger-watch.ts';
 
 const parallelBuilds = 4;
 const failureLines = 30;
@@ -33,6 +34,8 @@ export interface BuiltImage {
   readonly image: EngineImage;
   /** The engine that has it. */
   readonly engine: DaemonApi;
+  /** True if the build ran `ONBUILD` steps that may be from outside the project, whose inputs are unknown. */
+  readonly hasUnknownSteps: boolean;
 }
 
 /**
@@ -65,14 +68,17 @@ export async function buildImages(
     const job = { ...parts, ...settingsOf(parts, recipe, builders), engine, isLocal, tags: given };
     try {
       const onNode = isOnNode ? await NodeBuild.begin(engine, scratch, inner) : undefined;
+      const watch = new TriggerWatch();
       const output = (text: string): void => {
         progress.add(recipe, text);
         onNode?.read(text);
+        watch.read(text);
       };
       const isBuilt = await runBuild({ ...job, output }, inner);
       await onNode?.end(isBuilt, inner);
       const image = isBuilt ? await findImage(engine, given[0] ?? '', inner) : undefined;
-      if (image !== undefined) return { recipe, image, engine };
+      const hasUnknownSteps = watch.hasTriggers && outsideImages(recipe, recipes).length > 0;
+      if (image !== undefined) return { recipe, image, engine, hasUnknownSteps };
       throw new CliError(failureText(site, recipe, progress.lastLines(recipe)));
     } catch (error) {
       if (!(error instanceof CliError)) throw error;

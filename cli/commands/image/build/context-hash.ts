@@ -12,7 +12,7 @@ const maxContextBytes = 2 ** 31;
 const smallFileBytes = 2 ** 20;
 
 export interface ContextHash {
-  /** Covers names, contents, link targets, the executable bit and `grantedBits`. */
+  /** Covers names, contents, link targets, the executable bit, `grantedBits` and `chosenMode`. */
   readonly content: string;
   /** Covers which files and directories other users may not read. Empty if there are none. */
   readonly access: string;
@@ -33,15 +33,15 @@ export async function hashContext(
   const hashFile = async (path: string, size: number): Promise<string> =>
     size <= smallFileBytes ? disk.sha256(disk.read(path)) : await docker.hashFile(path);
   const [lines, closed] = [[] as string[], [] as string[]];
+  const umask = disk.umask();
   for (const { name, type, link, size, mode = 0 } of entries) {
     signal.throwIfAborted();
     const isFile = type === '0';
     const content = isFile ? await hashFile(`${directory}/${name}`, size) : link;
     const isProgram = isFile && (mode & 0o100) !== 0;
+    const modes = [isProgram, grantedBits(type, mode), chosenMode(type, mode, umask)];
     // macOS may list a name in its decomposed form.
-    lines.push(
-      JSON.stringify([name.normalize(), type, content, isProgram, grantedBits(type, mode)]),
-    );
+    lines.push(JSON.stringify([name.normalize(), type, content, modes]));
     const open = isFile && !isProgram ? 0o004 : 0o005;
     if (link === '' && (mode & open) !== open) closed.push(`${name.normalize()} ${mode & 0o055}`);
   }
@@ -52,6 +52,12 @@ export async function hashContext(
     access: closed.length === 0 ? '' : hash(closed),
     isUniform: [0, entries.filter(({ link }) => link === '').length].includes(closed.length),
   };
+}
+
+/** The permissions of an entry, unless they are those of a fresh clone. So `chmod` is a change, and a teammate's umask is not. */
+function chosenMode(type: TarEntry['type'], mode: number, umask: number): number | undefined {
+  const cloned = (type === '5' || (mode & 0o100) !== 0 ? 0o777 : 0o666) & ~umask;
+  return type === '2' || (mode & 0o777) === cloned ? undefined : mode & 0o777;
 }
 
 /** The mode bits that a usual clone lacks: write access for others, sticky and set-ID. A directory may inherit set-group-ID. */

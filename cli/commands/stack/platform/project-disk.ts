@@ -25,6 +25,8 @@ export const projectDisk: ProjectDisk = {
     ignored: gitFiles(path, ['--others', '--ignored', '--exclude-standard', '--directory']),
   }),
   origin: gitOrigin,
+  // Reading it with `process.umask()` is deprecated.
+  umask: () => Number.parseInt(outputOrNothing('/bin/sh', ['-c', 'umask']) ?? '022', 8),
   sha256: (bytes) => createHash('sha256').update(bytes).digest('hex'),
 };
 

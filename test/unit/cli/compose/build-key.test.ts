@@ -6,12 +6,13 @@ import { describe, expect, onTestFinished, test } from 'vitest';
 import { DaemonError } from '../../../../cli/commands/context.ts';
 import { BaseImages } from '../../../../cli/commands/image/build/base-images.ts';
 import { cloneAdvice, readInputs } from '../../../../cli/commands/image/build/build-inputs.ts';
+import { TriggerWatch } from '../../../../cli/commands/image/build/trigger-watch.ts';
 import { projectDisk as disk } from '../../../../cli/commands/stack/platform/project-disk.ts';
 import { readRecipes } from '../../../../cli/compose/build/recipes.ts';
 import { dockerHost } from '../../../../cli/platform/docker-host.ts';
 
 const { signal } = new AbortController();
-const files = `umask 022; mkdir -p more app/src app/logs app/.git; cd app; echo a >src/a; ln -s a src/link; pwd >.git/index
+const files = `mkdir -p more app/src app/logs app/.git; cd app; echo a >src/a; ln -s a src/link; pwd >.git/index
   printf 'logs\\n!**/*.keep' >.dockerignore; printf 'ARG B=base\\nFROM $B\\nCOPY --from=tool a b\\nCOPY src *.json /\\n' >Dockerfile`;
 
 /** Reads a new clone after running `sh` in its context. */
@@ -21,11 +22,16 @@ async function clone({
   stack = 'shop',
   moved = '',
   token = 'a',
+  umask = '022',
   ...keys
 } = {}) {
   const cwd = mkdtempSync(`${tmpdir()}/shoal-key-`);
   onTestFinished(() => rmSync(cwd, { recursive: true }));
-  execFileSync('sh', ['-ec', `${files}; printf %s "$0" >>Dockerfile; ${sh}`, line], { cwd });
+  execFileSync(
+    'sh',
+    ['-ec', `umask ${umask}; ${files}; printf %s "$0" >>Dockerfile; ${sh}`, line],
+    { cwd },
+  );
   const build = {
     context: `${cwd}/app`,
     additional_contexts: { more: `${cwd}/more` },
@@ -36,7 +42,8 @@ async function clone({
   const { recipes } = readRecipes(project, [{ service: 'web', tag: 'web', build }], disk);
   const find = async (image) =>
     image === 'gone' ? { failure: 'denied' } : { identity: `${image} ${image === moved}` };
-  const parts = { stack, disk, docker: dockerHost({}), recipes, bases: { find } };
+  const own = { ...disk, umask: () => Number.parseInt(umask, 8) };
+  const parts = { stack, disk: own, docker: dockerHost({}), recipes, bases: { find } };
   return {
     ...(await readInputs(parts, recipes[0], signal)),
     advice: () => cloneAdvice(parts, recipes[0]),
@@ -45,8 +52,8 @@ async function clone({
 
 describe("a build's key", () => {
   test.each([
-    { sh: 'touch -t 200101010000 src/a; chmod -R g+w .' },
-    { sh: 'chmod -R go= .' },
+    { sh: 'touch -t 200101010000 src/a', umask: '002' },
+    { umask: '077' },
     { sh: 'echo >logs/today' },
     { token: 'b' },
     { pull: true, cache_to: ['type=gha'] },
@@ -58,6 +65,10 @@ describe("a build's key", () => {
     { sh: 'echo b >src/a' },
     { sh: 'mv src/a src/b' },
     { sh: 'chmod +x src/a' },
+    { sh: 'chmod g+w src/a' },
+    { sh: 'chmod -R g+w .' },
+    { sh: 'chmod g-w src/a', umask: '002' },
+    { sh: 'chmod u-w src/a' },
     { sh: 'chmod 600 src/a' },
     { sh: 'chmod 666 src/a' },
     { sh: 'chmod 777 src' },
@@ -82,9 +93,7 @@ describe("a build's key", () => {
   });
 
   test('of unreadable files does not serve a clone that has repaired them', async () => {
-    expect((await clone()).hashes).not.toContain(
-      (await clone({ sh: 'chmod -R go= .' })).hashes.at(-1),
-    );
+    expect((await clone()).hashes).not.toContain((await clone({ umask: '077' })).hashes.at(-1));
   });
 
   test.each([
@@ -122,6 +131,18 @@ describe("a build's key", () => {
   ])('is known with %j', async (line) => {
     expect((await clone({ line })).hashes).toHaveLength(1);
   });
+});
+
+test.each([
+  ['# Executing 1 build trigger', true],
+  ['#5 [2/1] COPY . /app', true],
+  ['#5 [web  2/12] ONBUILD COPY . /app', true],
+  ['#5 [web  9/12] RUN echo [2/1] ONBUILD ', false],
+  ['Step 2/2 : ONBUILD COPY . /app', false],
+])('the output %j shows that an ONBUILD step ran: %s', (line, expected) => {
+  const watch = new TriggerWatch();
+  for (const character of `first\n${line}\nlast\n`) watch.read(character);
+  expect(watch.hasTriggers).toBe(expected);
 });
 
 describe('a base image', () => {
