@@ -42,6 +42,8 @@ export interface StreamTarget {
   readonly handler: string;
   /** The handler's parameters, at most `maxStreamRequestBytes`. */
   readonly request: Uint8Array;
+  /** For a manager's long job, which may starve its node: the stream outlasts a silence while the node is not down. */
+  readonly isPatient?: boolean;
 }
 
 /** Opens streams to nodes. */

@@ -26,8 +26,9 @@ export async function acceptedStream(
   connection: NodeConnection,
   clock: Clock,
   signal: AbortSignal,
+  isPeerUp?: () => boolean,
 ): Promise<ByteStream> {
-  const stream = new FramedStream(connection, clock, signal);
+  const stream = new FramedStream(connection, clock, signal, isPeerUp);
   await stream.accepted();
   return stream;
 }

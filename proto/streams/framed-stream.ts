@@ -41,8 +41,14 @@ export class FramedStream implements ByteStream {
   /**
    * @param clock times the pings. Without it neither end may expect any, and the connection must notice a lost peer itself.
    * @param signal closes the stream with its reason
+   * @param isPeerUp while it returns true, the other end may be silent for `limits.nodeGraceMs`
    */
-  constructor(connection: NodeConnection, clock: Clock | undefined, signal: AbortSignal) {
+  constructor(
+    connection: NodeConnection,
+    clock: Clock | undefined,
+    signal: AbortSignal,
+    isPeerUp?: () => boolean,
+  ) {
     this.#connection = connection;
     const onAbort = (): void => {
       this.close(signal.reason);
@@ -50,7 +56,7 @@ export class FramedStream implements ByteStream {
     signal.addEventListener('abort', onAbort, { once: true });
     const loops = [this.#receive()];
     if (clock === undefined) this.#grantCredit();
-    else loops.push(this.#keepAlive(clock));
+    else loops.push(this.#keepAlive(clock, isPeerUp));
     void Promise.race(loops).catch((error: unknown) => {
       signal.removeEventListener('abort', onAbort);
       this.#stop(error);
@@ -145,8 +151,11 @@ export class FramedStream implements ByteStream {
   }
 
   /** Counts ticks and not time, so that a pause of this process is not blamed on the other end. */
-  async #keepAlive(clock: Clock): Promise<never> {
-    for (; this.#silentMs < limits.streamSilenceMs; this.#silentMs += limits.streamPingMs) {
+  async #keepAlive(clock: Clock, isPeerUp: (() => boolean) | undefined): Promise<never> {
+    const mayWait = (): boolean =>
+      this.#silentMs < limits.streamSilenceMs ||
+      (this.#silentMs < limits.nodeGraceMs && isPeerUp?.() === true);
+    for (; mayWait(); this.#silentMs += limits.streamPingMs) {
       this.#grantCredit();
       await clock.sleep(limits.streamPingMs, this.#disconnected.signal);
     }

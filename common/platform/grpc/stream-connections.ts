@@ -93,8 +93,8 @@ class SocketConnection implements NodeConnection {
 
   constructor(socket: TLSSocket) {
     this.#socket = socket;
-    // Both ends of a stream send pings, so an idle connection has lost them both.
-    socket.setTimeout(2 * limits.streamSilenceMs, () => socket.destroy());
+    // Both ends of a stream send pings, so an idle connection has lost them both. A stall of this process counts too.
+    socket.setTimeout(2 * limits.nodeGraceMs, () => socket.destroy());
     socket.on('error', () => undefined);
     socket.on('readable', () => {
       this.#readable.notify();

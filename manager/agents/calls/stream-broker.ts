@@ -15,6 +15,7 @@ import { awaitWithin, withDeadline } from '../../../common/run/deadline.ts';
 import { acceptedStream, connectWithHello } from '../../../proto/streams/connect.ts';
 import { FramedStream } from '../../../proto/streams/framed-stream.ts';
 import { closeFrame, FrameReader, FrameType } from '../../../proto/streams/frames.ts';
+import { NodeState } from '../../../proto/gen/objects.ts';
 import { NodeRole } from '../../../proto/gen/specs.ts';
 import {
   decodeStreamHello,
@@ -60,9 +61,21 @@ export class StreamBroker implements StreamOpener {
   }
 
   async openStream(target: StreamTarget, signal: AbortSignal): Promise<ByteStream> {
+    const { view, calls, clock } = this.#parts;
+    const nodeId: NodeId = asId(target.nodeId);
+    const relay = calls.otherManagerOf(nodeId);
+    // A node that has changed its manager has lost the stream.
+    const isNodeUp = (): boolean =>
+      (view().node(nodeId)?.status.state ?? NodeState.nodeDown) !== NodeState.nodeDown &&
+      calls.otherManagerOf(nodeId) === relay;
     const caller = { nodeId: this.#parts.nodeId, isManager: true };
     const connection = await this.#connect({ ...target, caller }, signal);
-    return await acceptedStream(connection, this.#parts.clock, signal);
+    return await acceptedStream(
+      connection,
+      clock,
+      signal,
+      target.isPatient === true ? isNodeUp : undefined,
+    );
   }
 
   /** See `ConnectionServer`. */

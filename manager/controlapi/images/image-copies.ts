@@ -138,7 +138,12 @@ export async function sendArchive(
   { nodeId, imageId, archive }: Archive,
   signal: AbortSignal,
 ): Promise<void> {
-  const target = { nodeId, handler: imageStreams.receive, request: encodeUtf8(imageId) };
+  const target = {
+    nodeId,
+    handler: imageStreams.receive,
+    request: encodeUtf8(imageId),
+    isPatient: true,
+  };
   using stream = await streams.openStream(target, signal);
   try {
     for await (const chunk of archive) await stream.write(chunk);

@@ -158,7 +158,7 @@ export class NodeBackupClient {
 
   #open(job: BackupJob['job'], signal: AbortSignal): Promise<ByteStream> {
     const request = encodeBackupJob({ repository: this.#repository, job });
-    const target = { nodeId: this.#nodeId, handler: backupStream, request };
+    const target = { nodeId: this.#nodeId, handler: backupStream, request, isPatient: true };
     return this.#streams.openStream(target, signal);
   }
 }
