@@ -3,6 +3,7 @@ import { connect } from 'node:net';
 
 import type { TaskSockets } from '../ports/task-sockets.ts';
 import { parseListeners } from '../pure/listeners.ts';
+import { readKernelFile } from './host-gauges.ts';
 
 const connectMs = 1000;
 
@@ -10,7 +11,16 @@ export const taskSockets: TaskSockets = {
   async listeners(pid) {
     const read = (name: string): Promise<string> =>
       readFile(`/proc/${pid}/net/${name}`, 'latin1').catch(() => '');
-    return parseListeners((await read('tcp')) + (await read('tcp6')));
+    // Each read takes milliseconds, because the kernel walks the connection table of the whole host.
+    const hasIpv6 = !readKernelFile(`/proc/${pid}/net/sockstat6`).startsWith('TCP6: inuse 0\n');
+    return parseListeners((await read('tcp')) + (hasIpv6 ? await read('tcp6') : ''));
+  },
+
+  activity(pid) {
+    const text = ['snmp', 'sockstat', 'sockstat6']
+      .map((name) => readKernelFile(`/proc/${pid}/net/${name}`))
+      .join('');
+    return text.match(/^(?:Tcp: \d.*|TCP6?: inuse \d+)/gm)?.join() ?? '';
   },
 
   accepts(host, port) {

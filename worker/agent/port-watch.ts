@@ -12,6 +12,8 @@ const roundMs = 5000;
 const checkPauseMs = 100;
 /** How long a fault must last to be a warning. */
 const lastingMs = 15_000;
+/** How long the listeners of a sound task without TCP activity are reused. It may have replaced one with another. */
+const quietMs = 60_000;
 
 export interface PortWatchParts {
   readonly clock: Clock;
@@ -20,12 +22,19 @@ export interface PortWatchParts {
     readonly endpoints: ReadonlyMap<string, EndpointSet>;
   };
   readonly inspect: (taskId: string, signal: AbortSignal) => Promise<ContainerView | undefined>;
-  readonly sockets: Pick<TaskSockets, 'listeners'>;
+  readonly sockets: Pick<TaskSockets, 'listeners' | 'activity'>;
+}
+
+interface Reading {
+  readonly all: readonly Listener[];
+  readonly activity: string;
+  readonly atMs: number;
 }
 
 /** The last check of one task. */
 interface Check {
   readonly pid: number;
+  readonly reading: Reading;
   /** False while the container has shown no listener, as under gVisor. */
   readonly isVisible: boolean;
   readonly queued: number;
@@ -80,9 +89,10 @@ export class PortWatch {
       return;
     }
     const { pid, isPaused = false } = container;
-    const all = await this.#parts.sockets.listeners(pid);
     const last = this.#checks.get(taskId);
     const before = last?.pid === pid ? last : undefined;
+    const reading = await this.#read(pid, before);
+    const { all } = reading;
     const ports = this.#portsOf(taskId);
     const open = all.filter(({ scope, port }) => ports.includes(port) && scope !== 'loopback');
     const queued = open.reduce((sum, one) => sum + one.queued, 0);
@@ -98,7 +108,16 @@ export class PortWatch {
     const warning = isLasting
       ? `task ${serviceName}${slot > 0 ? `.${slot}` : ''} ${fault}`
       : undefined;
-    this.#checks.set(taskId, { pid, isVisible, queued, fault, sinceMs, warning });
+    this.#checks.set(taskId, { pid, reading, isVisible, queued, fault, sinceMs, warning });
+  }
+
+  async #read(pid: number, before: Check | undefined): Promise<Reading> {
+    const { clock, sockets } = this.#parts;
+    const activity = sockets.activity?.(pid) ?? '';
+    const atMs = clock.nowMs();
+    const last = before?.fault === '' && before.queued === 0 ? before.reading : undefined;
+    if (activity !== '' && last?.activity === activity && atMs - last.atMs < quietMs) return last;
+    return { all: await sockets.listeners(pid), activity, atMs };
   }
 
   /** The container's TCP ports that get clients from outside. A task that starts or stops has none. */

@@ -11,7 +11,11 @@ const listen = (local: string, queued = 0) =>
 const queues = (...lengths: number[]) => lengths.map((length) => listen('00000000:1F40', length));
 
 /** Returns the warnings after 28 s, in which the checks see the socket tables `outputs`, and then the last one again. */
-async function warningsAfter(outputs: string[]): Promise<readonly string[]> {
+async function warningsAfter(
+  outputs: string[],
+  activity = () => '',
+  afterMs = 28_000,
+): Promise<readonly string[]> {
   const clock = new VirtualClock();
   const next = () => (outputs.length > 1 ? outputs.shift() : outputs[0]);
   const set = newEndpointSet({
@@ -23,7 +27,7 @@ async function warningsAfter(outputs: string[]): Promise<readonly string[]> {
     clock,
     state: () => ({ assignments: new Map([['t', task]]), endpoints: new Map([['s', set]]) }),
     inspect: async () => ({ state: 'running', pid: 7 }),
-    sockets: { listeners: async () => parseListeners(listen('0B00007F:0004') + next()) },
+    sockets: { activity, listeners: async () => parseListeners(listen('0B00007F:0004') + next()) },
   });
   const stop = new AbortController();
   const running = watch.run(stop.signal).catch(() => undefined);
@@ -31,7 +35,7 @@ async function warningsAfter(outputs: string[]): Promise<readonly string[]> {
     stop.abort();
     await running;
   });
-  await clock.advance(28_000);
+  await clock.advance(afterMs);
   return watch.warnings;
 }
 
@@ -53,4 +57,12 @@ test.each([
   ['shows no sockets', ['']],
 ])('a task that %s is none', async (_name, outputs) => {
   expect(await warningsAfter(outputs)).toEqual([]);
+});
+
+test('the sockets of a sound task are read again after TCP activity, or after a minute', async () => {
+  const moving = () => [...queues(0), listen('00000000:1F41')];
+  let segments = 0;
+  expect(await warningsAfter(moving(), () => String((segments += 1)))).toHaveLength(1);
+  expect(await warningsAfter(moving(), () => 'none')).toEqual([]);
+  expect(await warningsAfter(moving(), () => 'none', 80_000)).toHaveLength(1);
 });
