@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { Disk } from '../../common/ports/disk.ts';
 import type { Log } from '../../common/ports/log.ts';
 import { isShoalError, ShoalError } from '../../common/pure/errors.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import {
   type DiskSpace,
   shortageText,
@@ -52,7 +53,7 @@ export class DiskWatch {
   /** Polls the free space periodically. @throws the signal's reason once `signal` aborts */
   async run(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#parts.clock.sleep(diskLookMs, signal);
+      await this.#parts.clock.sleep(pollDelayMs(this.#parts.clock, diskLookMs), signal);
       await this.poll();
     }
   }

@@ -2,6 +2,7 @@ import { isDeepStrictEqual } from 'node:util';
 
 import type { Clock } from '../../common/ports/clock.ts';
 import { parseIpv4 } from '../../common/pure/ipv4.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import type { HostNetwork, NodeDescription } from '../../proto/gen/objects.ts';
 import type { HostNetworks } from '../../worker/network/subnet-guard.ts';
 import type { PersistedIdentity } from '../identity/persisted-identity.ts';
@@ -57,7 +58,7 @@ export class HostWatch implements HostNetworks {
    */
   async run(changed: () => void, signal: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#parts.clock.sleep(hostNetworksPollMs, signal);
+      await this.#parts.clock.sleep(pollDelayMs(this.#parts.clock, hostNetworksPollMs), signal);
       if (!isDeepStrictEqual(this.#current(), this.#described)) changed();
     }
   }

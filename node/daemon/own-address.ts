@@ -4,6 +4,7 @@ import type { RpcChannel, RpcDialer } from '../../common/ports/rpc.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { limits } from '../../common/pure/limits.ts';
 import { nodeAddress } from '../../common/pure/node-address.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { TaskGroup } from '../../common/run/task-group.ts';
 import type { SessionMessage } from '../../proto/gen/dispatcher.ts';
 import { newMoveRequest } from '../../proto/gen/managers.ts';
@@ -105,7 +106,7 @@ export class OwnAddress implements AddressTracker {
 
   async #keepPolling(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#parts.clock.sleep(addressPollMs, signal);
+      await this.#parts.clock.sleep(pollDelayMs(this.#parts.clock, addressPollMs), signal);
       await this.poll();
     }
   }
@@ -115,7 +116,8 @@ export class OwnAddress implements AddressTracker {
     for (;;) {
       // A node with a session learns the cluster's record from it, and rarely has a change to
       // report.
-      const waitMs = this.#recorded === undefined ? addressHearMs : addressLookMs;
+      const waitMs =
+        this.#recorded === undefined ? addressHearMs : pollDelayMs(clock, addressLookMs);
       await clock.sleep(waitMs, signal);
       if (!this.#isKnown) await this.#report(signal);
     }

@@ -1,4 +1,5 @@
 import type { Clock } from '../../common/ports/clock.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { noWarnings, stepWarnings, type ReportedWarnings } from '../lifecycle/reported-warnings.ts';
 
 const warningsPollMs = 3000;
@@ -21,7 +22,7 @@ export class WarningWatch {
   /** @throws the signal's reason once `signal` aborts */
   async run(changed: () => void, signal: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#clock.sleep(warningsPollMs, signal);
+      await this.#clock.sleep(pollDelayMs(this.#clock, warningsPollMs), signal);
       const before = this.reported;
       this.#state = stepWarnings(this.#state, this.#current(), this.#clock.nowMs());
       if (this.reported !== before) changed();

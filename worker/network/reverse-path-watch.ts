@@ -3,6 +3,7 @@ import type { Commands } from '../../common/ports/commands.ts';
 import { encryptedTunnelDevice, tunnelDevice } from '../../common/pure/data-plane.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import { needsKernelState, type NodePlan } from '../dataplane/kernel/node-plan.ts';
 import { wireGuardDevice } from '../dataplane/kernel/wireguard-plan.ts';
@@ -48,7 +49,7 @@ export async function keepReversePathLoose(
       }
       await clock.sleep(repairGapMs, signal);
     }
-    const deadline = { clock, durationMs: networkRulesCheckMs, signal };
+    const deadline = { clock, durationMs: pollDelayMs(clock, networkRulesCheckMs), signal };
     await withDeadline(deadline, (inner) => written.wait(inner));
   }
 }

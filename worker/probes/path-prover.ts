@@ -1,5 +1,6 @@
 import type { Clock } from '../../common/ports/clock.ts';
 import { withDeadline } from '../../common/run/deadline.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { Wakeup } from '../../common/run/wakeup.ts';
 import type { PathEcho } from '../../proto/gen/node.ts';
 import { encodeEcho, type PacketSize } from '../dataplane/liveness/path-echo.ts';
@@ -98,7 +99,7 @@ export class PathProver {
       while (!signal.aborted) {
         if (this.#paths.size === 0) await this.#woken.wait(signal);
         else {
-          const durationMs = Math.max(burstPauseMs, this.#step() - clock.nowMs());
+          const durationMs = Math.max(burstPauseMs, Math.ceil(this.#step() - clock.nowMs()));
           await withDeadline({ clock, durationMs, signal }, (inner) => this.#woken.wait(inner));
         }
       }
@@ -118,7 +119,7 @@ export class PathProver {
   }
 
   #startRound(nowMs: number): void {
-    this.#roundAtMs = nowMs + roundMs;
+    this.#roundAtMs = nowMs + pollDelayMs(this.#parts.clock, roundMs);
     const hasFailed = ({ nodeId }: Path): boolean => isFault(this.#parts.resultOf(nodeId));
     const idle = [...this.#paths.values()]
       .filter(({ trial }) => trial === undefined)
@@ -136,9 +137,9 @@ export class PathProver {
     const { sizes, waitMs } = trial.attempt(this.#neededBytes(path));
     path.atMs = nowMs + waitMs;
     path.endProbe?.();
-    path.endProbe = this.#parts.probe(nodeId, () => {
-      trial.noteKernel();
-    });
+    path.endProbe = trial.isRoutine
+      ? undefined
+      : this.#parts.probe(nodeId, () => trial.noteKernel());
     for (const bytes of sizes) this.#send(nodeId, bytes, false);
   }
 

@@ -5,6 +5,7 @@ import type {
   MemoryReading,
 } from '../../common/ports/host-memory.ts';
 import type { Log } from '../../common/ports/log.ts';
+import { pollDelayMs } from '../../common/run/poll-delay.ts';
 import { newMemoryPressure, type MemoryPressure } from '../../proto/gen/objects.ts';
 import { TaskGauges, type TaskGaugesParts } from './task-gauges.ts';
 
@@ -57,7 +58,7 @@ export class MemoryWatch implements MemoryKills {
         await this.#findLargest(signal);
       }
       this.#publish();
-      await clock.sleep(sampleMs, signal);
+      await clock.sleep(pollDelayMs(clock, sampleMs), signal);
     }
   }
 

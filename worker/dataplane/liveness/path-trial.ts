@@ -46,7 +46,12 @@ export class PathTrial {
       .filter((bytes) => bytes > this.#largestBytes && bytes < fullBytes);
     const waitMs = this.#before ? pauseMs : (firstPausesMs[this.#attempts] ?? pauseMs);
     this.#attempts += 1;
-    return { sizes: [fullBytes, ...between, 0], waitMs };
+    return { sizes: this.isRoutine ? [fullBytes] : [fullBytes, ...between, 0], waitMs };
+  }
+
+  /** True during the first attempt on a working path. Smaller echoes and probes only explain a failure, so it needs none. */
+  get isRoutine(): boolean {
+    return this.#attempts === 1 && this.#before?.kind === 'proven';
   }
 
   /** Takes an echo below full size. */

@@ -124,7 +124,10 @@ export class PeerDetector {
 
   /** Takes the outcome of a probe. A late response to an earlier probe counts too. */
   note(nodeId: string, outcome: ProbeOutcome): void {
-    if (this.#targets.has(nodeId) && this.#outcomes.get(nodeId) !== 'answered')
+    const isSound = this.#targets.get(nodeId)?.misses === 0 && this.stateOf(nodeId) === 'answering';
+    // Such an answer changes nothing, so it needs no tick.
+    if (isSound && outcome === 'answered') this.#outcomes.delete(nodeId);
+    else if (this.#targets.has(nodeId) && this.#outcomes.get(nodeId) !== 'answered')
       this.#outcomes.set(nodeId, outcome);
   }
 

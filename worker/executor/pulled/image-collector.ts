@@ -5,6 +5,7 @@ import type { RpcChannel } from '../../../common/ports/rpc.ts';
 import { diskMarginPercent, diskThresholdOf } from '../../../common/pure/disk-threshold.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { imageUseTest } from '../../../common/pure/image-use.ts';
+import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import { newImageList, newNamedImage } from '../../../proto/gen/images.ts';
 import { imageDirectoryClient } from '../../../proto/rpc/images.ts';
 import type { PulledImages } from './pulled-images.ts';
@@ -54,7 +55,7 @@ export class ImageCollector {
   /** @throws the signal's reason once `signal` aborts */
   async run(signal: AbortSignal): Promise<void> {
     for (;;) {
-      await this.#parts.clock.sleep(diskPollMs, signal);
+      await this.#parts.clock.sleep(pollDelayMs(this.#parts.clock, diskPollMs), signal);
       await this.#logFailure('cannot check the disk of the images', signal, () =>
         this.#poll(signal),
       );

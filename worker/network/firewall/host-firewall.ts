@@ -3,6 +3,7 @@ import type { Commands } from '../../../common/ports/commands.ts';
 import type { Log } from '../../../common/ports/log.ts';
 import { isShoalError } from '../../../common/pure/errors.ts';
 import { withDeadline } from '../../../common/run/deadline.ts';
+import { pollDelayMs } from '../../../common/run/poll-delay.ts';
 import { Wakeup } from '../../../common/run/wakeup.ts';
 import type { Openings } from '../../dataplane/firewall/openings.ts';
 import { isUfwActive, ufwLines } from '../../dataplane/firewall/ufw.ts';
@@ -86,7 +87,7 @@ export class HostFirewall {
   async run(signal: AbortSignal): Promise<void> {
     const { clock, files } = this.#parts;
     while (!signal.aborted) {
-      const deadline = { clock, durationMs: networkRulesCheckMs, signal };
+      const deadline = { clock, durationMs: pollDelayMs(clock, networkRulesCheckMs), signal };
       await withDeadline(deadline, (inner) => this.#changed.wait(inner));
       const openings = this.#parts.openings();
       if (openings === undefined) continue;
