@@ -99,7 +99,7 @@ async function bundleYaml(file: string): Promise<RolldownOutput> {
  * Bundles a program, with a file for each part that it imports on demand. Those names hold a hash,
  * so a running process never loads a part of another version. Not minified, for stack traces.
  */
-async function bundleProgram(entry: string, directory: string): Promise<RolldownOutput> {
+export async function bundleProgram(entry: string, directory: string): Promise<RolldownOutput> {
   return await build({
     cwd: root,
     input: entry,

@@ -42,6 +42,7 @@ type Scheme = (typeof schemes)[number];
 
 interface Round {
   readonly cpuMicros: number;
+  readonly requests: number;
   readonly p99Ms: number;
   readonly perSecond: number;
 }
@@ -70,6 +71,8 @@ it.each(schemes)(
       return `${scheme} ${one.name}: CPU ${cpu}, p99 ${p99}, ${median(of(one, 'perSecond')).toFixed(0)}/s`;
     });
     console.log(lines.join('\n'));
+    const served = of(shoal, 'requests').reduce((sum, count) => sum + count);
+    await expect.poll(shoal.reported, { timeout: 5_000 }).toBeGreaterThanOrEqual(served);
     expect(ratio(haproxy, shoal, 'cpuMicros')).toBeGreaterThan(ratioMin);
     expect(ratio(traefik, shoal, 'cpuMicros')).toBeGreaterThan(isFull ? 1 : 0.5);
   },
@@ -120,8 +123,10 @@ async function measure(subject: HttpSubject, scheme: Scheme): Promise<Round> {
   const spent = (await cpuMicros(subject.pid)) - before;
   expect(report).not.toMatch(/Non-2xx|Socket errors/);
   const [, p99, unit] = /99%\s+([\d.]+)(us|ms|s)/.exec(report) ?? [];
+  const requests = Number(/(\d+) requests in/.exec(report)?.[1]);
   return {
-    cpuMicros: spent / Number(/(\d+) requests in/.exec(report)?.[1]),
+    cpuMicros: spent / requests,
+    requests,
     p99Ms: Number(p99) * (unit === 'us' ? 0.001 : unit === 's' ? 1000 : 1),
     perSecond: Number(/Requests\/sec:\s+([\d.]+)/.exec(report)?.[1]),
   };

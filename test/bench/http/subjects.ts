@@ -3,7 +3,11 @@ import { spawn } from 'node:child_process';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { limits } from '../../../common/pure/limits.ts';
+import { bundleProgram } from '../../../deploy/bundle/bundle.ts';
 import { newProxyHttp, type ProxyCertificate } from '../../../proto/gen/node.ts';
+import type { ProxyClient } from '../../../worker/proxy/client.ts';
 import { startProxyDaemon } from '../../lib/worker/proxy-daemon.ts';
 import { routeTo } from '../../lib/worker/proxy-routes.ts';
 import { freePort } from '../../lib/sockets.ts';
@@ -11,6 +15,11 @@ import { started, type Subject } from '../proxy/subjects.ts';
 
 export interface HttpSubject extends Subject {
   readonly tlsPort: number;
+}
+
+interface ShoalSubject extends HttpSubject {
+  /** The requests in the traffic reports so far. */
+  readonly reported: () => number;
 }
 
 const never = new AbortController().signal;
@@ -38,11 +47,16 @@ export async function startBackend(): Promise<Subject> {
   return await run('haproxy', port, ['-db', '-f', 'haproxy.cfg'], { 'haproxy.cfg': config });
 }
 
+/** Starts the proxy as the package has it, with the daemon's client, which collects the traffic reports. */
 export async function startShoal(
   backendPort: number,
   certificate: ProxyCertificate,
-): Promise<HttpSubject> {
-  const daemon = await startProxyDaemon();
+): Promise<ShoalSubject> {
+  const root = await mkdtemp(join(tmpdir(), 'shoal-bench-'));
+  await writeFile(join(root, 'package.json'), '{ "type": "module" }');
+  await bundleProgram('worker/proxy/process/main.ts', root);
+  const entry = join(root, 'worker/proxy/process/main.js');
+  const daemon = await startProxyDaemon(join(root, 'proxy'), entry);
   const [port, tlsPort] = await Promise.all([freePort(), freePort()]);
   const group = { port: backendPort, backends: [{ taskId: 'task', address: '127.0.0.1' }] };
   // The second route only opens the HTTPS port. The first has no TLS, so that plain requests are not redirected.
@@ -58,13 +72,37 @@ export async function startShoal(
   );
   await daemon.client.setCertificates({ certificates: [certificate], challenges: [] }, never);
   const { pid } = daemon.client.status();
+  const life = new AbortController();
+  let reported = 0;
+  const collecting = collectReports(daemon.client, life.signal, (count) => (reported += count));
   return {
     name: 'shoal',
     pid,
     port,
     tlsPort,
-    [Symbol.asyncDispose]: () => daemon[Symbol.asyncDispose](),
+    reported: () => reported,
+    [Symbol.asyncDispose]: async () => {
+      life.abort();
+      await collecting.finally(() => daemon[Symbol.asyncDispose]());
+    },
   };
+}
+
+/** Takes reports at the pace of the agent's `trafficReporter`. */
+async function collectReports(
+  client: ProxyClient,
+  signal: AbortSignal,
+  count: (requests: number) => void,
+): Promise<void> {
+  try {
+    for (let isFirst = true; ; isFirst = false) {
+      const { versions, more } = await client.nextTraffic(isFirst, signal);
+      for (const { requests } of versions) count(requests);
+      if (more) await sleep(limits.trafficReportMs, undefined, { signal });
+    }
+  } catch (error) {
+    if (!signal.aborted) throw error;
+  }
 }
 
 export async function startHaproxy(

@@ -24,10 +24,11 @@ export interface ProxyDaemon extends AsyncDisposable {
  * Starts a real proxy process and the daemon's client for it. Disposing stops the proxy and removes
  * its directory.
  * @param directory the proxy's directory; a new temporary one by default
+ * @param entry the proxy's program; the sources by default
  */
-export async function startProxyDaemon(directory?: string): Promise<ProxyDaemon> {
+export async function startProxyDaemon(directory?: string, entry?: string): Promise<ProxyDaemon> {
   const root = directory ?? join(await mkdtemp(join(tmpdir(), 'shoal-proxy-')), 'proxy');
-  const spawner = new ProxyProcess(root, 'test');
+  const spawner = new ProxyProcess(root, 'test', entry);
   const log = new KeptLog();
   const client = new ProxyClient({
     net: new NodeNet(),

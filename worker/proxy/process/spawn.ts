@@ -31,11 +31,13 @@ const compileMs = 3_000;
 export class ProxyProcess implements ProxySpawner {
   readonly files: ProxyFiles;
   readonly #build: string;
+  readonly #entry: string;
 
   /** @param directory `<data root>/proxy`. */
-  constructor(directory: string, build: string) {
+  constructor(directory: string, build: string, entry: string = entryPath()) {
     this.files = proxyFiles(directory);
     this.#build = build;
+    this.#entry = entry;
   }
 
   /**
@@ -75,7 +77,7 @@ export class ProxyProcess implements ProxySpawner {
     const { directory } = this.files;
     return startProgram(
       process.execPath,
-      [...nodeFlags, entryPath(), directory, this.#build, ...flags],
+      [...nodeFlags, this.#entry, directory, this.#build, ...flags],
       {
         ...options,
         // The proxy inherits neither the daemon's working directory nor its environment.
