@@ -9,6 +9,7 @@ export function memoryHttpPlatform(accessLog: string[] = []): HttpPlatform {
       fingerprint: (text) => text,
       verify: (password, stored) => Promise.resolve(password === stored),
     },
+    defer: (run) => queueMicrotask(run),
     listenTls: () => Promise.resolve({ close: () => undefined }),
     serveHttp2: (stream) => stream.destroy(),
     h2cPool: () => {

@@ -18,6 +18,7 @@ import { HeldRequests } from './held-requests.ts';
 import { HttpListeners, type HttpListenersParts } from './http-listeners.ts';
 import { Http1ClientConnection } from './http1-client-connection.ts';
 import { Http1Pool } from './http1-pool.ts';
+import { BatchedStream, IoBatch } from './io-batch.ts';
 import type {
   ClientConnection,
   ConnectionHost,
@@ -46,6 +47,7 @@ export class HttpProxy implements ConnectionHost {
   readonly #parts: HttpProxyParts;
   readonly #listeners: HttpListeners;
   readonly #sweeper: Sweeper;
+  readonly #batch: IoBatch;
   readonly #connections = new Set<ClientConnection>();
   readonly #trafficChanged = new Wakeup();
   #http = newProxyHttp();
@@ -57,6 +59,7 @@ export class HttpProxy implements ConnectionHost {
     const sweeper = new Sweeper(clock, group);
     this.#parts = parts;
     this.#sweeper = sweeper;
+    this.#batch = new IoBatch(platform.defer);
     this.#listeners = new HttpListeners({
       ...parts,
       listen: (port, host) => this.#listen(port, host),
@@ -86,7 +89,7 @@ export class HttpProxy implements ConnectionHost {
         newPool: (target, protocol) =>
           protocol === 'h2c'
             ? platform.h2cPool(target, sweeper)
-            : new Http1Pool({ net, clock, latin1, sweeper }, target),
+            : new Http1Pool({ net, clock, latin1, sweeper, batch: this.#batch }, target),
         onIdle: parts.onTaskIdle,
       }),
       accessLog: new AccessLog(clock, (line) => {
@@ -158,7 +161,7 @@ export class HttpProxy implements ConnectionHost {
   }
 
   serveHttp1(stream: ByteStream, peer: Peer): ServedConnection {
-    return new Http1ClientConnection(this, stream, peer);
+    return new Http1ClientConnection(this, new BatchedStream(this.#batch, stream), peer);
   }
 
   #isServed(port: number): boolean {

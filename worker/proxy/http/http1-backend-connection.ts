@@ -1,4 +1,4 @@
-import type { ByteSink, ByteStream } from '../../../common/ports/net.ts';
+import type { ByteSink } from '../../../common/ports/net.ts';
 import {
   ChunkedBodyReader,
   PlainBodyReader,
@@ -11,6 +11,7 @@ import { LocalResponse } from '../../dataplane/http/local-response.ts';
 import type { RequestHead } from '../../dataplane/http/request-head.ts';
 import { parseResponseHead, type ParsedResponse } from '../../dataplane/http/response-head.ts';
 import type { Forward } from '../../dataplane/http/router.ts';
+import type { BatchedStream } from './io-batch.ts';
 import { MessageWriter } from './message-writer.ts';
 import type { Latin1 } from './latin1.ts';
 import type { Attempt, AttemptFailure, AttemptOwner } from './sides.ts';
@@ -35,7 +36,7 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
   /** When the pool last took the connection back. */
   pooledAtMs = 0;
   readonly #pool: ConnectionPool;
-  readonly #stream: ByteStream;
+  readonly #stream: BatchedStream;
   readonly #heads: HeadReader;
   readonly #writer: MessageWriter;
   readonly #idle = new IdleTime();
@@ -50,7 +51,7 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
   #isPaused = false;
   #isClosing = false;
 
-  constructor(pool: ConnectionPool, stream: ByteStream, latin1: Latin1) {
+  constructor(pool: ConnectionPool, stream: BatchedStream, latin1: Latin1) {
     this.#pool = pool;
     this.#stream = stream;
     this.#heads = new HeadReader(latin1.decode);
@@ -103,7 +104,7 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
   }
 
   flush(): boolean {
-    return this.#writer.flush();
+    return this.#writer.flush(this.#unsentBytes === 0 && this.#response === undefined);
   }
 
   pause(): void {
@@ -159,7 +160,6 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
   }
 
   drained(): void {
-    this.#writer.drained();
     this.#owner?.backendDrained();
   }
 
@@ -202,7 +202,7 @@ export class Http1BackendConnection implements Attempt, ByteSink, BodySink, Swep
     const isClean = isExact && this.#unsentBytes === 0;
     const hadOddBody = request !== undefined && hasOddBody(request);
     const isReusable =
-      this.#response?.keepsAlive === true && !hadOddBody && !this.#writer.isBlocked;
+      this.#response?.keepsAlive === true && !hadOddBody && !this.#stream.isBlocked;
     this.#owner = undefined;
     this.#request = undefined;
     this.#response = undefined;

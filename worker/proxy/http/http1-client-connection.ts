@@ -1,4 +1,4 @@
-import type { ByteSink, ByteStream } from '../../../common/ports/net.ts';
+import type { ByteSink } from '../../../common/ports/net.ts';
 import { concatBytes } from '../../../common/pure/bytes.ts';
 import {
   ChunkedBodyReader,
@@ -14,6 +14,7 @@ import { parseRequestHead, type RequestHead } from '../../dataplane/http/request
 import type { ResponseHead } from '../../dataplane/http/response-head.ts';
 import { openExchange, type Exchange } from './exchange.ts';
 import { answerLocally } from './local-answer.ts';
+import type { BatchedStream } from './io-batch.ts';
 import { MessageWriter } from './message-writer.ts';
 import type { ConnectionHost, ServedConnection } from './platform.ts';
 import type { ClientSide } from './sides.ts';
@@ -24,7 +25,7 @@ import { httpHeadMs, httpKeepAliveMs, httpStallMs } from '../limits.ts';
 export class Http1ClientConnection implements ServedConnection, ClientSide, ByteSink, BodySink {
   readonly peer: Peer;
   readonly #host: ConnectionHost;
-  readonly #stream: ByteStream;
+  readonly #stream: BatchedStream;
   readonly #heads: HeadReader;
   readonly #writer: MessageWriter;
   readonly #idle = new IdleTime();
@@ -45,7 +46,7 @@ export class Http1ClientConnection implements ServedConnection, ClientSide, Byte
   #isClosing = false;
 
   /** Takes ownership of `stream`, which must not have been started. */
-  constructor(host: ConnectionHost, stream: ByteStream, peer: Peer) {
+  constructor(host: ConnectionHost, stream: BatchedStream, peer: Peer) {
     this.peer = peer;
     this.#host = host;
     this.#stream = stream;
@@ -67,7 +68,7 @@ export class Http1ClientConnection implements ServedConnection, ClientSide, Byte
 
   idleMs(nowMs: number): number | undefined {
     const isIdle = this.#hasServed && this.#exchange === undefined && !this.#heads.hasBegun;
-    return isIdle && !this.#writer.isBlocked ? this.#idle.at(nowMs) : undefined;
+    return isIdle && !this.#stream.isBlocked ? this.#idle.at(nowMs) : undefined;
   }
 
   sweep(nowMs: number): void {
@@ -76,7 +77,7 @@ export class Http1ClientConnection implements ServedConnection, ClientSide, Byte
       return;
     }
     const idleMs = this.#idle.at(nowMs);
-    if (this.#isClosing || this.#writer.isBlocked) {
+    if (this.#isClosing || this.#stream.isBlocked) {
       if (idleMs >= httpStallMs) this.abort();
     } else if (this.#heads.hasBegun) {
       if (idleMs >= httpHeadMs) this.#refuse(refusal(408, 'the headers took too long'));
@@ -97,7 +98,6 @@ export class Http1ClientConnection implements ServedConnection, ClientSide, Byte
   }
 
   drained(): void {
-    this.#writer.drained();
     if (this.#exchange === undefined) this.#consume();
     else this.#exchange.clientDrained();
   }
@@ -145,7 +145,7 @@ export class Http1ClientConnection implements ServedConnection, ClientSide, Byte
 
   finish(trailers: string): void {
     this.#writer.end(trailers);
-    this.#writer.flush();
+    this.#writer.flush(true);
     this.#exchange = undefined;
     this.#request = undefined;
     this.#isBodyPaused = false;
@@ -186,7 +186,7 @@ export class Http1ClientConnection implements ServedConnection, ClientSide, Byte
 
   #canRead(): boolean {
     if (this.#isClosing) return false;
-    return this.#body !== undefined || (this.#exchange === undefined && !this.#writer.isBlocked);
+    return this.#body !== undefined || (this.#exchange === undefined && !this.#stream.isBlocked);
   }
 
   #read(input: Uint8Array): void {

@@ -2,6 +2,7 @@ import type { Clock } from '../../../common/ports/clock.ts';
 import type { Connecting, Net } from '../../../common/ports/net.ts';
 import type { ProxyBackend } from '../../../proto/gen/node.ts';
 import { Http1BackendConnection, type ConnectionPool } from './http1-backend-connection.ts';
+import { BatchedStream, type IoBatch } from './io-batch.ts';
 import type { Latin1 } from './latin1.ts';
 import type { Attempt, BackendPool, PoolOutcome } from './sides.ts';
 import type { Sweeper } from './sweeper.ts';
@@ -16,6 +17,7 @@ interface PoolParts {
   readonly clock: Clock;
   readonly latin1: Latin1;
   readonly sweeper: Sweeper;
+  readonly batch: IoBatch;
 }
 
 /** The keep-alive HTTP/1.1 connections to one task. The most recently used is taken first, so that spare ones time out. */
@@ -40,12 +42,13 @@ export class Http1Pool implements BackendPool, ConnectionPool {
   }
 
   connect(outcome: PoolOutcome): Connecting {
-    const { net, latin1, sweeper } = this.#parts;
+    const { net, latin1, sweeper, batch } = this.#parts;
     return net.connect(
       { kind: 'tcp', host: this.#target.address, port: this.#target.port },
       {
         connected: (stream) => {
-          const connection = new Http1BackendConnection(this, stream, latin1);
+          const batched = new BatchedStream(batch, stream);
+          const connection = new Http1BackendConnection(this, batched, latin1);
           sweeper.add(connection);
           outcome.connected(connection);
         },

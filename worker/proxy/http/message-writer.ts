@@ -1,23 +1,17 @@
-import type { ByteStream } from '../../../common/ports/net.ts';
+import type { BatchedStream } from './io-batch.ts';
 import type { Latin1 } from './latin1.ts';
 
 /** Writes HTTP/1.1 messages. It queues their parts, so that a head and a small body take one system call. */
 export class MessageWriter {
-  readonly #stream: ByteStream;
+  readonly #stream: BatchedStream;
   readonly #latin1: Latin1;
   #parts: (string | Uint8Array)[] | undefined;
   #length = 0;
   #isChunked = false;
-  #isBlocked = false;
 
-  constructor(stream: ByteStream, latin1: Latin1) {
+  constructor(stream: BatchedStream, latin1: Latin1) {
     this.#stream = stream;
     this.#latin1 = latin1;
-  }
-
-  /** True from a write that filled the stream's buffer until `drained`. */
-  get isBlocked(): boolean {
-    return this.#isBlocked;
   }
 
   /** @param isChunked whether the body that follows needs chunk framing. */
@@ -40,19 +34,15 @@ export class MessageWriter {
   }
 
   /** Writes the queued parts. Returns false while the stream is blocked. */
-  flush(): boolean {
+  flush(endsMessage = false): boolean {
     const parts = this.#parts;
-    if (parts === undefined) return !this.#isBlocked;
+    if (parts === undefined) return !this.#stream.isBlocked;
     const only = parts.length === 1 ? parts[0] : undefined;
     const bytes = typeof only === 'object' ? only : this.#latin1.join(parts, this.#length);
     this.#parts = undefined;
     this.#length = 0;
-    if (!this.#stream.write(bytes)) this.#isBlocked = true;
-    return !this.#isBlocked;
-  }
-
-  drained(): void {
-    this.#isBlocked = false;
+    this.#stream.write(bytes, endsMessage);
+    return !this.#stream.isBlocked;
   }
 
   #queue(part: string | Uint8Array): void {

@@ -36,6 +36,8 @@ export interface ConnectionHost {
 export interface HttpPlatform {
   readonly latin1: Latin1;
   readonly passwords: Passwords;
+  /** Calls `run` after the I/O events of this event-loop iteration. */
+  readonly defer: (run: () => void) => void;
   /** Listens for HTTPS and hands the connections to `host`. It fails like `Net.listen`. */
   listenTls(address: Address & { kind: 'tcp' }, host: ConnectionHost): Promise<BoundSocket>;
   /** Serves HTTP/2 on a stream that has not been started. */

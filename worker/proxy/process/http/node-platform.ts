@@ -21,6 +21,7 @@ import { listenTls } from './tls-listener.ts';
 export class NodeHttpPlatform implements HttpPlatform, Disposable {
   readonly latin1: Latin1 = latin1;
   readonly passwords: Passwords;
+  readonly defer: (run: () => void) => void = setImmediate;
   readonly #uploads = new HeldUploads();
   readonly #accessLog: AccessLogFile;
   readonly #log: Log;
