@@ -41,7 +41,16 @@ export function originOf(
   const forwarded = `for=${node};host="${authority}";proto=${proto}`;
   if (fields.forwarding === undefined || !trusted.has(address)) {
     const prefix = strippedPrefix === '' ? '' : `X-Forwarded-Prefix: ${strippedPrefix}\r\n`;
-    const lines = `X-Forwarded-For: ${address}\r\nX-Forwarded-Host: ${authority}\r\nX-Forwarded-Port: ${peer.port}\r\nX-Forwarded-Proto: ${proto}\r\nX-Real-IP: ${address}\r\nForwarded: ${forwarded}\r\n${prefix}`;
+    // `join` makes one flat string, which is cheaper to copy into each request than a concatenation.
+    const lines = [
+      `X-Forwarded-For: ${address}`,
+      `X-Forwarded-Host: ${authority}`,
+      `X-Forwarded-Port: ${peer.port}`,
+      `X-Forwarded-Proto: ${proto}`,
+      `X-Real-IP: ${address}`,
+      `Forwarded: ${forwarded}`,
+      prefix,
+    ].join('\r\n');
     return { address, isKnown: true, isSecure, fields: lines };
   }
   const values = new Map(fields.forwarding);
@@ -71,6 +80,24 @@ export function originOf(
     isSecure: saysHttps || claimedProto === 'https',
     fields: lines,
   };
+}
+
+/** Remembers the last origin of each connection, whose requests mostly have the same forwarding headers. */
+export class OriginCache {
+  readonly #last = new WeakMap<Peer, { authority: string; prefix: string; origin: Origin }>();
+
+  /** See `originOf`. */
+  of(request: RequestHead, peer: Peer, trusted: AddressRanges, prefix: string): Origin {
+    if (request.fields.forwarding !== undefined) return originOf(request, peer, trusted, prefix);
+    const last = this.#last.get(peer);
+    if (last?.authority === request.authority && last.prefix === prefix) return last.origin;
+    const origin = originOf(request, peer, trusted, prefix);
+    // The request's own string is a slice that would keep its whole head in memory.
+    const at = origin.fields.indexOf(request.authority);
+    const authority = origin.fields.slice(at, at + request.authority.length);
+    this.#last.set(peer, { authority, prefix, origin });
+    return origin;
+  }
 }
 
 /** True when the forwarding headers say that the first proxy got the request over HTTPS. Any client can send them. */

@@ -50,7 +50,10 @@ export class HeadReader {
         isComplete = isLineEmpty;
         isLineEmpty = true;
       } else if (isAfterCr || byte === 0) return refusal(400, 'NUL or bare CR in the headers');
-      else if (byte !== cr) isLineEmpty = false;
+      else if (byte !== cr) {
+        isLineEmpty = false;
+        while (used < end && (chunk[used] ?? 0) > cr) used += 1;
+      }
       isAfterCr = byte === cr;
     }
     this.#isLineEmpty = isLineEmpty;

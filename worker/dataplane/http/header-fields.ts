@@ -28,6 +28,20 @@ const fieldLines = /(?:[!#$%&'*+.^_`|~\w-]+:[^\0\r\n]*\r\n)*/y;
 /** CGI-style servers such as PHP read other punctuation in a name like a hyphen. */
 const forwardingName = /^(?:forwarded$|x[\W_]forwarded[\W_]|x[\W_]real[\W_]ip$)/;
 const plainName = /^[a-z\d-]+$/;
+const hopByHop = [
+  'content-length',
+  'connection',
+  'transfer-encoding',
+  'keep-alive',
+  'upgrade',
+  'te',
+  'http2-settings',
+  'proxy-connection',
+  'proxy-authorization',
+  'content_length',
+  'transfer_encoding',
+];
+const hopByHopByLength = Map.groupBy(hopByHop, (name) => name.length);
 const noOptions: readonly string[] = [];
 const keepAliveOption: readonly string[] = ['keep-alive'];
 
@@ -60,8 +74,8 @@ export function parseFields(
     if (count > limits.httpHeaderFields) return refusal(431, 'too many header fields');
     const colon = text.indexOf(':', at);
     const next = text.indexOf('\n', colon) + 1;
-    const name = text.slice(at, colon).toLowerCase();
-    if (isHopByHop(name) || (kind === 'request' && isSetByProxy(name))) {
+    const name = interpretedName(text, at, colon, kind);
+    if (name !== undefined) {
       const problem = interpret(fields, name, valueAt(text, colon + 1, next - 2), kind);
       if (problem !== undefined) return refusal(400, problem);
       fields.passed += text.slice(passedFrom, at);
@@ -89,28 +103,30 @@ export function fieldEntries(lines: string): [name: string, value: string][] {
   return entries;
 }
 
-function isHopByHop(name: string): boolean {
-  switch (name) {
-    case 'content-length':
-    case 'connection':
-    case 'transfer-encoding':
-    case 'keep-alive':
-    case 'upgrade':
-    case 'te':
-    case 'http2-settings':
-    case 'proxy-connection':
-    case 'proxy-authorization':
-    case 'content_length':
-    case 'transfer_encoding':
-      return true;
-    default:
-      return false;
-  }
+/** Returns the lower-case name of a field that is hop-by-hop or set by the proxy. It copies no other name, because most fields only pass through. */
+function interpretedName(
+  text: string,
+  start: number,
+  end: number,
+  kind: MessageKind,
+): string | undefined {
+  for (const name of hopByHopByLength.get(end - start) ?? noOptions)
+    if (hasAt(text, start, name)) return name;
+  if (kind === 'response') return undefined;
+  if (end - start === 4 && hasAt(text, start, 'host')) return 'host';
+  if (!hasAt(text, start, 'x') && !hasAt(text, start, 'f')) return undefined;
+  const name = text.slice(start, end).toLowerCase();
+  return forwardingName.test(name) ? name : undefined;
 }
 
-function isSetByProxy(name: string): boolean {
-  if (name === 'host') return true;
-  return (name.startsWith('x') || name.startsWith('f')) && forwardingName.test(name);
+/** True when `text` has `lowerCase` at `start`, in any case of its ASCII letters. */
+function hasAt(text: string, start: number, lowerCase: string): boolean {
+  for (let index = 0; index < lowerCase.length; index += 1) {
+    const code = text.charCodeAt(start + index);
+    const isUpper = code >= 0x41 && code <= 0x5a;
+    if ((isUpper ? code + 0x20 : code) !== lowerCase.charCodeAt(index)) return false;
+  }
+  return true;
 }
 
 /** Records one interpreted header in `fields`. Returns why the message must be refused, if it must. */

@@ -1,4 +1,4 @@
-const bareLf = /(?<!\r)\n/;
+const bareLf = /\n(?<!\r\n)/;
 
 /** Returns a message head with CRLF at the end of each line. A recipient may accept a bare LF there (RFC 9112, section 2.2). */
 export function withCrlf(head: string): string {

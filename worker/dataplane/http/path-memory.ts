@@ -90,6 +90,7 @@ export function outcomeOf({ method, target }: RequestHead, status: number): Outc
 
 /** Paths that differ only in their numbers and hexadecimal ids share a key. */
 function keyOf({ method, host, target }: RequestHead): number {
-  const shape = pathOf(target.slice(0, 128)).replaceAll(/[\da-f]*\d[\da-f]*/g, '0');
+  const path = pathOf(target.slice(0, 128));
+  const shape = /\d/.test(path) ? path.replaceAll(/[\da-f]*\d[\da-f]*/g, '0') : path;
   return mixName(mixName(mixName(0, method), host), shape);
 }

@@ -33,6 +33,7 @@ export class RouteTable {
   readonly unrouted: RequestCounts;
   /** Each host's routes, longest prefix first. */
   readonly #byHost = new Map<string, Route[]>();
+  readonly #tlsHosts = new Set<string>();
   readonly #backends = new Map<string, Backend>();
   readonly #counts = new Map<string, RequestCounts>();
   readonly #paths = new Map<string, PathMemory>();
@@ -42,6 +43,7 @@ export class RouteTable {
     const routes = configs.map((config) => this.#routeOf(config, previous)).toSorted(byPrecedence);
     for (const route of routes) {
       for (const host of route.config.hosts) {
+        if (route.config.tls) this.#tlsHosts.add(host);
         const known = this.#byHost.get(host);
         if (known === undefined) this.#byHost.set(host, [route]);
         else known.push(route);
@@ -74,10 +76,8 @@ export class RouteTable {
 
   /** True when a route with TLS matches `host`. */
   hasTls(host: string): boolean {
-    if (this.defaultFor(host)?.config.tls === true) return true;
-    return [host, wildcardOf(host)].some((name) =>
-      this.#byHost.get(name)?.some(({ config }) => config.tls),
-    );
+    if (this.#tlsHosts.has(host) || this.#tlsHosts.has(wildcardOf(host))) return true;
+    return this.defaultFor(host)?.config.tls === true;
   }
 
   backends(): Set<Backend> {

@@ -3,7 +3,7 @@ import { AddressRanges } from '../../../common/pure/address-ranges.ts';
 import type { ProxyCertificate, ProxyHttp } from '../../../proto/gen/node.ts';
 import type { Backend } from './backend.ts';
 import { CertificateTable } from './certificate-table.ts';
-import { claimsHttps, originOf, type Origin, type Peer } from './forwarded.ts';
+import { claimsHttps, OriginCache, type Origin, type Peer } from './forwarded.ts';
 import { LocalResponse, refusal } from './local-response.ts';
 import { Refusals } from './refusals.ts';
 import type { RequestHead } from './request-head.ts';
@@ -34,6 +34,7 @@ const unknownAuthority = 'unknown.invalid';
 export class Router {
   readonly certificates: CertificateTable = new CertificateTable();
   readonly refusals: Refusals;
+  readonly #origins = new OriginCache();
   #table = new RouteTable([]);
   #trusted = new AddressRanges([]);
   /** What follows the host in a redirect to HTTPS. */
@@ -84,7 +85,7 @@ export class Router {
       return answer(refusal(400, 'the path is ambiguous between two routes'));
     if (route === undefined) return answer(refusal(404, 'no route for this host and path'));
     const stripped = route.config.stripPath ? route.prefix : '';
-    const origin = originOf(request, peer, this.#trusted, stripped);
+    const origin = this.#origins.of(request, peer, this.#trusted, stripped);
     if (route.allowed !== undefined && !(origin.isKnown && route.allowed.has(origin.address)))
       return answer(this.refusals.refuse('allow'), route);
     const redirect = this.#redirect(route, request, origin.isSecure, peer);

@@ -413,7 +413,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
     if (outcome === undefined || backend === undefined || this.#hasOutcome) return;
     this.#hasOutcome = true;
     const { route, request } = this.#forward;
-    const [{ trialVersion }, { specVersion }] = [route.config, backend.target];
+    const { trialVersion } = route.config;
+    const { specVersion } = backend.target;
     if (trialVersion > 0 && specVersion >= trialVersion) {
       if (route.paths.isRegression(request, outcome, trialVersion))
         this.#counter?.regressed(outcome === 'stalled');
@@ -512,7 +513,8 @@ export class Exchange implements AttemptOwner, PoolOutcome, TimedDial, HeldReque
 
   #withCookie(head: ResponseHead): ResponseHead {
     const { route, request, origin } = this.#forward;
-    const [ticket, { isSecure }] = [this.#ticket, origin];
+    const ticket = this.#ticket;
+    const { isSecure } = origin;
     if (route.cookie === undefined && ticket !== undefined && head.status !== 101)
       return {
         ...head,

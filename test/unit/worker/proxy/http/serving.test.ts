@@ -50,6 +50,24 @@ describe('routing', () => {
     expect(stage.task.text.includes('X-Forwarded-Prefix: /api\r\n')).toBe(task === 2);
   });
 
+  it('gives each request of a connection its own forwarding headers', async () => {
+    await using stage = await Stage.start(1);
+    const api = route([1], { serviceId: 'api', pathPrefix: '/api', stripPath: true });
+    await stage.route([route([1]), api], { trustedProxies: ['192.168.0.0/24'] });
+    const relayed = head('GET /', 'X-Forwarded-For: 192.0.2.1');
+    await stage.send(
+      `${head('GET /api')}${head()}${relayed}${head()}GET / HTTP/1.1\r\nHost: web.test:80\r\n\r\n`,
+    );
+    const values = /(?<=x-(?:forwarded-host|real-ip|forwarded-prefix): ).*/gi;
+    expect(stage.arrivals.map(({ text }) => text.match(values)?.join(' '))).toEqual([
+      'web.test 192.168.0.9 /api',
+      'web.test 192.168.0.9',
+      'web.test 192.0.2.1',
+      'web.test 192.168.0.9',
+      'web.test:80 192.168.0.9',
+    ]);
+  });
+
   it('answers 404 for an unknown host and 503 for a service without tasks, with no body for HEAD', async () => {
     await using stage = await Stage.start(0);
     const client = await stage.send(`GET / HTTP/1.1\r\nHost: other.test\r\n\r\n${head('HEAD /')}`);
