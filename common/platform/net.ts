@@ -207,6 +207,8 @@ export class SocketStream implements ByteStream {
     const socket = this.#socket;
     socket.on('data', (chunk: Uint8Array) => {
       sink.data(chunk);
+      // Otherwise Node schedules a tick for each chunk, only to make this call.
+      socket.read(0);
     });
     socket.on('end', () => {
       sink.end();

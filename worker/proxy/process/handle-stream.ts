@@ -23,6 +23,8 @@ export class HandleStream implements ByteStream, HandleOwner {
   #sink: ByteSink | undefined;
   /** It is set before `#isClosing` while the stream reads what arrived before a reset. */
   #error: Error | undefined;
+  /** A write that completes at once leaves its request unused, so the next write takes it. */
+  #spareRequest: WriteRequest | undefined;
   #deferredWrites = 0;
   #isReading = false;
   #hasReadAll = false;
@@ -64,7 +66,7 @@ export class HandleStream implements ByteStream, HandleOwner {
 
   write(chunk: Uint8Array): boolean {
     if (this.#isClosing || this.#isEnding || this.#error !== undefined) return false;
-    const request = new this.#handles.WriteRequest();
+    const request = (this.#spareRequest ??= new this.#handles.WriteRequest());
     request.owner = this;
     request.oncomplete = onWritten;
     const code = this.#handle.writeBuffer(request, chunk);
@@ -73,6 +75,7 @@ export class HandleStream implements ByteStream, HandleOwner {
       return false;
     }
     if (!this.#handles.wasWriteDeferred()) return this.#deferredWrites === 0;
+    this.#spareRequest = undefined;
     request.chunk = chunk;
     this.#deferredWrites += 1;
     return false;
