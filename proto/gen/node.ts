@@ -830,6 +830,7 @@ export type FromProxyMessage =
   | { readonly kind: 'namesApplied'; readonly value: ProxyNamesApplied }
   | { readonly kind: 'certificatesApplied'; readonly value: ProxyCertificatesApplied }
   | { readonly kind: 'pong'; readonly value: ProxyPing }
+  | { readonly kind: 'held'; readonly value: ProxyHeld }
   | { readonly kind: 'traffic'; readonly value: TrafficReport };
 
 /** Frames from the proxy process to the daemon. */
@@ -903,6 +904,12 @@ export function writeFromProxy(writer: Writer, value: FromProxy): void {
       writer.finish(mark);
       break;
     }
+    case 'held': {
+      const mark = writer.begin(66);
+      writeProxyHeld(writer, value.message.value);
+      writer.finish(mark);
+      break;
+    }
     case 'traffic': {
       const mark = writer.begin(642);
       writeTrafficReport(writer, value.message.value);
@@ -915,7 +922,7 @@ export function writeFromProxy(writer: Writer, value: FromProxy): void {
   if (value.unknown !== undefined) writer.raw(value.unknown);
 }
 
-const fromProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 80];
+const fromProxyFields: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 80];
 
 export function readFromProxy(reader: Reader): FromProxy {
   const value: Draft<FromProxy> = {
@@ -964,6 +971,12 @@ export function readFromProxy(reader: Reader): FromProxy {
       case 58: {
         const outerEnd = reader.enter('pong');
         value.message = { kind: 'pong', value: readProxyPing(reader) };
+        reader.leave(outerEnd);
+        break;
+      }
+      case 66: {
+        const outerEnd = reader.enter('held');
+        value.message = { kind: 'held', value: readProxyHeld(reader) };
         reader.leave(outerEnd);
         break;
       }
@@ -2424,6 +2437,47 @@ export function readProxyTrafficRequest(reader: Reader): ProxyTrafficRequest {
       default:
         unknown = reader.skip(tag, proxyTrafficRequestFields, unknown);
     }
+  }
+  if (unknown !== undefined) value.unknown = reader.collect(unknown);
+  return value;
+}
+
+/** Says that a request has begun to wait for its service while the daemon was not asking for a report. */
+export interface ProxyHeld {
+  /** Unknown fields, preserved as encoded bytes. */
+  readonly unknown?: Uint8Array;
+}
+
+/** A ProxyHeld of `fields`, with defaults for the rest. */
+export function newProxyHeld(fields: Partial<ProxyHeld> = {}): ProxyHeld {
+  const value: ProxyHeld = {};
+  return fields.unknown === undefined ? value : { ...value, unknown: fields.unknown };
+}
+
+/** @throws ShoalError `invalidArgument` naming the field whose number does not fit. */
+export function encodeProxyHeld(value: ProxyHeld): Uint8Array {
+  const writer = new Writer();
+  writeProxyHeld(writer, value);
+  return writer.take();
+}
+
+/** @throws ShoalError `corrupt` with the path of the field that is malformed. */
+export function decodeProxyHeld(bytes: Uint8Array): ProxyHeld {
+  return readProxyHeld(new Reader(bytes, 'ProxyHeld'));
+}
+
+export function writeProxyHeld(writer: Writer, value: ProxyHeld): void {
+  if (value.unknown !== undefined) writer.raw(value.unknown);
+}
+
+const proxyHeldFields: readonly number[] = [];
+
+export function readProxyHeld(reader: Reader): ProxyHeld {
+  const value: Draft<ProxyHeld> = {};
+  let unknown: number[] | undefined;
+  while (reader.pos < reader.end) {
+    const tag = reader.tag();
+    unknown = reader.skip(tag, proxyHeldFields, unknown);
   }
   if (unknown !== undefined) value.unknown = reader.collect(unknown);
   return value;

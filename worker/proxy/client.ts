@@ -109,6 +109,7 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   readonly #dependencies: ClientDependencies;
   /** Notified whenever the client's state changes. */
   readonly #changed = new Wakeup();
+  readonly #held = new Wakeup();
   readonly #waiters = new Set<Waiter>();
   readonly #names = new NamesFeed();
   readonly #watchdog: ProxyWatchdog;
@@ -213,6 +214,10 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
   async nextTraffic(isFirst: boolean, signal: AbortSignal): Promise<TrafficReport> {
     while (this.#session === undefined) await this.#changed.next(signal);
     return await awaitSignal(this.#session.nextTraffic(isFirst), signal);
+  }
+
+  whenHeld(signal: AbortSignal): Promise<void> {
+    return this.#held.wait(signal);
   }
 
   async drained(taskId: string, signal: AbortSignal): Promise<void> {
@@ -363,6 +368,9 @@ export class ProxyClient implements PublishedPorts, ServiceNames, RouteCertifica
           this.#certificatesApplied = sequence;
           this.#hasCertificates = true;
           this.#changed.notify();
+        },
+        held: () => {
+          this.#held.notify();
         },
         namesApplied: (sequence) => {
           this.#names.applied(sequence);

@@ -9,6 +9,7 @@ import {
   newFromProxy,
   newProxyCertificatesApplied,
   newProxyDrain,
+  newProxyHeld,
   newProxyHello,
   newProxyNamesApplied,
   type DnsStats,
@@ -64,6 +65,9 @@ export class ProxyControl implements AsyncDisposable {
     this.#unsubscribe = dependencies.proxy.onFailuresChanged((acknowledge) => {
       this.#acknowledge(acknowledge);
     });
+    dependencies.proxy.onHeld = () => {
+      if (this.#trafficWait === undefined) this.#send({ kind: 'held', value: newProxyHeld() });
+    };
   }
 
   /**
@@ -180,6 +184,7 @@ export class ProxyControl implements AsyncDisposable {
     this.#group.spawn('traffic', async () => {
       try {
         const value = await this.#dependencies.proxy.nextTraffic(isFirst, wait.signal);
+        if (this.#trafficWait === wait) this.#trafficWait = undefined;
         this.#send({ kind: 'traffic', value });
       } catch (error) {
         if (!wait.signal.aborted) throw error;

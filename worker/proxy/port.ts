@@ -57,6 +57,8 @@ export interface PublishedPorts {
    * @throws ShoalError `unavailable` when the proxy exits; the signal's reason when it aborts first.
    */
   nextTraffic(isFirst: boolean, signal: AbortSignal): Promise<TrafficReport>;
+  /** Resolves when a request has begun to wait for its service between two reports, or when `signal` aborts. Only one call may be pending. */
+  whenHeld?(signal: AbortSignal): Promise<void>;
   /**
    * Resolves when the task has no HTTP request in flight and no TCP connection that is open or being dialled. UDP flows do not
    * count. To rule out new connections, first wait for the `apply` that removes the task.

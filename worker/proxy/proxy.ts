@@ -71,6 +71,8 @@ interface Drain {
  * no backend accepts, the client is reset.
  */
 export class Proxy implements PublishedPorts, AsyncDisposable {
+  /** Called when a request is the first to wait for its service. */
+  onHeld: (() => void) | undefined;
   readonly #dependencies: ProxyDependencies;
   readonly #group = new TaskGroup();
   readonly #ports: PortTable;
@@ -117,6 +119,7 @@ export class Proxy implements PublishedPorts, AsyncDisposable {
       traffic: this.#owner,
       openFilesMax,
       onTaskIdle: (taskId) => this.#drains.get(taskId)?.closed.notify(),
+      onHeld: () => this.onHeld?.(),
       onIdle: () => {
         this.#idle.notify();
       },

@@ -31,6 +31,7 @@ interface Waiter<T> {
 
 interface SessionHandlers {
   acknowledged(acknowledge: ProxyAcknowledge): void;
+  held(): void;
   namesApplied(sequence: number): void;
   certificatesApplied(sequence: number): void;
 }
@@ -174,6 +175,9 @@ export class ProxySession {
         return;
       case 'traffic':
         this.#traffic?.resolve(message.value);
+        return;
+      case 'held':
+        this.#handlers.held();
         return;
       case 'pong':
         return;

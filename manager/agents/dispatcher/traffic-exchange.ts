@@ -32,7 +32,7 @@ import {
 import type { TrafficView } from '../../traffic/traffic-view.ts';
 import { batches } from './batches.ts';
 
-/** Reports that one session may send in a second. A node sends at most four. */
+/** Reports that one session may send in a second. A node sends at most six. */
 const reportsPerSecondMax = 10;
 /** Reports that wait for a peer manager. Beyond this, its stream ends and starts again. */
 const queuedMax = 4_096;

@@ -64,12 +64,15 @@ interface Queue {
 export class HeldRequests {
   readonly #clock: Clock;
   readonly #group: TaskGroup;
+  readonly #onHeld: () => void;
   readonly #queues = new Map<string, Queue>();
   #count = 0;
   #bytes = 0;
   #isRunning = false;
 
-  constructor(clock: Clock, group: TaskGroup) {
+  /** @param onHeld is called when a request is the first to wait for its service */
+  constructor(clock: Clock, group: TaskGroup, onHeld: () => void) {
+    this.#onHeld = onHeld;
     this.#clock = clock;
     this.#group = group;
   }
@@ -91,6 +94,7 @@ export class HeldRequests {
     queue.bytes += bytes;
     this.#count += 1;
     this.#bytes += bytes;
+    if (queue.requests.size === 1) this.#onHeld();
     if (!this.#isRunning && !this.#group.signal.aborted) {
       this.#isRunning = true;
       this.#group.spawn('held requests', (signal) => this.#run(signal));

@@ -39,6 +39,7 @@ interface HttpProxyParts extends Omit<HttpListenersParts, 'listen'> {
   readonly onTaskIdle: (taskId: string) => void;
   /** Called when the last client connection has closed. */
   readonly onIdle: () => void;
+  readonly onHeld: () => void;
 }
 
 /** Serves the HTTP routes of a node. It owns their listeners, the client connections and the state that all requests share. */
@@ -84,7 +85,7 @@ export class HttpProxy implements ConnectionHost {
       router,
       health: () => proxyHealth(this.#http, router.certificates.isLoaded),
       guards: new Guards(router, platform.passwords, clock, capacity),
-      held: new HeldRequests(clock, group),
+      held: new HeldRequests(clock, group, parts.onHeld),
       backends: new Backends({
         newPool: (target, protocol) =>
           protocol === 'h2c'

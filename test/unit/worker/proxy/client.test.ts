@@ -14,6 +14,7 @@ import {
   encodeFromProxy,
   newFromProxy,
   newProxyHello,
+  newProxyHttp,
   newProxyStats,
 } from '../../../../proto/gen/node.ts';
 import { newPortConfig, PortProtocol } from '../../../../proto/gen/specs.ts';
@@ -34,6 +35,7 @@ import { StreamPeer } from '../../../lib/peers/stream-peer.ts';
 import { VirtualClock } from '../../../lib/fakes/virtual-clock.ts';
 import { VirtualProxyProcess } from '../../../lib/worker/virtual-proxy.ts';
 import { maxProxyFrameBytes } from '../../../../worker/proxy/frames.ts';
+import { head, route } from './http/stage.ts';
 
 const never = new AbortController().signal;
 
@@ -116,6 +118,26 @@ describe('ProxyClient', () => {
     expect((await first).version).toBeGreaterThanOrEqual(1);
     expect(stage.process.spawned).toBe(1);
     expect(daemon.status()).toEqual({ running: true, pid: 1, version: 2, failures: [] });
+    stage.end();
+  });
+
+  it.each([
+    ['at once between two reports', false],
+    ['only from the report that it has asked for', true],
+  ])('learns of a held request %s', async (_name, isAsking) => {
+    const stage = await new Stage().prepare();
+    const daemon = stage.daemon();
+    const http = newProxyHttp({ httpPort: 80, routes: [route([], { holdsRequests: true })] });
+    await stage.during(daemon.apply(1, [], never, http));
+    await stage.during(daemon.nextTraffic(true, never));
+    const news: string[] = [];
+    void daemon.whenHeld(never).then(() => news.push('held'));
+    if (isAsking) void daemon.nextTraffic(false, never).then(() => news.push('report'));
+    const net = stage.network.host('client', ['192.168.0.9']);
+    const dialled = net.dial({ kind: 'tcp', host: '192.168.0.1', port: 80 }, never);
+    new StreamPeer(await stage.during(dialled)).say(head());
+    await stage.clock.advance(10);
+    expect(news).toEqual([isAsking ? 'report' : 'held']);
     stage.end();
   });
 

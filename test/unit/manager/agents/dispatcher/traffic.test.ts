@@ -51,6 +51,7 @@ class Rig {
   far = new TrafficExchange(this.parts);
   changes = [];
   changed = new Wakeup();
+  held = new Wakeup();
   meter = new TrafficMeter(() => this.changed.notify());
 
   static async start() {
@@ -82,7 +83,7 @@ class Rig {
       while (!isFirst && !this.meter.hasReport) await this.changed.next(signal);
       return this.meter.take(this.clock.nowMs(), isFirst);
     };
-    trafficReporter({ nextTraffic }, this.clock)
+    trafficReporter({ nextTraffic, whenHeld: (signal) => this.held.wait(signal) }, this.clock)
       .serve(this.channel(manager), 's', this.session.signal)
       .catch(() => undefined);
   }
@@ -141,6 +142,21 @@ describe('figures', () => {
     expect(rig.read(Infinity, (version) => version > 1).byNode.get('n1').requests).toBe(100);
     expect(rig.read(60_000)).toMatchObject({ sum: { requests: 0 }, isComplete: true });
     expect(rig.read(1000).lastActiveMs - endMs).toBeLessThanOrEqual(500);
+  });
+
+  test('of a held request arrive early from a busy node, within the rate limit', async () => {
+    const rig = await Rig.start();
+    await rig.request(200, { everyMs: 100 });
+    rig.meter.counter('web', 0).began(rig.clock.nowMs());
+    rig.held.notify();
+    await rig.clock.advance(0);
+    expect(rig.read(1000).sum.inFlight).toBe(1);
+    for (let count = 0; count < 100; count += 1) {
+      rig.held.notify();
+      await rig.request(200, { everyMs: 20 });
+    }
+    await rig.clock.advance(1000);
+    expect(rig.read(10_000)).toMatchObject({ sum: { requests: 101 }, isComplete: true });
   });
 
   test('arrive at once, and are not sent while nothing changes', async () => {
