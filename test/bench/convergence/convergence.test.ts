@@ -6,6 +6,9 @@
  * `SHOAL_BENCH=full` runs more rounds with 60 replicas (or `SHOAL_BENCH_REPLICAS`) and includes
  * swarm mode. Results are in docs/development/benchmarks.md.
  */
+import { mkdtemp } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { EngineClient } from '../../../common/platform/engine/client.ts';
@@ -13,6 +16,7 @@ import { callSocket } from '../../../deploy/quickstart/socket-http.ts';
 import { ShoalNode } from '../../e2e/lib/shoal-node.ts';
 import { startDockerd, type Dockerd } from '../../integration/lib/dockerd.ts';
 import { loadTestImage } from '../../integration/lib/test-image.ts';
+import { installClient } from '../cli/install.ts';
 import { cpuMicros, median } from '../cost.ts';
 import { BareEngine } from './bare-engine.ts';
 import { Cluster } from './cluster.ts';
@@ -38,7 +42,9 @@ const sides: Side[] = [];
 
 beforeAll(async () => {
   const [engine, client] = await startEngine();
-  node = await ShoalNode.start(engine);
+  node = ShoalNode.at(engine, await mkdtemp(join(tmpdir(), 'shoal-bench-')));
+  node.program = await installClient(node.directory);
+  await node.start({ '--log-level': 'info' });
   expect(await node.shoal('init')).toMatchObject({ code: 0 });
   sides.push(await BareEngine.on(client), new Cluster('shoal', node.socketPath, client));
   if (isFull) sides.push(await startSwarmMode());
@@ -53,7 +59,7 @@ afterAll(async () => {
 test(
   `${String(count)} replicas come, are renewed and go in little more time than the engine itself takes`,
   async () => {
-    // A first, unmeasured run creates the network's bridge and fills the caches.
+    // A first, unmeasured run fills the caches. Shoal sets up its ingress network again in each round.
     for (const side of sides) await timesOf(side, 3);
     const times = new Map<string, Times[]>(sides.map(({ name }) => [name, []]));
     const startMicros = await cpuMicros(node.pid);

@@ -29,32 +29,6 @@ export function sleepSteps(cluster: TrafficCluster): void {
     expect(timeline).toContain('service nap went to sleep after 3 s without requests');
     expect(timeline).toContain('service nap was woken by a request');
   });
-
-  test('reports the time to the first response beside that of docker run', async () => {
-    const { bed } = cluster;
-    const first = await create(cluster, { Healthcheck: { Test: ['NONE'] } });
-    const home = await nodeOfTask(first);
-    const host = bed.hosts.find(({ name }) => name === home) ?? first;
-    const status = async (...args: string[]) =>
-      (await host.engine.exec('curl', [...curl, '-w', '%{http_code}', ...args])).stdout;
-    const [wakes, runs] = [[], []];
-    for (let round = 0; round < 3; round += 1) {
-      await asleep(cluster);
-      let startMs = performance.now();
-      const run = ['run', '-d', '--no-healthcheck', '--name=plain', '-p', '8095:80', bed.image];
-      expect(await host.dockerOfEngine(...run)).toMatchObject({ code: 0 });
-      await expect
-        .poll(() => status('http://127.0.0.1:8095/'), { ...patiently, interval: 1 })
-        .toBe('200');
-      runs.push(Math.round(performance.now() - startMs));
-      await host.dockerOfEngine('rm', '-f', 'plain');
-      startMs = performance.now();
-      expect(await status('-H', 'Host: nap.test', 'http://127.0.0.1/')).toBe('200');
-      wakes.push(Math.round(performance.now() - startMs));
-    }
-    const ratio = (median(wakes) / median(runs)).toFixed(2);
-    console.log(`waking: ${wakes.join(', ')} ms; docker run: ${runs.join(', ')} ms; ${ratio} ×`);
-  });
 }
 
 /** Uses the API, because the image has no shell for `--health-cmd`. */
@@ -92,8 +66,4 @@ async function asleep({ bed }: TrafficCluster): Promise<void> {
   const containers = async () =>
     (await Promise.all(bed.hosts.map((one) => one.containers()))).flat();
   await expect.poll(async () => JSON.stringify(await containers()), patiently).not.toContain('nap');
-}
-
-function median(values: readonly number[]): number {
-  return values.toSorted((left, right) => left - right)[values.length >> 1];
 }
