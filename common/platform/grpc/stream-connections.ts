@@ -9,6 +9,7 @@ import {
   type TLSSocket,
 } from 'node:tls';
 import type { ConnectionServer, NodeConnection } from '../../ports/streams.ts';
+import { freeBytes } from '../../pure/bytes.ts';
 import { ShoalError } from '../../pure/errors.ts';
 import { limits } from '../../pure/limits.ts';
 import { Wakeup } from '../../run/wakeup.ts';
@@ -18,6 +19,8 @@ import { remoteOf, type PeerReader } from './peer-reader.ts';
 /** The TLS server name (SNI) that selects the stream endpoint. */
 export const streamServername = 'swarm-stream';
 const protocol = 'shoal-stream/1';
+/** TLS records, of at most 16 KiB each, that wait for one read. */
+const unreadRecordsMax = 64;
 
 /** The stream endpoint of the cluster port. It accepts only nodes of the cluster. */
 export class StreamEndpoint {
@@ -86,18 +89,22 @@ export async function connectForStream(
   throw new ShoalError('notImplemented', 'the manager on the way is of an older release');
 }
 
+/** Reads and writes in batches, because passing on each TLS record costs more than decrypting it. */
 class SocketConnection implements NodeConnection {
   readonly #socket: TLSSocket;
   readonly #readable = new Wakeup();
   readonly #writable = new Wakeup();
+  readonly #unread: Buffer[] = [];
 
   constructor(socket: TLSSocket) {
     this.#socket = socket;
     // Both ends of a stream send pings, so an idle connection has lost them both. A stall of this process counts too.
     socket.setTimeout(2 * limits.nodeGraceMs, () => socket.destroy());
     socket.on('error', () => undefined);
-    socket.on('readable', () => {
-      this.#readable.notify();
+    socket.on('data', (record: Buffer) => {
+      const count = this.#unread.push(record);
+      if (count === 1) setImmediate(() => this.#readable.notify());
+      if (count >= unreadRecordsMax) socket.pause();
     });
     socket.on('drain', () => {
       this.#writable.notify();
@@ -109,19 +116,26 @@ class SocketConnection implements NodeConnection {
   }
 
   async read(): Promise<Uint8Array | undefined> {
-    for (;;) {
-      const chunk: unknown = this.#socket.read();
-      if (Buffer.isBuffer(chunk)) return chunk;
-      if (this.#socket.destroyed) return undefined;
-      await this.#readable.next();
-    }
+    while (this.#unread.length === 0 && !this.#socket.destroyed) await this.#readable.next();
+    if (this.#unread.length === 0) return undefined;
+    const batch = Buffer.concat(this.#unread);
+    for (const record of this.#unread.splice(0)) freeBytes(record);
+    this.#socket.resume();
+    return batch;
   }
 
   async write(bytes: Uint8Array): Promise<void> {
-    if (this.#socket.writable && !this.#socket.write(bytes)) await this.#writable.next();
+    const socket = this.#socket;
+    if (!socket.writable) return;
+    if (socket.writableCorked === 0) {
+      socket.cork();
+      process.nextTick(() => socket.uncork());
+    }
+    if (!socket.write(bytes)) await this.#writable.next();
   }
 
   close(): void {
+    this.#unread.length = 0;
     this.#socket.destroy();
   }
 }
