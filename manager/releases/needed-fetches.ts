@@ -4,7 +4,6 @@ import { digestOf } from '../../common/pure/image-reference.ts';
 import { PartAction, ReleaseState, type Release } from '../../proto/gen/objects.ts';
 import { UpdateFailureAction, UpdateOrder, type ServiceSpec } from '../../proto/gen/specs.ts';
 import { Freshness } from '../orchestrator/slot/freshness.ts';
-import { isInProgress } from '../orchestrator/slot/update-state.ts';
 import type { ImageNeed } from '../orchestrator/update/image-needs.ts';
 import { settingsOf } from '../orchestrator/update/update-config.ts';
 import { isRollback } from '../orchestrator/update/update-status.ts';
@@ -62,11 +61,6 @@ export function needsOfUpdate(view: StoreView, service: ServiceRow): readonly Im
   const needs = needsOf(view, { scope: `${id}/${current.version}`, service, spec, replaced });
   const isTolerant = failureAction === UpdateFailureAction.updateContinue || maxFailureRatio > 0;
   return isTolerant ? needs.map((need) => ({ ...need, isRequired: false })) : needs;
-}
-
-export function needsOfUpdates(view: StoreView): readonly ImageNeed[] {
-  const updating = view.services().filter(({ lifecycle }) => isInProgress(lifecycle));
-  return updating.flatMap((service) => needsOfUpdate(view, service));
 }
 
 interface Change {

@@ -17,9 +17,10 @@ import {
 import type { ServiceRow } from '../../store/rows.ts';
 import type { StoreView } from '../../store/view.ts';
 import { nodeName } from '../../volumes/rules/copies.ts';
-import { imageOf, needsOfRelease, needsOfUpdate, needsOfUpdates } from '../needed-fetches.ts';
+import { imageOf, needsOfRelease, needsOfUpdate } from '../needed-fetches.ts';
 import { activeRelease } from '../stack.ts';
 import { fetchRequestOf } from '../../specs/image-fetch.ts';
+import { UpdatingServices } from './updating-services.ts';
 
 /** Deadline of one call. The next call continues with the layers that the engine has kept. */
 const fetchMs = 3_600_000;
@@ -72,22 +73,23 @@ export class ImageFetcher implements ImageFetches {
     const fetches = (this.#fetches = new Map<string, Fetch>());
     const changed = new Wakeup();
     await using group = new TaskGroup(signal);
+    using updating = new UpdatingServices(this.#parts.view, subscribe);
     using _watch = watchTables(subscribe, 'all', () => {
       changed.notify();
     });
     while (!group.signal.aborted) {
-      if (!this.#pass(fetches, group)) await changed.wait(group.signal);
+      if (!this.#pass(fetches, updating.list(), group)) await changed.wait(group.signal);
       await clock.sleep(fetchPollMs, group.signal).catch(() => undefined);
     }
   }
 
   /** Starts the fetches that are needed and forgets the others. Returns true while any is unfinished. */
-  #pass(fetches: Map<string, Fetch>, group: TaskGroup): boolean {
+  #pass(fetches: Map<string, Fetch>, updating: readonly ServiceRow[], group: TaskGroup): boolean {
     const view = this.#parts.view();
     const releases = view.rows(Table.stacks).flatMap((stack) => activeRelease(stack) ?? []);
     const needs = [
       ...releases.flatMap((release) => needsOfRelease(view, release).flatMap((one) => one.needs)),
-      ...needsOfUpdates(view),
+      ...updating.flatMap((service) => needsOfUpdate(view, service)),
     ];
     const keys = new Set(needs.map(({ key }) => key));
     for (const [key, { cancel }] of fetches) {
