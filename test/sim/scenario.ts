@@ -128,7 +128,11 @@ export class Scenario {
     let settledSinceMs: number | undefined;
     let told = '';
     for (;;) {
-      const problems = [...findUnsettled(world), ...findOldUnlockKeys(world)];
+      const problems = [
+        ...findUnsettled(world),
+        ...findOldUnlockKeys(world),
+        ...this.nemesis.unfinished,
+      ];
       const text = problems.slice(0, 3).join('; ');
       if (text !== told) world.trace.add('world', text === '' ? 'is settled' : text);
       told = text;

@@ -13,10 +13,14 @@ interface People {
   readonly owner: Owner;
 }
 
-/** Faults in which machines leave the cluster and join again as new nodes. */
-export function membershipFaults(people: People): Readonly<Record<MembershipFault, Begin>> {
-  /** Machines that have left and not yet joined again. */
-  const moving = new Set<SimNode>();
+/**
+ * Faults in which machines leave the cluster and join again as new nodes.
+ * @param moving holds each machine until its operator has made the last step
+ */
+export function membershipFaults(
+  people: People,
+  moving: Set<SimNode>,
+): Readonly<Record<MembershipFault, Begin>> {
   const once =
     (begin: (people: People, node: SimNode) => Steps | undefined): Begin =>
     (node) => {

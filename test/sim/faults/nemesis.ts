@@ -23,6 +23,7 @@ export class Nemesis {
   readonly #world: World;
   readonly #faults: readonly Fault[];
   readonly #ends = new Set<End>();
+  readonly #rejoining = new Set<SimNode>();
   readonly #admin: Admin;
   readonly #begins: Readonly<Record<FaultKind, Begin>>;
   #isOver = false;
@@ -38,7 +39,7 @@ export class Nemesis {
       ...engineFaults(world),
       ...diskFaults(world),
       ...managerFaults(world, this.#admin),
-      ...membershipFaults({ world, admin: this.#admin, owner: new Owner(world) }),
+      ...membershipFaults({ world, admin: this.#admin, owner: new Owner(world) }, this.#rejoining),
       drain: (node, random) => this.#drain(node, random),
       intruder: (_, random) => {
         world.spawn('intruder', () => intrude(world, random));
@@ -50,6 +51,11 @@ export class Nemesis {
   /** Virtual milliseconds since the last fault ended. */
   get calmMs(): number {
     return this.#calmSinceMs === undefined ? 0 : this.#world.clock.nowMs() - this.#calmSinceMs;
+  }
+
+  /** The faults whose steps go on after `heal`. The cluster can look settled between two steps. */
+  get unfinished(): readonly string[] {
+    return [...this.#rejoining].map(({ name }) => `${name} has not finished joining again`);
   }
 
   /** Injects each planned fault at its time after `startMs`, and stops at `untilMs`. */
