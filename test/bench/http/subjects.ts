@@ -82,8 +82,9 @@ export async function startShoal(
     tlsPort,
     reported: () => reported,
     [Symbol.asyncDispose]: async () => {
+      await using _daemon = daemon;
       life.abort();
-      await collecting.finally(() => daemon[Symbol.asyncDispose]());
+      await collecting;
     },
   };
 }

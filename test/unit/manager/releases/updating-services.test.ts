@@ -6,8 +6,11 @@ import { Table, UpdateState } from '../../../../proto/gen/objects.ts';
 test('follows updates by their events, and scans only at first and after a snapshot', () => {
   const rows = new Map();
   const put = (id, updateState) => rows.set(id, { id, lifecycle: { updateState } }).get(id);
-  const view = { services: vi.fn(() => [...rows.values()]), service: (id) => rows.get(id) };
-  const subscribe = vi.fn((_handler, _replaced) => () => undefined);
+  const view = {
+    services: vi.fn<() => unknown[]>(() => [...rows.values()]),
+    service: (id) => rows.get(id),
+  };
+  const subscribe = vi.fn<(handler, replaced) => () => void>(() => () => undefined);
   put('b', UpdateState.updating);
   using updating = new UpdatingServices(() => view, subscribe);
   const [handler, replaced] = subscribe.mock.calls[0];

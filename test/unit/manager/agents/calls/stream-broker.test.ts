@@ -43,7 +43,10 @@ test.for([
 ])('a restore fails if its node %s', async ([, change, afterMs]) => {
   const { clock, node, restore } = stalledNode();
   const startMs = clock.nowMs();
-  const failure = restore().catch(({ message }) => [message, clock.nowMs() - startMs]);
+  const failure = restore().catch((error: unknown) => [
+    (error as Error).message,
+    clock.nowMs() - startMs,
+  ]);
   await clock.settle();
   Object.assign(node, change);
   await clock.advance(60_000);
