@@ -2,6 +2,7 @@ import { strict as assert } from 'node:assert';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 import type { Random } from '../../../common/pure/random.ts';
+import { until } from './cluster.ts';
 import { seconds, type Database, type Say } from './database.ts';
 import { removeFencing } from './drbd.ts';
 import { faults, isolate } from './faults.ts';
@@ -73,8 +74,10 @@ export async function soak(database: Database, minutes: number, say: Say): Promi
   }
   const pages = (await scanned()).map((count, index) => count - before[index]);
   say(`pages scanned for reclaim on the home and the standby: ${pages.join(', ')}`);
-  await onBoth(`systemctl is-active pressure; rm /mnt/pinned/fill
-    while systemctl is-active pressure; do sleep 5; done`);
+  await onBoth('systemctl is-active pressure; rm /mnt/pinned/fill');
+  await until('the last ballast is written', () =>
+    onBoth('sleep 5; ! systemctl is-active pressure'),
+  );
   assert.ok(Math.min(...pages) > 0, 'a machine was never short of memory');
   await database.untilInSync();
   await database.assertIntact();
