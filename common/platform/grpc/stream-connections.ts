@@ -136,6 +136,7 @@ class SocketConnection implements NodeConnection {
 
   close(): void {
     this.#unread.length = 0;
+    this.#socket.uncork();
     this.#socket.destroy();
   }
 }
