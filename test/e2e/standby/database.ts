@@ -47,6 +47,10 @@ volumes:
 export async function deployDatabase(cluster: MachineCluster): Promise<void> {
   const file = join(cluster.manager.node.directory, 'compose.yaml');
   await writeFile(file, composeFile);
+  // An emulated machine is ready before it has found DRBD.
+  await until('the plan has a standby', async () =>
+    outputOf(await cluster.shoal('deploy', '--plan', '-f', file, 'shop')),
+  );
   outputOf(await cluster.shoal('deploy', '--yes', '-f', file, 'shop'));
 }
 
