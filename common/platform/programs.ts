@@ -1,4 +1,4 @@
-// The only module that starts other programs. Arguments never pass through a shell.
+// The only module that starts other programs. No shell parses their arguments.
 import type * as Node from 'node:child_process';
 import type { Readable, Writable } from 'node:stream';
 import type { CommandResult } from '../ports/commands.ts';

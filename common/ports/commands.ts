@@ -18,7 +18,7 @@ export type Program =
 
 export interface Command {
   readonly program: Program;
-  /** The program's arguments, passed verbatim without a shell. */
+  /** The program's arguments, passed verbatim: no shell parses them. */
   readonly args: readonly string[];
   /** Standard input. */
   readonly input?: string;

@@ -3,17 +3,30 @@ import {
   startProgram,
   type ProgramFailure,
 } from '../../../common/platform/programs.ts';
-import type { Command, CommandResult, Commands } from '../../../common/ports/commands.ts';
+import type { Command, CommandResult, Commands, Program } from '../../../common/ports/commands.ts';
 import { ShoalError } from '../../../common/pure/errors.ts';
+import { Launcher } from './launcher.ts';
 
 /** Timeout and output size of an external command such as `ip` or `nft`. */
 const commandMs = 20_000;
 const maxCommandOutputBytes = 268_435_456;
+/** The programs that run often. They leave no process behind, and get no key. */
+const launched: ReadonlySet<Program> = new Set([
+  'bridge',
+  'conntrack',
+  'ip',
+  'iptables',
+  'nft',
+  'sysctl',
+]);
+/** A reconcile pass reads three listings at once. Further commands are started directly. */
+const launcherCount = 3;
 
-/** Runs each command as a child process. */
+/** Runs each command through a free launcher, or else as a child process. */
 export class ProcessCommands implements Commands {
   readonly #env: NodeJS.ProcessEnv;
   readonly #prefix: readonly string[];
+  readonly #launchers: readonly Launcher[];
 
   /**
    * @param path the daemon's `PATH`; the `sbin` directories are searched after it
@@ -22,6 +35,7 @@ export class ProcessCommands implements Commands {
   constructor(path: string | undefined, prefix: readonly string[] = []) {
     this.#env = { PATH: `${path ?? '/usr/bin:/bin'}:/usr/sbin:/sbin`, LC_ALL: 'C' };
     this.#prefix = prefix;
+    this.#launchers = Array.from({ length: launcherCount }, () => new Launcher(this.#env));
   }
 
   async run(command: Command, signal: AbortSignal): Promise<CommandResult> {
@@ -29,13 +43,17 @@ export class ProcessCommands implements Commands {
     const [file = '', ...args] = [...this.#prefix, command.program, ...command.args];
     const options = {
       env: this.#env,
+      input: command.input ?? '',
       signal,
       timeout: commandMs,
       killSignal: 'SIGKILL',
       maxBuffer: maxCommandOutputBytes,
     } as const;
     try {
-      return await runProgram(file, args, { ...options, input: command.input });
+      const launcher = this.#launchers.find((one) => one.accepts([file, ...args], options.input));
+      if (launcher !== undefined && launched.has(command.program))
+        return await launcher.run([file, ...args], options);
+      return await runProgram(file, args, options);
     } catch (error) {
       const { code, stdout = '', stderr = '' } = error as ProgramFailure;
       if (typeof code === 'number') return { exitCode: code, stdout, stderr };
