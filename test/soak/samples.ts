@@ -20,9 +20,10 @@ export async function sampleNode(host: Host, folder: string): Promise<Sample['va
   const count = async (command: string) => (await list(command)).length;
   const docker = `docker -H unix://${engine.socketPath}`;
   const descriptors = (pid: number) => count(`ls -l /proc/${pid}/fd | grep ' -> '`);
-  const files = await list(
+  const all = await list(
     `find ${node.dataRoot} -ignore_readdir_race -type d -printf '0 %P\\n' -o -printf '%s %P\\n'`,
   );
+  const files = all.filter((line) => !line.includes(' worker/images/'));
   const raftSize = sizeOf(files.filter((line) => line.includes(' raft/')));
   const { nftables } = JSON.parse((await list('nft --json list ruleset')).join(''));
   const counts = {
@@ -35,6 +36,7 @@ export async function sampleNode(host: Host, folder: string): Promise<Sample['va
     'data root without raft/, MiB': sizeOf(files) - raftSize,
     // restic's cache follows the repository, and fills up to 768 directories for each.
     'data root files': files.filter((line) => !/backup\/cache\/[0-9a-f]{64}\//.test(line)).length,
+    'image archive files': all.length - files.length,
     'nft rules': nftables.filter(({ rule, chain, set, map }) => rule ?? chain ?? set ?? map).length,
     'nft elements': nftables.flatMap(({ set, map }) => (set ?? map)?.elem ?? []).length,
     'links and routes': await count(

@@ -7,6 +7,7 @@ const periodSamplesMin = 8;
 export const roundsMin: number = warmUpRounds + 2 * periodSamplesMin;
 
 const floor = (values: readonly number[]): number => Math.min(...values);
+const peak = (values: readonly number[]): number => Math.max(...values);
 
 /** How the samples of a period are summarised, and by how much that may grow. The minimum ignores work in flight and compaction cycles. */
 const rules = {
@@ -20,6 +21,8 @@ const rules = {
   // The log is deleted in segments of 16 MiB.
   'raft/, MiB': [floor, 17],
   'data root files': [floor, 7],
+  // Archives move to another node while one is down, so the fullest node counts. An image has 7 files.
+  'image archive files': [peak, 7],
   'store rows': [floor, 6],
   'nft rules': [floor, 0],
   'nft elements': [floor, 2],
@@ -53,16 +56,18 @@ export function judge(samples: readonly Sample[]): Verdict[] {
   const skipped = Math.max(warmUpRounds, (samples.at(-1)?.round ?? 0) / 3);
   return Object.entries(rules).flatMap(([quantity, [summary, tolerance]]) => {
     const having = samples.filter(({ values }) => quantity in values);
-    return [...Map.groupBy(having, ({ node }) => node)].map(([node, own]) => {
-      const series = own
-        .filter(({ round }) => round > skipped)
-        .map(({ values }) => values[quantity as Quantity] ?? Number.NaN);
-      const half = Math.floor(series.length / 2);
-      const earlier = half === 0 ? Number.NaN : summary(series.slice(0, half));
-      const later = half === 0 ? Number.NaN : summary(series.slice(-half));
-      const trend = later - earlier <= tolerance ? 'level' : 'grows';
-      const verdict = half < periodSamplesMin ? 'too few rounds' : trend;
-      return { quantity, node, earlier, later, tolerance, verdict };
-    });
+    return [...Map.groupBy(having, ({ node }) => (summary === peak ? 'fullest' : node))].map(
+      ([node, own]) => {
+        const series = own
+          .filter(({ round }) => round > skipped)
+          .map(({ values }) => values[quantity as Quantity] ?? Number.NaN);
+        const half = Math.floor(series.length / 2);
+        const earlier = half === 0 ? Number.NaN : summary(series.slice(0, half));
+        const later = half === 0 ? Number.NaN : summary(series.slice(-half));
+        const trend = later - earlier <= tolerance ? 'level' : 'grows';
+        const verdict = half < periodSamplesMin ? 'too few rounds' : trend;
+        return { quantity, node, earlier, later, tolerance, verdict };
+      },
+    );
   });
 }
