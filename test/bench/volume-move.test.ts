@@ -17,6 +17,7 @@ import { busyboxImage, loadBusyboxImage } from '../integration/lib/busybox-image
 import type { Host } from '../integration/testbed/host.ts';
 import { shoalSwarm, Swarm } from '../integration/testbed/swarm.ts';
 import { Testbed } from '../integration/testbed/testbed.ts';
+import { installClient } from './cli/install.ts';
 import { median, pssKb } from './cost.ts';
 
 const isFull = process.env['SHOAL_BENCH'] === 'full';
@@ -101,8 +102,13 @@ async function directoryOn(host: Host): Promise<string> {
 }
 
 test('shoal volume move against rsync', { timeout: 400_000 }, async () => {
-  await using bed = await Testbed.start({ hosts: 2 });
+  await using bed = await Testbed.start({ hosts: 2, withDaemons: false });
   const manager = bed.host(1);
+  const program = await installClient(manager.node.directory);
+  for (const host of bed.hosts) {
+    host.node.program = program;
+    await host.startDaemon({ '--log-level': 'info' });
+  }
   let [from, to] = [manager, bed.host(2)];
   await Swarm.form(shoalSwarm, [from], [to]);
   await Promise.all(bed.hosts.map(({ engine }) => loadBusyboxImage(engine.socketPath)));
