@@ -11,6 +11,7 @@ import {
   type Bridge,
   type BridgeStyle,
 } from './bridge-body.ts';
+import { flushedRules } from './engine-rules.ts';
 
 /** Maximum number of containers listed in an error message. */
 const shownContainers = 5;
@@ -210,7 +211,11 @@ function isSame(found: NetworkDetails, network: NodeNetwork): boolean {
  */
 function explained(error: unknown, { name, subnet }: NodeNetwork): unknown {
   if (!isShoalError(error) || error.code === 'engineUnavailable') return error;
-  return refusal(`network ${name}${subnet === '' ? '' : ` (${subnet})`}: ${error.message}`, error);
+  const lacksChain = /Chain 'DOCKER[\w-]*' does not exist|DOCKER.*No chain\/target/s.test(
+    error.message,
+  );
+  const cause = lacksChain ? flushedRules : error.message;
+  return refusal(`network ${name}${subnet === '' ? '' : ` (${subnet})`}: ${cause}`, error);
 }
 
 function ignoreRefusal(error: unknown): void {

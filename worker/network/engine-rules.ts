@@ -2,7 +2,6 @@ import type { Log } from '../../common/ports/log.ts';
 import {
   acceptRuleCalls,
   acceptRuleRemovals,
-  hasUserChain,
   jumpsToEngine,
 } from '../dataplane/kernel/accept-rule.ts';
 import {
@@ -21,20 +20,33 @@ export interface EngineRulesParts {
   readonly foundUntrusting?: ((bridges: readonly string[]) => void) | undefined;
 }
 
+export const flushedRules =
+  'the iptables rules of the Docker Engine are gone, so containers cannot reach the internet and new tasks can fail: run "systemctl restart docker" on the node';
+
 /** Keeps the rules that let overlay traffic through the engine's firewall, with its iptables or its nftables backend. */
 export class EngineRules {
   readonly #parts: EngineRulesParts;
-  #hadUserChain = false;
+  #hadRules = false;
+  #areFlushed = false;
   #isNftables = false;
 
   constructor(parts: EngineRulesParts) {
     this.#parts = parts;
   }
 
+  /** True if the engine's own rules have disappeared. Only its restart brings them back. */
+  get areFlushed(): boolean {
+    return this.#areFlushed;
+  }
+
   /** Checks the rules that a firewall reload or the engine removes, with one command. */
   async areLost(signal: AbortSignal): Promise<boolean> {
     const { tools } = this.#parts;
-    if (!this.#isNftables) return acceptRuleCalls(await tools.iptables(['-S'], signal)).length > 0;
+    if (!this.#isNftables) {
+      const listing = await tools.iptables(['-S'], signal);
+      if (jumpsToEngine(listing)) this.#areFlushed = false;
+      return acceptRuleCalls(listing).length > 0;
+    }
     const table = await tools.engineTable(signal);
     return table === undefined || engineTableLines(table).length > 0;
   }
@@ -46,9 +58,11 @@ export class EngineRules {
     const isIptables = jumpsToEngine(listing);
     const table = isIptables ? undefined : await tools.engineTable(signal);
     this.#isNftables = table !== undefined;
-    if (this.#hadUserChain && !hasUserChain(listing) && !this.#isNftables)
+    const areFlushed = this.#hadRules && !isIptables && !this.#isNftables;
+    if (areFlushed && !this.#areFlushed)
       log.at('warn', 'the iptables rules of the Docker Engine are gone; restart the engine');
-    this.#hadUserChain = hasUserChain(listing);
+    this.#areFlushed = areFlushed;
+    this.#hadRules ||= isIptables;
     const raw = isIptables ? await tools.rawRules(signal) : undefined;
     // A switch to nftables leaves DOCKER-USER behind, and often a FORWARD chain that drops by default.
     const calls = [...acceptRuleCalls(listing), ...(raw === undefined ? [] : trustRuleCalls(raw))];

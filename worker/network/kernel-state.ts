@@ -31,7 +31,7 @@ import {
   sendsEncrypted,
   type NodePlan,
 } from '../dataplane/kernel/node-plan.ts';
-import { EngineRules, type EngineRulesParts } from './engine-rules.ts';
+import { EngineRules, flushedRules, type EngineRulesParts } from './engine-rules.ts';
 import { removeKernelState } from './kernel-removal.ts';
 import type { KernelTools } from './kernel-tools.ts';
 import type { CountRepairs } from './metrics.ts';
@@ -108,6 +108,10 @@ export class KernelState {
   /** The last plan that was written. Unlike `plan`, it outlasts a failure. */
   get lastPlan(): NodePlan | undefined {
     return this.#lastPlan;
+  }
+
+  get warnings(): readonly string[] {
+    return this.#engineRules.areFlushed && !this.#isRemoved ? [flushedRules] : [];
   }
 
   hasRoute(address: string): boolean {

@@ -216,6 +216,7 @@ export class NodeNetworks implements NetworkSink {
       ...this.#parts.guard.warnings,
       ...this.#untrusting.map(untrustingWarning),
       ...this.#firewall.warnings,
+      ...this.#kernel.warnings,
       ...(isWanted ? this.#encryption.warnings : []),
     ];
     if (!this.#isCapable)

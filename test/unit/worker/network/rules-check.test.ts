@@ -1,4 +1,4 @@
-import { expect, it, onTestFinished } from 'vitest';
+import { expect, it, onTestFinished, vi } from 'vitest';
 
 import type { Command, Commands } from '../../../../common/ports/commands.ts';
 import { Wakeup } from '../../../../common/run/wakeup.ts';
@@ -63,7 +63,7 @@ async function monitoredNode({ legacyTables = '', canMonitor = true } = {}) {
     await clock.advance(checks * networkRulesCheckMs);
     return [...ran];
   };
-  return { kernel, clock, monitors, started, programsIn, stop, traces: kernel.traces() };
+  return { networks, kernel, clock, monitors, started, programsIn, stop, traces: kernel.traces() };
 }
 
 it('starts no process while the kernel reports nothing, and ends its monitors when it stops', async () => {
@@ -87,6 +87,23 @@ it.each([
   expect(kernel.traces()).toEqual(traces);
   await programsIn(1);
   expect(await programsIn(3)).toEqual([]);
+});
+
+it("warns from the flush of the engine's rules until they are back", async () => {
+  const { networks, kernel, monitors, programsIn } = await monitoredNode();
+  const run = kernel.run.bind(kernel);
+  const empty = { exitCode: 0, stdout: '-P FORWARD ACCEPT', stderr: '' };
+  const flushed = vi
+    .spyOn(kernel, 'run')
+    .mockImplementation((command, inner) =>
+      command.program === 'iptables' ? Promise.resolve(empty) : run(command, inner),
+    );
+  await programsIn(40);
+  expect(networks.warnings).toEqual([expect.stringContaining('systemctl restart docker')]);
+  flushed.mockRestore();
+  monitors.get('nft')?.printed();
+  await programsIn(1);
+  expect(networks.warnings).toEqual([]);
 });
 
 it('keeps reading iptables-legacy, which reports nothing', async () => {
