@@ -44,7 +44,7 @@ function routeRefusals(running: Running, spec: ServiceSpec): Refusal[] {
       : RouteLabel.host;
     const text = isWide
       ? `${host} can match the host names of other stacks`
-      : `the host name ${host} is not this stack's`;
+      : `the host name ${host} is not this stack's (choose another, unless it is to share that site's visitors)`;
     return unlessGranted(running, 'host', host, { key, text });
   });
 }
