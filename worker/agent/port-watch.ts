@@ -2,6 +2,7 @@ import type { Clock } from '../../common/ports/clock.ts';
 import type { TaskSockets } from '../../common/ports/task-sockets.ts';
 import { isShoalError } from '../../common/pure/errors.ts';
 import type { Listener } from '../../common/pure/listeners.ts';
+import { taskWarning } from '../../common/pure/node-warnings.ts';
 import type { Assignment, EndpointSet } from '../../proto/gen/dispatcher.ts';
 import { PortProtocol } from '../../proto/gen/specs.ts';
 import type { ContainerView } from '../executor/contract.ts';
@@ -105,9 +106,7 @@ export class PortWatch {
     const sinceMs = before?.fault === fault ? before.sinceMs : clock.nowMs();
     const { serviceName = '', slot = 0 } = state().assignments.get(taskId) ?? {};
     const isLasting = fault !== '' && clock.nowMs() - sinceMs >= lastingMs;
-    const warning = isLasting
-      ? `task ${serviceName}${slot > 0 ? `.${slot}` : ''} ${fault}`
-      : undefined;
+    const warning = isLasting ? taskWarning(serviceName, slot, fault) : undefined;
     this.#checks.set(taskId, { pid, reading, isVisible, queued, fault, sinceMs, warning });
   }
 

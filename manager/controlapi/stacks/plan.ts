@@ -41,6 +41,7 @@ import { checkPlannedWriters } from './plan-writers.ts';
 import { askEmptyStarts, type Losses } from '../volumes/empty-start.ts';
 import { askAboutNames } from './plan-names.ts';
 import { warnOfSleepers } from './plan-sleep.ts';
+import { warnOfFailingVisits } from './plan-visitors.ts';
 import { emptyVolumes } from './plan-empty-volumes.ts';
 import { withLinks } from './plan-links.ts';
 import { planGroups, type GroupPlan } from './plan-groups.ts';
@@ -164,6 +165,7 @@ export function planGoal(context: PlanContext, goal: Goal): Planned {
   checkImageVolumes(draft, stored, members);
   askAboutNames(draft, stored, services);
   warnOfSleepers(draft, members);
+  warnOfFailingVisits(draft, stored, members);
   const { outcomes, groups, complete } = planNodes(context, members, others);
   const placed = [...members.map(complete), ...others];
   const HostPaths = context.survey && planPaths(draft, context.survey, members, outcomes);

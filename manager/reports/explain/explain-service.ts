@@ -32,6 +32,7 @@ import { serviceCondition } from '../../releases/current-condition.ts';
 import { isOfStopped } from '../../specs/stopped.ts';
 import { nodeList, pathWarning } from '../../specs/path-warning.ts';
 import { unreachedNodes } from '../../specs/paths.ts';
+import { portWarning } from '../../specs/port-warning.ts';
 
 /** A task that does not run. `wait` is its reason, or undefined if it only lacks a node. */
 export interface Waiting {
@@ -85,6 +86,7 @@ export function explainService(
       fullDiskNote(view, service),
       unreachedNote(view, service),
       pathWarning(view, service) ?? '',
+      portWarning(view, service) ?? '',
       omitted > 0 ? `not shown: ${counted(omitted, 'more group')} of tasks` : '',
     ].filter(Boolean),
     Waiting: groups.slice(0, maxExplainGroups),

@@ -1,0 +1,32 @@
+import { NodeState } from '../../../proto/gen/objects.ts';
+import { NodeAvailability } from '../../../proto/gen/specs.ts';
+import { nodeList } from '../../specs/path-warning.ts';
+import { isPublished } from '../../specs/paths.ts';
+import { portWarning } from '../../specs/port-warning.ts';
+import type { StoreView } from '../../store/view.ts';
+import type { PlanDraft } from './draft.ts';
+import type { ServicePlan } from './plan-service.ts';
+
+/** Warns about requests that will fail although the deploy succeeds. */
+export function warnOfFailingVisits(
+  draft: PlanDraft,
+  stored: StoreView,
+  members: readonly ServicePlan[],
+): void {
+  let updatesSite = false;
+  for (const { name, action, before } of members) {
+    if (before === undefined) continue;
+    updatesSite ||= action === 'update' && isPublished(before.current.spec);
+    const Message = action === 'unchanged' ? portWarning(stored, before) : undefined;
+    if (Message !== undefined) draft.warnings.push({ Service: name, Message });
+  }
+  const down = stored
+    .nodes()
+    .filter(
+      ({ status, spec }) =>
+        status.state === NodeState.nodeDown && spec.availability !== NodeAvailability.drain,
+    );
+  if (!updatesSite || down.length === 0) return;
+  const Message = `a node that is down does not learn of new tasks, so requests that still reach ${nodeList(down)} can fail after this release: see "shoal status"`;
+  draft.warnings.push({ Message });
+}

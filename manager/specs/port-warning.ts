@@ -1,0 +1,17 @@
+import { isTaskWarningOf } from '../../common/pure/node-warnings.ts';
+import { NodeState } from '../../proto/gen/objects.ts';
+import type { ServiceRow } from '../store/rows.ts';
+import type { StoreView } from '../store/view.ts';
+
+/** Says that a running task of the service takes no connections, by its node's last report; undefined if none is known. */
+export function portWarning(view: StoreView, service: ServiceRow): string | undefined {
+  const { name } = service.current.spec;
+  const [first, ...others] = view
+    .nodes()
+    .filter(({ status }) => status.state === NodeState.nodeReady)
+    .flatMap(({ status }) => status.description?.warnings ?? [])
+    .filter((warning) => isTaskWarningOf(name, warning));
+  if (first === undefined) return undefined;
+  const more = others.length > 0 ? ` (and ${others.length} more)` : '';
+  return `${first}${more}. To restart the service, run "shoal service update --force ${name}"`;
+}
