@@ -67,12 +67,17 @@ test.for([
   ['an abort', ':', () => ({ signal: AbortSignal.timeout(10) })],
   ['too much output', 'seq 1000', () => ({ maxBuffer: 100 })],
   ['the end of the shell', 'kill -9 $PPID', () => ({})],
-])('%s kills the program, and the next request gets a new shell', async ([, act, options]) => {
-  await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-launcher-'));
-  const file = join(folder.path, 'pid');
-  const words = ['sh', '-c', `printf $$ >"$0"; ${act}; exec sleep 100`, file];
-  await expect(run(words, options())).rejects.toThrow(/killed|too much output/);
-  const command = `/proc/${await readFile(file, 'utf8')}/cmdline`;
-  await expect.poll(() => readFile(command, 'utf8').catch(() => ''), { timeout: 10_000 }).toBe('');
-  expect((await run(['echo', 'next'])).stdout).toBe('next\n');
-});
+] as const)(
+  '%s kills the program, and the next request gets a new shell',
+  async ([, act, options]) => {
+    await using folder = await mkdtempDisposable(join(tmpdir(), 'shoal-launcher-'));
+    const file = join(folder.path, 'pid');
+    const words = ['sh', '-c', `printf $$ >"$0"; ${act}; exec sleep 100`, file];
+    await expect(run(words, options())).rejects.toThrow(/killed|too much output/);
+    const command = `/proc/${await readFile(file, 'utf8')}/cmdline`;
+    await expect
+      .poll(() => readFile(command, 'utf8').catch(() => ''), { timeout: 10_000 })
+      .toBe('');
+    expect((await run(['echo', 'next'])).stdout).toBe('next\n');
+  },
+);
