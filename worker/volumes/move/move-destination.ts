@@ -5,6 +5,7 @@ import { MoveHandler } from '../../../proto/streams/move-channel.ts';
 import { decodeMoveEndRequest, type MovePass } from '../../../proto/gen/moves.ts';
 import { CopyState } from '../../../proto/gen/objects.ts';
 import { mounts } from '../users.ts';
+import { flushDuring } from './early-flushes.ts';
 import { MoveEnd, type MoveParts } from './move-end.ts';
 
 /** Serves the end of a move that receives the volume. */
@@ -31,7 +32,8 @@ async function receive(parts: MoveParts, end: MoveEnd): Promise<void> {
     const volume = await (pass.number === 1 ? claim(parts, end, pass) : claimedCopy(end));
     try {
       const { last, comparesAll } = pass;
-      await copier.receive(volume, { isLive: !last, comparesAll }, link, signal);
+      const copying = copier.receive(volume, { isLive: !last, comparesAll }, link, signal);
+      await flushDuring(copying, () => copies.host.flush(volume, signal), parts.clock);
       // Flushing after each pass leaves little to flush while the service is stopped.
       await copies.host.flush(volume, signal);
     } catch (error) {
