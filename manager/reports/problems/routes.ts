@@ -1,3 +1,4 @@
+import { Table } from '../../../proto/gen/objects.ts';
 import { servicesOfStack, stackOf } from '../../releases/stack.ts';
 import { upSinceMs } from '../../specs/exits.ts';
 import { servesTraffic } from '../../specs/serving.ts';
@@ -68,8 +69,13 @@ function failuresText({ errors, abandoned, taskless, missing }: FailureStreak): 
 function withNewcomer(view: StoreView, service: ServiceRow, text: Text): Text {
   const { spec } = service.current;
   const starts = view.tasksOfService(service.id).filter(servesTraffic).map(upSinceMs);
-  const newcomer = (stackOf(spec) === '' ? [] : servicesOfStack(view, stackOf(spec))).find((one) =>
-    starts.some((atMs) => atMs < one.createdAtMs),
+  // The release that created the service went on to create its siblings, which had no former address.
+  const { endedAtMs: siblingsAtMs = 0 } =
+    view
+      .row(Table.stacks, stackOf(spec))
+      ?.releases.history.findLast(({ startedAtMs }) => startedAtMs <= service.createdAtMs) ?? {};
+  const newcomer = (stackOf(spec) === '' ? [] : servicesOfStack(view, stackOf(spec))).find(
+    (one) => one.createdAtMs >= siblingsAtMs && starts.some((atMs) => atMs < one.createdAtMs),
   );
   if (newcomer === undefined) return text;
   const why = `${newcomer.current.spec.name} was created after ${spec.name} had started`;
