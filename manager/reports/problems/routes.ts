@@ -68,13 +68,14 @@ function failuresText({ errors, abandoned, taskless, missing }: FailureStreak): 
 /** Adds a possible cause: a service of the stack is younger than a task, which may know its name by a former address. */
 function withNewcomer(view: StoreView, service: ServiceRow, text: Text): Text {
   const { spec } = service.current;
+  if (stackOf(spec) === '') return text;
   const starts = view.tasksOfService(service.id).filter(servesTraffic).map(upSinceMs);
   // The release that created the service went on to create its siblings, which had no former address.
   const { endedAtMs: siblingsAtMs = 0 } =
     view
       .row(Table.stacks, stackOf(spec))
       ?.releases.history.findLast(({ startedAtMs }) => startedAtMs <= service.createdAtMs) ?? {};
-  const newcomer = (stackOf(spec) === '' ? [] : servicesOfStack(view, stackOf(spec))).find(
+  const newcomer = servicesOfStack(view, stackOf(spec)).find(
     (one) => one.createdAtMs >= siblingsAtMs && starts.some((atMs) => atMs < one.createdAtMs),
   );
   if (newcomer === undefined) return text;
