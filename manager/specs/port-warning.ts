@@ -13,5 +13,5 @@ export function portWarning(view: StoreView, service: ServiceRow): string | unde
     .filter((warning) => isTaskWarningOf(name, warning));
   if (first === undefined) return undefined;
   const more = others.length > 0 ? ` (and ${others.length} more)` : '';
-  return `${first}${more}. To restart the service, run "shoal service update --force ${name}"`;
+  return `${first}${more}. "shoal service update --force ${name}" replaces the containers, and keeps only their volumes`;
 }
