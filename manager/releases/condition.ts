@@ -118,8 +118,11 @@ export function conditionOf(view: StoreView, service: ServiceRow, watch: Watch):
   if (unready !== undefined) return unready;
   const dead = ended.filter((task) => isTerminal(task) && !completed.includes(task));
   // A canary that its traffic has failed is stopped, so its ending is not the cause.
-  if (dead.length > 0 && !(isPaused(service.lifecycle) && service.lifecycle?.traffic?.fault))
-    return failed('ended', `${stale.length > 0 ? 'a new' : 'its'} task ${endingOf(dead)}`, dead);
+  if (dead.length > 0 && !(isPaused(service.lifecycle) && service.lifecycle?.traffic?.fault)) {
+    // A task whose crash has paused the update is shut down, so the crash is the cause.
+    const ending = endingOf(dead.map((task) => crashesOf(task, watch)[0] ?? task));
+    return failed('ended', `${stale.length > 0 ? 'a new' : 'its'} task ${ending}`, dead);
+  }
   if (isPaused(service.lifecycle)) return paused(service, crashes, tasks.filter(isFresh));
   const excuse = isCrashLoop(crashes) ? excuseOf(service, crashes, watch) : '';
   if (excuse === undefined)

@@ -1,9 +1,10 @@
 /** Restarts in place, with the managers' deciders and the agents' task runners together on virtual time. */
-import { afterEach, beforeEach, expect, test } from 'vitest';
+import { afterEach, beforeEach, expect, test, vi } from 'vitest';
 
 import { ShoalError } from '../../../../common/pure/errors.ts';
 import { drainedTasks } from '../../../../manager/controlapi/moves/move-views.ts';
 import { taskView } from '../../../../manager/controlapi/tasks/task-view.ts';
+import { ReleaseDecider } from '../../../../manager/releases/driver/release-decider.ts';
 import { serviceFindings } from '../../../../manager/reports/problems/services.ts';
 import { newestLevel } from '../../../../manager/store/levels.ts';
 import { NodeState, TaskState } from '../../../../proto/gen/objects.ts';
@@ -533,3 +534,24 @@ test.each([0, 5])(
     expect(runningIds()).toEqual([id]);
   },
 );
+
+test('a failed update names the crash, though the task was shut down while it waited to restart', async () => {
+  const web = { restart: 'always', deploy: { update_config: { order: 'start-first' } } };
+  await deploy(web);
+  const old = first().id;
+  for (const { executor } of nodes) executor.startHealth = 'starting';
+  const { Release } = await rig.start({ web: { ...web, image: 'web:2' } });
+  await pass(1.5);
+  const task = tasks().find(({ id }) => id !== old);
+  nodes.find(({ id }) => id === task.nodeId).executor.change(task.id, killed);
+  // The release looks only after the node has reported the shutdown.
+  const lateness = vi.spyOn(ReleaseDecider.prototype, 'decide').mockReturnValue({ sets: [] });
+  await pass(10);
+  lateness.mockRestore();
+  rig.newLeader();
+  expect(rig.view.task(task.id).reportedState).toBe(TaskState.shutdown);
+  await pass(30);
+  expect((await rig.status(Release)).Failure.Cause).toBe(
+    'web failed: a new task exited with code 137',
+  );
+});
