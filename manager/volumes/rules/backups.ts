@@ -171,7 +171,7 @@ export interface Taken {
   readonly pause?: BackupPause | undefined;
   readonly storageHost?: string;
   readonly storageNode?: StorageNode | undefined;
-  /** It does not stand in for a scheduled backup that has become due meanwhile. */
+  /** It stands in for the early first backup, but not for a scheduled one that has become due meanwhile. */
   readonly isManual?: boolean;
   /** Scheduled times after this one stay due. By default it is the backup's end. */
   readonly coversUntilMs?: number;
@@ -203,7 +203,7 @@ export function afterAttempt(
   const ended = { ...state, served, error: error.toWellFormed() };
   if (hasFailed) return { ...ended, failedAtMs: endedAtMs, failures: state.failures + 1 };
   const dueAtMs = result.isManual
-    ? state.dueAtMs
+    ? state.dueAtMs && nextDueMs(calendar, state.schedule, state.dueAtMs - 1)
     : nextDueMs(calendar, state.schedule, result.coversUntilMs ?? endedAtMs);
   const { snapshot, sizeBytes, pause, storageHost = '', storageNode, skippedHousekeeping } = result;
   const success = {

@@ -29,6 +29,20 @@ test('backs up new data after a minute, then the state that knows it, then on sc
   expect(backedUp(rig).toSorted()).toEqual(['cluster', 'data']);
 });
 
+test('a manual backup replaces the early first one, but not the scheduled one', async () => {
+  const rig = new BackupsRig();
+  await rig.deploy({});
+  await rig.fill('data');
+  await rig.setRepository({ Schedule });
+  await rig.pass(1000);
+  await rig.backUp();
+  expect(backedUp(rig)).toContain('data');
+  await rig.pass(hourMs);
+  expect(backedUp(rig)).not.toContain('data');
+  await rig.pass(3 * hourMs);
+  expect(backedUp(rig)).toContain('data');
+});
+
 test('fills a new location without waiting for the schedule', async () => {
   const rig = new BackupsRig();
   await rig.deploy({ schedule: '@weekly' });
