@@ -11,6 +11,8 @@ import type { Finding } from './finding.ts';
 /** This many crashes are a problem, if each comes within `quietMs` of the one before. It ends after as long without one. */
 const crashesMin = 3;
 const quietMs = 600_000;
+/** The engine gives this exit code to a container that is gone when the engine starts. */
+const lostExitCode = 255;
 
 interface Crash {
   /** The task as it ended. */
@@ -21,7 +23,8 @@ interface Crash {
 /** A service whose current version keeps crashing, but runs too long in between for a crash loop. */
 export function repeatedCrashes(scope: WaitScope): Omit<Finding, 'subject'> | undefined {
   const { view, service, clusterMs } = scope;
-  const all = view.tasksOfService(service.id).flatMap(crashesOf);
+  const tasks = view.tasksOfService(service.id);
+  const all = tasks.flatMap(crashesOf).filter((crash) => !diedWithNode(crash, tasks));
   if (all.length < crashesMin) return undefined;
   const freshness = new Freshness(view, service);
   const chain: Crash[] = [];
@@ -60,6 +63,13 @@ function crashesOf(task: TaskRow): readonly Crash[] {
     .filter(({ atMs }) => atMs === lastMs || lastMs - atMs > loopMs)
     .map(({ atMs }) => ({ task: exit, atMs: exit.appliedAtMs - (lastMs - atMs) }));
   return [...inPlace, ...final];
+}
+
+/** A node that returns reports the containers that it has lost, after their tasks were replaced. */
+function diedWithNode({ task, atMs }: Crash, tasks: readonly TaskRow[]): boolean {
+  const isSuccessor = (other: TaskRow): boolean =>
+    isSameSlot(task, other) && other.createdAtMs > task.createdAtMs && other.createdAtMs < atMs;
+  return task.exitCode === lostExitCode && tasks.some(isSuccessor);
 }
 
 function isSameSlot(left: TaskRow, right: TaskRow): boolean {

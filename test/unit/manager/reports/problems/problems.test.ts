@@ -194,6 +194,27 @@ describe('services', () => {
     expect(rig.kinds()).toEqual(kinds);
   });
 
+  test.each([
+    ['its node is cut off', true, []],
+    ['it crashes', false, ['service-crashing web']],
+  ])('a container that ends with 255 three times because %s', (_name, isCut, kinds) => {
+    const rig = new Rig();
+    rig.create('web');
+    for (let round = 0; round < 3; round += 1) {
+      rig.run(minuteMs);
+      const { id: key, nodeId } = rig.live('web');
+      if (isCut) rig.nodeState(nodeId, NodeState.nodeDown);
+      rig.run(minuteMs);
+      rig.nodeState(nodeId, NodeState.nodeReady);
+      const value = newTaskStatus({ state: TaskState.failed, exitCode: 255 });
+      rig.fixture.change({
+        ops: [putOp({ ...homeOf.taskStatus, key }, { kind: 'taskStatus', value })],
+      });
+    }
+    rig.run(minuteMs);
+    expect(rig.kinds()).toEqual(kinds);
+  });
+
   test('replicas that crash together count as one crash', () => {
     const rig = new Rig();
     rig.create('web', { replicas: 3 });
