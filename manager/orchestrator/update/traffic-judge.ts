@@ -191,7 +191,11 @@ export class TrafficJudge {
 
   #tally(traffic: UpdateTraffic): RequestTally {
     const { completeSinceMs = Infinity } = this.#read(Infinity);
-    const hasGap = completeSinceMs > this.#now.nowMs - this.#elapsedMs(traffic) + 1;
+    // Nodes report only once a route exists, so the update that adds one needs no earlier reports.
+    const { previous } = this.#service;
+    const isNewRoute = previous !== undefined && previous.spec.route === undefined;
+    const neededMs = isNewRoute ? 0 : this.#elapsedMs(traffic);
+    const hasGap = completeSinceMs > this.#now.nowMs - neededMs + 1;
     const offset = traffic.offset ?? newRequestTally();
     const { served, failed, unanswered, clientErrors } = less(this.#count(Infinity), offset);
     const known = offset.isIncomplete ? traffic.tally : undefined;

@@ -230,6 +230,15 @@ describe('an update', () => {
     expect(rig.lifecycle.message).toMatch(/^update completed: .*incomplete: the leader changed/);
   });
 
+  test('that adds the first route has complete figures', async () => {
+    const rig = new Rig();
+    await rig.deploy({ web: { image: 'web:old-e0' } });
+    await rig.start(project('web:e0', 1));
+    rig.run(1000);
+    rig.end();
+    expect(rig.lifecycle.message).toMatch(/^update completed: \d+ requests served, 0 failed$/);
+  });
+
   test('is judged by a new leader too', async () => {
     const rig = await Rig.start(2, judged);
     await rig.roll('web:e100');
