@@ -6,6 +6,7 @@ import { connect } from 'node:net';
 import { join, resolve } from 'node:path';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 
+import { selfSignedPem } from '../../lib/worker/route-certificates.ts';
 import { PrometheusServer } from '../lib/prometheus-server.ts';
 import { MemberDaemon } from '../node/lib/member-daemon.ts';
 
@@ -205,6 +206,15 @@ test('every metric that an alert reads exists', async () => {
   );
   await expectValues('shoal_http_certificate_problem{source="internal"}', 'domain', {
     'door.test': 0,
+  });
+  // Only a certificate from a secret has a start time.
+  const { chainPem, keyPem } = await selfSignedPem(['door.test']);
+  const file = join(daemons[0].directory, 'door.pem');
+  await writeFile(file, chainPem + keyPem);
+  await shoal(`secret create door ${file}`);
+  await shoal('service update -d --label-add shoal.http.tls=secret:door door');
+  await expectValues('shoal_http_certificate_start_timestamp_seconds > bool 0', 'source', {
+    secret: 1,
   });
   const rules = await readFile(join(shipped, 'alerts.yml'), 'utf8');
   const names = [...new Set(rules.match(/shoal_\w+/g))];

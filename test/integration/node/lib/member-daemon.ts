@@ -250,7 +250,8 @@ export class MemberDaemon implements AsyncDisposable {
   async [Symbol.asyncDispose](): Promise<void> {
     await this.end('SIGKILL');
     await this.#dockerd.close();
-    await rm(this.directory, { recursive: true, force: true });
+    // The proxy stops when its socket is removed, and writes that to its log here.
+    await rm(this.directory, { recursive: true, force: true, maxRetries: 3 });
   }
 
   get socketPath(): string {
