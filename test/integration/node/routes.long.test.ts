@@ -40,7 +40,7 @@ test("the settings change by flag, and survive Docker's swarm update", async () 
   const updated = await daemon.ask('POST', `/swarm/update?version=${Version.Index}`, Spec);
   expect(updated.status).toBe(200);
   expect((await config('--access-log', 'on')).stdout).toContain(
-    `HTTP port:       ${httpPort}\nHTTPS port:      443\nTrusted proxies: 10.0.0.0/8, ::1\nPer client:      512 connections\nAccess log:      on`,
+    `HTTP port:       ${httpPort}\nHTTPS port:      443\nTrusted proxies: 10.0.0.0/8, ::1\nPer client:      512 connections, when the proxy is nearly full\nAccess log:      on`,
   );
   const cleared = await config('--trusted-proxies', 'none', '--json');
   expect(JSON.parse(cleared.stdout)).toMatchObject({ TrustedProxies: [], AccessLog: true });
