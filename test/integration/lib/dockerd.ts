@@ -228,6 +228,8 @@ class PrivateDockerd implements Dockerd {
     if (!hasEnded(daemon)) daemon.kill('SIGKILL');
     await endOf(daemon, stopLimitMs);
     await this.#endContainerd();
+    // The next engine refuses to start if another process has taken a killed engine's pid.
+    await rm(this.#pidPath, { force: true });
   }
 
   /**
