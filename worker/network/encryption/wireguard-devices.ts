@@ -83,7 +83,8 @@ export class WireGuardDevices {
     if (listing === undefined) {
       await this.#create(links, signal);
       links = [];
-      listing = readWireGuard('');
+      // `wireguard-go` resets the MTU after it has daemonized, and answers only after that.
+      listing = (await this.list(signal)) ?? readWireGuard('');
     }
     const wireGuardLines = wireGuardLinkLines(plan, links);
     await tools.script('ip', wireGuardLines, signal);

@@ -20,6 +20,7 @@ export class FakeWireGuard {
   isPortTaken = false;
   readonly #devices: FakeDevices;
   readonly #state = new WeakMap<FakeLink, Device>();
+  readonly #starting = new Set<string>();
 
   constructor(devices: FakeDevices) {
     this.#devices = devices;
@@ -28,11 +29,14 @@ export class FakeWireGuard {
   /** Simulates `wireguard-go NAME`, which creates a WireGuard device. */
   start(name: string): string {
     this.#devices.own.set(name, newLink(name, { isUp: false }));
+    this.#starting.add(name);
     return '';
   }
 
   device(name: string): Device {
     const link = this.#devices.find(name);
+    // `wireguard-go` sets its default MTU in the background, at the latest before its first answer.
+    if (this.#starting.delete(name)) link.mtu = 1420;
     const device = this.#state.get(link) ?? { settings: new Map(), peers: new Map() };
     this.#state.set(link, device);
     return device;

@@ -98,6 +98,16 @@ test.each([false, true])(
   },
 );
 
+test('the VXLAN device is created only once wireguard-go has the planned MTU', async () => {
+  const host = makeHost();
+  const mtus = [];
+  host.kernel.intercept = ({ input }) => {
+    if (input?.includes('link add shvxe')) mtus.push(host.kernel.devices.find('shwg-node1').mtu);
+  };
+  await serving(host);
+  expect(mtus).toEqual([1440]);
+});
+
 test('WireGuard runs only while the node has the bridge of an encrypted network', async () => {
   const { kernel, startDaemon } = makeHost();
   const { ensure, apply } = await startDaemon();
