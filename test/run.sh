@@ -45,7 +45,9 @@ left_out() {
 
 # run_on_current_engine [FILTER...]: runs the selected files that start engines again, and the smoke test and the main job.
 run_on_current_engine() {
-  again=$(SHOAL_TEST_ENGINE=any NO_COLOR=1 vitest list --filesOnly "$@" | sed -nE 's/^\[(integration|e2e)\] //p' | xargs -r grep -lE 'startDockerd|[tT]estbed')
+  # The servers of e2e/servers-* install their own engine, so a second run would equal the first.
+  again=$(SHOAL_TEST_ENGINE=any NO_COLOR=1 vitest list --filesOnly "$@" | sed -nE 's/^\[(integration|e2e)\] //p' |
+    grep -v '^test/e2e/servers-' | xargs -r grep -lE 'startDockerd|[tT]estbed')
   smoke=$(SHOAL_TEST_TIER='' NO_COLOR=1 vitest list --filesOnly "$@" | grep -oE 'test/e2e/(smoke|main-job).test.ts')
   [ -n "$again$smoke" ] && prepare_current_engine || return 0
   prepare_current_client
