@@ -1,5 +1,5 @@
 import { setTimeout as sleep } from 'node:timers/promises';
-import { expect, onTestFinished, test } from 'vitest';
+import { expect, onTestFailed, onTestFinished, test } from 'vitest';
 
 import { busyboxImage } from '../../integration/lib/busybox-image.ts';
 import type { VirtualMachine } from '../../integration/testbed/virtual-machine.ts';
@@ -29,11 +29,14 @@ export function memorySteps(servers: SharedServers, machine: () => VirtualMachin
       const { name: node, address } = machine();
       const flags = `--constraint node.hostname==${node} --mount type=bind,src=/,dst=/host,ro`;
       await shoal(
-        `service create -d --name ${name} --stop-signal KILL ${flags} ${busyboxImage} ${command}`,
+        `service create -d --name ${name} --stop-signal KILL ${flags} ${busyboxImage} busybox ${command}`,
       );
       onTestFinished(() => shoal(`service rm ${name}`));
-      const tasks = () => shoal(`service ps --no-trunc ${name}`);
+      let listing = '';
+      onTestFailed(() => console.log(listing));
+      const tasks = async () => (listing = await shoal(`service ps --no-trunc ${name}`));
       while ((await tasks()).split('the node ran out of memory').length <= kills) {
+        expect(listing).not.toContain('unable to start container');
         expect(await shoal('node ls')).not.toContain('Down');
         const url = `http://${address}:8181/cgi-bin/page`;
         expect((await servers.bed.laptop('curl', '-fsm60', url)).code).toBe(0);
