@@ -42,9 +42,17 @@ export async function rowsLostWithoutFencing(database: Database): Promise<number
   return (await database.missingRows()).length;
 }
 
-/** Pins all but 100 MB of the available memory, and dirties more than the rest on the volume over and over, if it is mounted here. */
+/**
+ * Pins all but 100 MB of the available memory, and dirties more than the rest on the volume over and over, if it is mounted here.
+ * MemAvailable includes the cache that MemoryMin protects. Pinning that too makes the kernel kill this script and sshd.
+ */
 const pressure = `mkdir -p /mnt/pinned; mount -t ramfs ramfs /mnt/pinned
   fill=$(awk "/MemAvailable/ { print int(\\$2 / 1024) - 100 }" /proc/meminfo)
+  for unit in shoal docker containerd; do
+    cd /sys/fs/cgroup/system.slice/$unit.service
+    anon=$(sed -n "s/^anon //p" memory.stat); cache=$(sed -n "s/^file //p" memory.stat); room=$(($(cat memory.min) - anon))
+    fill=$((fill - (room < 0 ? 0 : cache < room ? cache : room) / 1048576))
+  done
   dd if=/dev/zero of=/mnt/pinned/fill bs=1M count=$fill status=none
   while [ -e /mnt/pinned/fill ]; do
     set -- /run/shoal-standby/mounts/*/_data; [ -d "$1" ] || { set -- /data; sleep 20; }
