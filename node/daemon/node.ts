@@ -116,7 +116,7 @@ export class Node implements NodeControl, AsyncDisposable {
   }
 
   #lock(identity: PersistedIdentity): void {
-    const parts = { ...this.#parts, identity };
+    const parts = { ...this.#parts, identity, warnings: () => this.#sharedWarnings() };
     this.#identity = identity;
     this.#locked = new LockedWorker({
       ...parts,

@@ -120,8 +120,8 @@ export function roleHost(parts: RoleHostParts): RoleHost {
   };
 }
 
-type HostWorkerParts = Omit<RoleHostParts, 'net' | 'nets' | 'noteEvent' | 'warnings'> &
-  Partial<Pick<RoleHostParts, 'net' | 'warnings'>>;
+type HostWorkerParts = Omit<RoleHostParts, 'net' | 'nets' | 'noteEvent'> &
+  Partial<Pick<RoleHostParts, 'net'>>;
 
 /** Implements `RoleHost.startWorker`. It uses no secret key, so a locked node can call it. */
 export async function startHostWorker(
@@ -132,7 +132,7 @@ export async function startHostWorker(
   const { identity, engine, disk, paths, clock, random, log } = parts;
   const { nodeId } = identity.current;
   let tls = describeTls(identity.current);
-  const warnings = new WarningWatch(clock, parts.warnings ?? (() => []));
+  const warnings = new WarningWatch(clock, parts.warnings);
   const host = new HostWatch(parts);
   const agent = await startWorker({
     ...session,

@@ -1,6 +1,7 @@
 // Runs real daemons on the loopback through the life of an unlock key, with the `shoal` command where it has a verb.
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 
 import { runShoal } from '../cli/lib/run.ts';
@@ -93,6 +94,8 @@ test('a locked manager refuses everything but its key', async () => {
     err: expect.stringContaining('invalid key provided'),
   });
   expect(await keyFile(one)).toBe(before);
+  // A person takes longer than one round of the locked agent's polls.
+  await sleep(4000);
   expect(await shoal(one, 'unlock', `  ${key} \r\n`)).toMatchObject({ code: 0 });
   await serves(one);
   expect((await one.ask('GET', '/secrets')).json).toMatchObject([{ Spec: { Name: 'db' } }]);
