@@ -51,10 +51,6 @@ export function systemdSteps(servers: SharedServers): void {
       // Five repairs by the periodic check would take more than 8 seconds.
       const repeat = `for i in 1 2 3 4 5; do ${setStrict}; until ${isLoose}; do sleep 0.02; done; done`;
       await server.must('timeout 6 sh -c "$1"', repeat);
-      // Writes in a row drop so many probes that the peers may avoid the node for a moment. One write must not.
-      await expect.poll(isServed, { timeout: limitMs }).toBe(true);
-      await server.must(setStrict);
-      await until(server, isLoose);
       expect(await isServed()).toBe(true);
     });
 

@@ -17,12 +17,11 @@ export function autoscaleSteps(cluster: TrafficCluster): void {
     await create(cluster, entry, 'web', labels, '--label=shoal.http.host=web.test');
     await routeAnswers(cluster, 'web');
     const before = await inspect(entry, 'web');
-    await using base = loadRoute(entry, 'web', 5, slowPath);
+    await using base = loadRoute(entry, 'web', 4, slowPath);
     await expect.poll(() => listed(entry, 'web'), patiently).toBe('2/2');
 
     const startMs = performance.now();
-    // 40 requests would be within the tolerance of 9 replicas, and the first step may end there.
-    await using burst = loadRoute(other, 'web', 45, slowPath);
+    await using burst = loadRoute(other, 'web', 36, slowPath);
     await expect.poll(() => count(entry, 'web'), patiently).toBeGreaterThanOrEqual(8);
     console.log(`8 replicas were wanted after ${Math.round(performance.now() - startMs)} ms`);
     await expect.poll(() => listed(entry, 'web'), patiently).toBe('10/10');
