@@ -48,7 +48,7 @@ import { KernelState, type KernelStateParts } from './kernel-state.ts';
 import { KernelTools } from './kernel-tools.ts';
 import { repairCounter, type CountRepairs } from './metrics.ts';
 import { probeOverlay } from './probe.ts';
-import { keepReversePathLoose } from './reverse-path-watch.ts';
+import { ReversePathWatch } from './reverse-path-watch.ts';
 import { keepRules } from './rules-check.ts';
 import { StaleState } from './stale-state.ts';
 import type { SubnetGuard } from './subnet-guard.ts';
@@ -100,6 +100,7 @@ export class NodeNetworks implements NetworkSink {
   /** Networks that a container has joined since the last pass. */
   readonly #connected = new Set<NodeNetwork>();
   readonly #kicked = new Wakeup();
+  readonly #reversePath = new ReversePathWatch();
   readonly #sets = new Map<string, EndpointSet>();
   readonly #firstUpdate = Promise.withResolvers<void>();
   #topology: Topology | undefined;
@@ -158,6 +159,7 @@ export class NodeNetworks implements NetworkSink {
       countRepairs,
       planned: (plan) => {
         parts.planned?.(plan);
+        this.#reversePath.planned(plan);
         this.#tunnelTest.planChanged();
       },
       routesChanged: parts.routesChanged,
@@ -282,9 +284,8 @@ export class NodeNetworks implements NetworkSink {
     group.spawn('host firewall', (inner) => this.#firewall.run(inner));
     const { hostFiles: files, clock, commands } = this.#parts;
     if (files !== undefined) {
-      const plan = (): NodePlan | undefined => this.#kernel.plan;
-      const parts = { files, clock, plan, commands, countRepairs: this.#countRepairs };
-      group.spawn('reverse-path filter', (inner) => keepReversePathLoose(parts, inner));
+      const parts = { files, clock, commands, countRepairs: this.#countRepairs };
+      group.spawn('reverse-path filter', (inner) => this.#reversePath.run(parts, inner));
     }
     await group.settle();
   }

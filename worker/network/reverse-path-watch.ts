@@ -12,51 +12,65 @@ import { KernelTools } from './kernel-tools.ts';
 import { networkRulesCheckMs } from './limits.ts';
 import type { CountRepairs } from './metrics.ts';
 
-/** Pause after a repair, so that a program which insists on its own value cannot keep the daemon busy. */
+/** Mean time between repairs, so that a program which insists on its own value cannot keep the daemon busy. */
 const repairGapMs = 100;
+/** Repairs in a row without a pause. A strict device drops traffic and the peers' probes. */
+const repairBurst = 20;
 
 interface ReversePathParts {
   readonly files: HostFiles;
   readonly commands: Commands;
   readonly clock: Clock;
   readonly countRepairs: CountRepairs;
-  readonly plan: () => NodePlan | undefined;
 }
 
-/** Undoes strict `rp_filter` on Shoal's devices as soon as it is written, until `signal` aborts. Starts no process unless it repairs. */
-export async function keepReversePathLoose(
-  { files, commands, clock, countRepairs, plan }: ReversePathParts,
-  signal: AbortSignal,
-): Promise<void> {
-  const tools = new KernelTools(commands);
-  const written = new Wakeup();
-  const pathOf = (device: string): string => `/proc/sys/net/ipv4/conf/${device}/rp_filter`;
-  while (!signal.aborted) {
-    const devices = routedDevices(plan());
-    // A device that was created again has a new file, so each round watches again.
-    using _watch = files.watch(devices.map(pathOf), () => {
-      written.notify();
-    });
-    const strict = devices.filter((device) => /^[01]$/m.test(files.read(pathOf(device))));
-    if (strict.length > 0) {
-      const settings = strict.map((device) => `net.ipv4.conf.${device}.rp_filter=2`);
-      try {
-        await tools.output('sysctl', ['-e', '-w', ...settings], signal);
-        countRepairs('sysctl', settings.length);
-      } catch (error) {
-        // The next reconcile pass meets the same failure and reports it.
-        if (!isShoalError(error) || signal.aborted) throw error;
+/** Undoes strict `rp_filter` on Shoal's devices as soon as it is written. Starts no process unless it repairs. */
+export class ReversePathWatch {
+  readonly #changed = new Wakeup();
+  #devices: readonly string[] = [];
+
+  /** Call this with each plan that is applied to the kernel. */
+  planned(plan: NodePlan): void {
+    const devices = routedDevices(plan);
+    if (devices.join() !== this.#devices.join()) this.#changed.notify();
+    this.#devices = devices;
+  }
+
+  async run(
+    { files, commands, clock, countRepairs }: ReversePathParts,
+    signal: AbortSignal,
+  ): Promise<void> {
+    const tools = new KernelTools(commands);
+    const pathOf = (device: string): string => `/proc/sys/net/ipv4/conf/${device}/rp_filter`;
+    let nextRepairMs = -Infinity;
+    while (!signal.aborted) {
+      // A device that was created again has a new file, so each round watches again.
+      using _watch = files.watch(this.#devices.map(pathOf), () => {
+        this.#changed.notify();
+      });
+      const strict = this.#devices.filter((device) => /^[01]$/m.test(files.read(pathOf(device))));
+      if (strict.length > 0) {
+        const settings = strict.map((device) => `net.ipv4.conf.${device}.rp_filter=2`);
+        try {
+          await tools.output('sysctl', ['-e', '-w', ...settings], signal);
+          countRepairs('sysctl', settings.length);
+        } catch (error) {
+          // The next reconcile pass meets the same failure and reports it.
+          if (!isShoalError(error) || signal.aborted) throw error;
+        }
+        const nowMs = clock.nowMs();
+        nextRepairMs = Math.max(nextRepairMs, nowMs - repairBurst * repairGapMs) + repairGapMs;
+        if (nextRepairMs > nowMs) await clock.sleep(nextRepairMs - nowMs, signal);
       }
-      await clock.sleep(repairGapMs, signal);
+      const deadline = { clock, durationMs: pollDelayMs(clock, networkRulesCheckMs), signal };
+      await withDeadline(deadline, (inner) => this.#changed.wait(inner));
     }
-    const deadline = { clock, durationMs: pollDelayMs(clock, networkRulesCheckMs), signal };
-    await withDeadline(deadline, (inner) => written.wait(inner));
   }
 }
 
 /** The devices of the plan that carry overlay traffic. */
-function routedDevices(plan: NodePlan | undefined): string[] {
-  if (plan === undefined || !needsKernelState(plan)) return [];
+function routedDevices(plan: NodePlan): string[] {
+  if (!needsKernelState(plan)) return [];
   return [
     ...(plan.tunnel === undefined ? [] : [tunnelDevice]),
     ...(plan.canEncrypt ? [encryptedTunnelDevice, wireGuardDevice(plan.nodeId)] : []),
