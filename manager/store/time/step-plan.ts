@@ -33,8 +33,9 @@ export function planStep(
   );
   const isBack = toMs < fromMs;
   const moves = isBack ? newCuts(events(), fromMs, toMs) : undoneCuts(open, toMs - fromMs);
+  // The cuts of a correction are final. Otherwise the next outage would put them back.
   const cuts = isBack
-    ? [...open, ...moves].slice(-cutsMax)
+    ? [...open, ...(step.isSuspect ? moves : [])].slice(-cutsMax)
     : open.slice(0, open.length - moves.length);
   return { steps: before.steps + 1, last: { ...step, toMs }, fromMs, moves, cuts };
 }

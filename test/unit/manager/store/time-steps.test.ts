@@ -82,7 +82,7 @@ test.each([yearMs, 5 * hourMs, -5 * hourMs, -yearMs])(
     const rig = new Rig();
     const previewAgeMs = rig.preview();
     rig.create('apiToken', token('before', rig.wallMs));
-    rig.step(byMs);
+    rig.step(byMs, { isSuspect: true });
     expect(previewAgeMs()).toBe(1000);
     rig.wallMs += 1000;
     rig.create('apiToken', token('during', rig.wallMs));
@@ -102,7 +102,12 @@ test('any step back keeps the order of events, leaves none in the future, and ca
     fc.property(fc.uniqueArray(span, { maxLength: 80, size: 'max' }), span, (ages, byMs) => {
       const times = [0, ...ages].map((age) => startMs - age).toSorted((a, b) => a - b);
       const toMs = startMs - byMs;
-      const back = planStep(newTimeRecord(), newTimeStep({ toMs }), startMs, () => times);
+      const back = planStep(
+        newTimeRecord(),
+        newTimeStep({ toMs, isSuspect: true }),
+        startMs,
+        () => times,
+      );
       const moved = times.map((ms) => lastStepMap(back)(ms, 'event'));
       expect(moved).toEqual([...new Set(moved)].toSorted((a, b) => a - b));
       expect(moved.at(-1)).toBe(toMs);
@@ -110,6 +115,16 @@ test('any step back keeps the order of events, leaves none in the future, and ca
       expect(moved.map((ms) => lastStepMap(forth)(ms, 'event'))).toEqual(times);
     }),
   );
+});
+
+test('an outage does not put back what the correction of a clock has cut', () => {
+  const rig = new Rig();
+  rig.step(5 * hourMs, { isSuspect: true });
+  rig.create('apiToken', token('t', rig.wallMs));
+  rig.step(-5 * hourMs);
+  const before = rig.view.row(Table.apiTokens, 't');
+  rig.step(8 * hourMs);
+  expect(rig.view.row(Table.apiTokens, 't')).toEqual(before);
 });
 
 test('a volume from the future keeps its snapshots and its accepted risks', () => {
